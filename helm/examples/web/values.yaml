@@ -16,5 +16,7 @@ phial:
   # The profile whose thresholds apply to the program.
   profile: service
   http: 8080/
+  # A program that has not answered after this time is DEAD. The default is 2m.
+  startLimit: ""
   # To detect an exit immediately, the agent needs both shareProcessNamespace and the process name.
   process: nginx

@@ -14,7 +14,7 @@ The agent has no readiness probe, because an unready sidecar would take the whol
 probe, because that would delay your program. The template rejects unknown settings.
 */}}
 {{- define "phial.agent" -}}
-{{- $known := list "image" "pullPolicy" "nodes" "group" "profile" "zone" "interval" "http" "tcp" "process" "timeout" "refused" "exitWait" "payload" "port" "healthPort" "poll" "resources" "ca" "tokenSecret" -}}
+{{- $known := list "image" "pullPolicy" "nodes" "group" "profile" "zone" "interval" "http" "tcp" "process" "timeout" "refused" "startLimit" "exitWait" "payload" "port" "healthPort" "poll" "resources" "ca" "tokenSecret" -}}
 {{- range $key, $ := .agent -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "phial.agent: unknown setting %q; valid settings: %s" $key (join ", " $known)) -}}
@@ -51,6 +51,10 @@ probe, because that would delay your program. The template rejects unknown setti
     # Empty outside a Job. In a Job, the agent expects the program to end together with its pod.
     - name: KUBERNETES_JOB_NAME
       valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
+    {{- if $agent.startLimit }}
+    - name: PHIAL_AGENT_START_LIMIT
+      value: {{ $agent.startLimit | quote }}
+    {{- end }}
     {{- if $agent.exitWait }}
     - name: PHIAL_AGENT_EXIT_WAIT
       value: {{ $agent.exitWait | quote }}

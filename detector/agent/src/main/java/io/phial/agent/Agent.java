@@ -6,6 +6,7 @@ import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.FailedCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -34,14 +36,19 @@ final class Agent implements AutoCloseable {
   private final Log log;
   private final RegistrationFailureLog unregistered;
   private final LivenessReporter reporter;
+  private final FailedCheckReporter failures;
   private final PhialWatcher peers;
   private final OwnState own;
   private final EmbeddedHttpServer api;
   private final @Nullable EmbeddedHttpServer health;
   private final ScheduledThreadPoolExecutor watcher = loop("phial-agent-watch");
   private final ScheduledThreadPoolExecutor poller = loop("phial-agent-peers");
+  private final ScheduledThreadPoolExecutor teller = loop("phial-agent-failures");
   private final List<Future<?>> tasks = new ArrayList<>();
   private volatile long turnNanos = System.nanoTime();
+
+  /** That of the program's latest run, or the agent's own before the first. */
+  private final AtomicLong incarnation = new AtomicLong(System.currentTimeMillis());
 
   /** Binds the ports. Watching and reporting begin with {@link #start}. */
   Agent(AgentConfig config, Path proc, Log log) throws IOException {
@@ -52,16 +59,17 @@ final class Agent implements AutoCloseable {
         config.httpPort() == 0 && config.tcpPort() == 0 && config.process().isEmpty()
             ? new PushWatch(System::nanoTime, PUSH_PATIENCE * config.interval().toNanos())
             : null;
-    long born = System.currentTimeMillis();
     this.reporter =
         new LivenessReporter(
             watches(config, proc, push),
             push,
-            life -> new SdkSender(config, Math.max(born + life, System.currentTimeMillis()), log),
+            life -> new SdkSender(config, incarnation.updateAndGet(Agent::nextIncarnation), log),
             log,
             config.payload(),
             config.exitWait().toNanos(),
             System::nanoTime);
+    this.failures =
+        new FailedCheckReporter(this::sendDown, System.nanoTime() + config.startLimit().toNanos());
     this.peers =
         PhialWatcher.builder()
             .credentials(config.credentials())
@@ -79,6 +87,36 @@ final class Agent implements AutoCloseable {
       api.close();
       throw e;
     }
+  }
+
+  private static long nextIncarnation(long last) {
+    return Math.max(last + 1, System.currentTimeMillis());
+  }
+
+  private boolean sendDown(FailedCheck check) {
+    Phial phial = client(config, incarnation.get()).connect();
+    boolean isTold = phial.down(check);
+    if (!isTold) {
+      unregistered.see(phial.status(), System.nanoTime());
+    }
+    return isTold;
+  }
+
+  private static Phial.Builder client(AgentConfig config, long incarnation) {
+    Phial.Builder builder = Phial.builder().credentials(config.credentials());
+    if (!config.profile().isEmpty()) {
+      builder.profile(config.profile());
+    }
+    if (!config.zone().isEmpty()) {
+      builder.zone(config.zone());
+    }
+    return builder
+        .id(config.id())
+        .nodes(config.nodes().stream().map(NodeAddress::beats).toArray(String[]::new))
+        .transport(Transport.TCP)
+        .interval(config.interval())
+        .incarnation(incarnation)
+        .manual();
   }
 
   private EmbeddedHttpServer healthPort() throws IOException {
@@ -135,6 +173,12 @@ final class Agent implements AutoCloseable {
         watcher.scheduleWithFixedDelay(
             this::glance, GLANCE_MILLIS, GLANCE_MILLIS, TimeUnit.MILLISECONDS));
     poller.execute(this::poll);
+    // This follows the first check, so a program that is up already is never listed as starting.
+    Runnable tell = () -> guarded(() -> failures.tell(reporter.now(), System.nanoTime()));
+    watcher.execute(
+        () -> {
+          var unused = teller.scheduleWithFixedDelay(tell, 0, 1, TimeUnit.SECONDS);
+        });
   }
 
   private void poll() {
@@ -183,6 +227,8 @@ final class Agent implements AutoCloseable {
    */
   @Override
   public void close() {
+    teller.shutdownNow();
+    failures.cancelStart(reporter.now(), System.nanoTime());
     reporter.ending();
     long begun = System.nanoTime();
     while (reporter.isWatching() && System.nanoTime() - begun < OUTLIVED_NANOS) {
@@ -207,24 +253,7 @@ final class Agent implements AutoCloseable {
 
     SdkSender(AgentConfig config, long incarnation, Log log) {
       this.log = log;
-      String[] nodes = config.nodes().stream().map(NodeAddress::beats).toArray(String[]::new);
-      Phial.Builder builder = Phial.builder().credentials(config.credentials());
-      if (!config.profile().isEmpty()) {
-        builder.profile(config.profile());
-      }
-      if (!config.zone().isEmpty()) {
-        builder.zone(config.zone());
-      }
-      this.phial =
-          builder
-              .id(config.id())
-              .nodes(nodes)
-              .transport(Transport.TCP)
-              .interval(config.interval())
-              .incarnation(incarnation)
-              .manual()
-              .listener(this)
-              .connect();
+      this.phial = client(config, incarnation).listener(this).connect();
     }
 
     @Override

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param process the base name of the watched process; empty for none
  * @param timeout the timeout of one check
  * @param refusedIsGone whether a refused connection means that the program is gone
+ * @param startLimit how long the program may take to pass its first check
  * @param exitWait how long to wait for the pod to end before reporting an exit as a crash
  * @param payload sent with the first beat; may be empty
  * @param port of the local API
@@ -54,6 +55,7 @@ record AgentConfig(
     String process,
     Duration timeout,
     boolean refusedIsGone,
+    Duration startLimit,
     Duration exitWait,
     String payload,
     int port,
@@ -171,6 +173,7 @@ record AgentConfig(
           text(AgentOption.PROCESS),
           timeout(interval),
           of(AgentOption.REFUSED, "gone or silent", Reader::gone, true),
+          startLimit(interval),
           exitWait(environment),
           of(
               AgentOption.PAYLOAD,
@@ -193,6 +196,12 @@ record AgentConfig(
         problems.add((file.isEmpty() ? TOKEN : "--token-file") + ": " + e.getMessage());
         return Credentials.NONE;
       }
+    }
+
+    private Duration startLimit(Duration interval) {
+      return text(AgentOption.START_LIMIT).isEmpty()
+          ? Duration.ofMillis(Math.max(120_000, 3 * interval.toMillis()))
+          : duration(AgentOption.START_LIMIT, "1s", "24h");
     }
 
     // The kubelet polls containers once a second, so it may need seconds to stop a sidecar. Only

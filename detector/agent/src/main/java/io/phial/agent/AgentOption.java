@@ -34,6 +34,10 @@ enum AgentOption {
           + " interval if that is shorter."),
   REFUSED(
       "gone", "How to treat a refused connection on a port that worked before: gone or silent."),
+  START_LIMIT(
+      "",
+      "How long the program may take to pass its first check, 1s to 24h. It is UNKNOWN until"
+          + " then, and DEAD afterwards. Default: 2m, or three intervals if that is longer."),
   EXIT_WAIT(
       "",
       "How long to wait after an unannounced exit, 0s to 1m. If the agent is stopped"

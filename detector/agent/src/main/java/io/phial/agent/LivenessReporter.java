@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports watch results to the cluster: beats while the program is alive, nothing while it is
- * silent, a goodbye on a clean exit, and GONE on any other exit.
+ * silent, a goodbye on a clean exit, and GONE on any other exit. {@link FailedCheckReporter} says
+ * why there are no beats.
  *
  * <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced
  * it, or if the supervisor does so shortly afterwards, as the kubelet does when a Job ends. Call
@@ -44,7 +45,7 @@ final class LivenessReporter {
   private volatile boolean leaving;
   private volatile boolean ending;
   private long birth;
-  private volatile String detail = "";
+  private volatile String detail = "not checked yet";
   private volatile long lives;
   private boolean stopped;
   // An unannounced exit that is not reported yet, because the pod may be ending.
@@ -194,13 +195,13 @@ final class LivenessReporter {
     } else if (sender != null) {
       move(Phase.SILENT, seen);
     } else {
-      detail = seen.detail();
+      move(phase, seen);
     }
   }
 
   private void gone(WatchResult seen) {
     if (sender == null) {
-      detail = seen.detail();
+      move(phase, seen);
       return;
     }
     if (leaving || ending) {
@@ -247,10 +248,13 @@ final class LivenessReporter {
   }
 
   private void move(Phase to, WatchResult seen) {
+    boolean isNews = !detail.equals(seen.detail());
     detail = seen.detail();
     if (phase != to) {
       log.line("app", "from", phase, "to", to, "reason", detail);
       phase = to;
+    } else if (isNews && to != Phase.BEATING && to != Phase.LEFT) {
+      log.line("check failed", "phase", phase, "reason", detail);
     }
   }
 

@@ -34,7 +34,9 @@ final class PushWatch implements ProgramWatch {
       return WatchResult.absent("no beat was pushed yet");
     }
     long silence = clock.getAsLong() - pushedNanos;
-    String detail = "last beat pushed " + DurationText.rounded(silence) + " ago";
-    return silence < patienceNanos ? WatchResult.alive(detail, 0) : WatchResult.silent(detail);
+    // The text of a failure must not change with time, because each change is logged.
+    return silence < patienceNanos
+        ? WatchResult.alive("last beat pushed " + DurationText.rounded(silence) + " ago", 0)
+        : WatchResult.silent("no beat was pushed for over " + DurationText.rounded(patienceNanos));
   }
 }

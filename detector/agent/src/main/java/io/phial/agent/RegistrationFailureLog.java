@@ -17,7 +17,7 @@ final class RegistrationFailureLog {
   }
 
   /** Logs the current problem if it is new. */
-  void see(ConnectionStatus status, long nowNanos) {
+  synchronized void see(ConnectionStatus status, long nowNanos) {
     if (status.registered()) {
       told = "";
       return;

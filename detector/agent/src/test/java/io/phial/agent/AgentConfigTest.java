@@ -10,6 +10,16 @@ import org.junit.jupiter.api.Test;
 
 class AgentConfigTest {
   @Test
+  void shouldAllowAStartAtLeastThreeChecksByDefault() throws Exception {
+    List<String> flags = List.of("--nodes=n", "--name=a");
+    assertThat(AgentConfig.load(flags, Map.of()).startLimit()).hasMinutes(2);
+    assertThat(AgentConfig.load(flags, Map.of("PHIAL_AGENT_INTERVAL", "1h")).startLimit())
+        .hasHours(3);
+    assertThat(AgentConfig.load(flags, Map.of("PHIAL_AGENT_START_LIMIT", "9s")).startLimit())
+        .hasSeconds(9);
+  }
+
+  @Test
   void shouldTakeFlagsOverTheEnvironmentOverDefaults() throws Exception {
     AgentConfig config =
         AgentConfig.load(

@@ -82,13 +82,19 @@ class AgentTest {
               new Log(new PrintStream(log, true, StandardCharsets.UTF_8)))) {
         agent.start();
         int port = agent.port();
+        try (Socket first = beats.accept()) {
+          var in = new InputStreamReader(first.getInputStream(), StandardCharsets.US_ASCII);
+          assertThat(new BufferedReader(in).readLine())
+              .matches("DOWN g/a .* state=starting wait=\\d+ms reason=no beat was pushed yet");
+          first.getOutputStream().write("OK\n".getBytes(StandardCharsets.US_ASCII));
+        }
         assertThat(send("PUT", port, "/v1/beat", "load=3").statusCode()).isEqualTo(200);
-        try (Socket connection = beats.accept();
+        try (Socket connection = acceptBeats(beats);
             BufferedReader lines =
                 new BufferedReader(
                     new InputStreamReader(
                         connection.getInputStream(), StandardCharsets.US_ASCII))) {
-          assertThat(lines.readLine())
+          assertThat("H" + lines.readLine())
               .matches(
                   "HEARTBEAT g/a interval=1000ms incarnation=\\d+ payload=load=3 can=moved profile=service");
           connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
@@ -141,6 +147,16 @@ class AgentTest {
           .isInstanceOf(IOException.class);
     }
     new ServerSocket(free, 1, InetAddress.getLoopbackAddress()).close();
+  }
+
+  /** Skips repeats of a failed check, and consumes the first byte of the first beat. */
+  private static Socket acceptBeats(ServerSocket beats) throws IOException {
+    Socket connection = beats.accept();
+    while (connection.getInputStream().read() != 'H') {
+      connection.close();
+      connection = beats.accept();
+    }
+    return connection;
   }
 
   private static void assertProblem(HttpResponse<String> response, int status, String detail) {

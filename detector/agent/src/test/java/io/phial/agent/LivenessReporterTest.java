@@ -20,8 +20,8 @@ class LivenessReporterTest {
   private final List<String> said = new ArrayList<>();
   private final Puppet process = new Puppet();
   private final Puppet port = new Puppet();
-  private final Log log =
-      new Log(new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8));
+  private final ByteArrayOutputStream logged = new ByteArrayOutputStream();
+  private final Log log = new Log(new PrintStream(logged, true, StandardCharsets.UTF_8));
   private long nowNanos;
   private Runnable whileReporting = () -> {};
   private LivenessReporter reporter =
@@ -100,11 +100,23 @@ class LivenessReporterTest {
   }
 
   @Test
-  void shouldSayNothingBeforeTheProgramIsThere() {
+  void shouldSendNoBeatBeforeTheProgramIsThere() {
     reporter.look();
     reporter.glance();
     assertThat(drain()).isEmpty();
     assertThat(reporter.now().phase()).isEqualTo(LivenessReporter.Phase.WAITING);
+  }
+
+  @Test
+  void shouldLogEachCauseOfAFailedCheckOnce() {
+    process.next = WatchResult.alive("process 7", 1);
+    for (String cause : List.of("refused", "refused", "404", "404")) {
+      port.next = WatchResult.silent(cause);
+      reporter.look();
+    }
+    assertThat(logged.toString(StandardCharsets.UTF_8))
+        .hasLineCount(2)
+        .containsSubsequence("refused", "404");
   }
 
   @Test

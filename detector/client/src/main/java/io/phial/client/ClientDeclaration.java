@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
 
@@ -55,6 +57,12 @@ final class ClientDeclaration {
             known.after(options.usage()),
             silenceMillis);
     return ClientLines.of(line.encode());
+  }
+
+  /** The only line of a connection that reports a failed check. */
+  byte[] down(String check) {
+    String client = new String(first("", 0), US_ASCII).strip().replaceFirst("HEARTBEAT", "DOWN");
+    return ClientLines.of(client + " " + check);
   }
 
   /** Builds a subsequent line, including any pending declaration. */

@@ -12,6 +12,7 @@ import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.FailedCheck;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -253,6 +254,18 @@ public final class Phial implements AutoCloseable {
   /** Like {@link #gone(String)}, with the type and message of the root cause as the reason. */
   public boolean gone(Throwable failure) {
     return gone(HealthCheck.describe(failure));
+  }
+
+  /**
+   * Reports that the watched program fails its check, and stops this client. This lists the program
+   * without a beat. Use a new client for each report, and repeat it while the check fails.
+   *
+   * @return true if the cluster has the report
+   * @throws IllegalStateException if the client does not use manual beats
+   */
+  public boolean down(FailedCheck check) {
+    requireManual();
+    return state(Statement.of(Kind.FAILED_CHECK, check.encode()));
   }
 
   /**

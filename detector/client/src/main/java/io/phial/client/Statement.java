@@ -21,7 +21,9 @@ record Statement(
     GOODBYE,
     FAILURE,
     /** A failure after which the client waits for its health check to pass again. */
-    UNHEALTHY
+    UNHEALTHY,
+    /** An agent's report that lists its program without a beat. */
+    FAILED_CHECK
   }
 
   static Statement of(Kind kind, String how) {

@@ -112,7 +112,9 @@ final class Statements {
       return;
     }
     Kind kind = pending.kind();
-    tally.unconfirmed(pending.name(), why);
+    if (kind != Kind.FAILED_CHECK) { // Its sender repeats it, and would flood the log.
+      tally.unconfirmed(pending.name(), why);
+    }
     settle(false);
     if (kind == Kind.QUIET) {
       // Keep the deadline, so that close() does not wait twice.

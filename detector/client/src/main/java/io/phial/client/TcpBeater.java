@@ -127,6 +127,7 @@ final class TcpBeater implements Beater {
     }
     waiting.unmarkStatement();
     refusals = 0;
+    known |= statements.is(Kind.FAILED_CHECK);
     // A failure is news even if the program never sent a beat.
     if (statements.isLast() && !known && !statements.is(Kind.FAILURE)) {
       statements.fail(tally.problem(), nowNanos);
@@ -138,17 +139,22 @@ final class TcpBeater implements Beater {
     }
   }
 
-  /** Sends the pending goodbye or failure. Returns false if there is none. */
+  /** Sends the pending goodbye, failure or failed check. Returns false if there is none. */
   private boolean sendEnd(long nowNanos) {
     if (isEnding()) {
       waiting.add(nowNanos);
-      out.write(ClientLines.ended(statements.is(Kind.GOODBYE) ? "BYE" : "GONE", statements.how()));
+      out.write(
+          statements.is(Kind.FAILED_CHECK)
+              ? declaration.down(statements.how())
+              : ClientLines.ended(statements.is(Kind.GOODBYE) ? "BYE" : "GONE", statements.how()));
     }
     return isEnding();
   }
 
   private boolean isEnding() {
-    return statements.is(Kind.GOODBYE) || statements.isFailure();
+    return statements.is(Kind.GOODBYE)
+        || statements.isFailure()
+        || statements.is(Kind.FAILED_CHECK);
   }
 
   private int silenceMillis() {
@@ -245,7 +251,9 @@ final class TcpBeater implements Beater {
     writtenNanos = nowNanos;
     known = true;
     statements.unreachable(false);
-    send(declaration.first(payload, silenceMillis()), nowNanos);
+    if (!statements.is(Kind.FAILED_CHECK)) {
+      send(declaration.first(payload, silenceMillis()), nowNanos);
+    }
     sendEnd(nowNanos);
   }
 

@@ -479,7 +479,9 @@ class TcpBeaterTest {
     assertThat(now - begun).isEqualTo(10 * SECOND);
     assertThat(statement.confirmed()).isCompletedWithValue(false);
     assertThat(drain()).contains("connect 1", "connect 0");
-    assertThat(recorder.drain()).filteredOn(told -> told.startsWith("unconfirmed")).hasSize(1);
+    assertThat(recorder.drain())
+        .filteredOn(told -> told.startsWith("unconfirmed"))
+        .hasSize(kind == Kind.FAILED_CHECK ? 0 : 1);
     assertThat(beater.isDone()).isEqualTo(statement.isLast());
   }
 

@@ -3,7 +3,11 @@ package io.phial.node;
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.config;
 import static io.phial.node.NodeFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -25,6 +29,26 @@ class FullNodeTest {
       until("all to be registered", () -> clients.registered() == CLIENTS);
     } finally {
       await(node.stop());
+    }
+  }
+
+  @Test
+  void shouldCountStartingProgramsTowardsTheLimit() throws Exception {
+    PhialNode node = new PhialNode(config("n1", Map.of("clients.max", "1")), "test");
+    await(node.start());
+    try {
+      until("the first to be listed", () -> starting(node, "a").equals("OK"));
+      assertThat(starting(node, "b")).startsWith("ERR node full");
+    } finally {
+      await(node.stop());
+    }
+  }
+
+  private static String starting(PhialNode node, String id) throws IOException {
+    try (Socket socket = new Socket(node.info().tcp().host(), node.info().tcp().port())) {
+      String line = "DOWN " + id + " interval=1s state=starting wait=1h reason=404\n";
+      socket.getOutputStream().write(line.getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
     }
   }
 }

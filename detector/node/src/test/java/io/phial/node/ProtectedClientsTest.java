@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.core.registry.Transport;
+import io.phial.core.wire.FailedCheck;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.cli.CommandLineFixture;
@@ -99,6 +100,19 @@ class ProtectedClientsTest {
       until("a rejection", () -> phial.status().problem().contains("untrusted certificate"));
     }
     assertThat(NodeFixture.told(node, "shop/misled")).isEmpty();
+  }
+
+  @Test
+  void shouldTakeAFailedCheckOnlyWithTheRightToBeat() throws Exception {
+    FailedCheck check = new FailedCheck(FailedCheck.State.FAILED, 0, "never came up: 404");
+    Phial.Builder agent = client("shop/broken", Transport.TCP, "localhost").manual();
+    Phial stranger = agent.tokenFile(write("other", token("bank/", HOUR_MILLIS))).connect();
+    assertThat(stranger.down(check)).isFalse();
+    assertThat(NodeFixture.told(node, "shop/broken")).isEmpty();
+    agent.tokenFile(write("own", token("shop/", HOUR_MILLIS)));
+    until("a confirmation", () -> agent.connect().down(check));
+    untilLast(node, "shop/broken", "DEAD");
+    assertThat(NodeFixture.told(node, "shop/broken")).containsExactly("UNKNOWN DEAD");
   }
 
   @Test

@@ -86,6 +86,13 @@ public final class Owner {
     Reply.@Nullable Refused register(
         ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos);
 
+    /** Runs a step that may list a client, or returns which quota forbids that. */
+    default Reply.@Nullable Refused withinQuotas(
+        String id, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
+      list.run();
+      return null;
+    }
+
     /** Returns the secret from which the tickets of datagrams are derived. */
     SessionMasterSecret secret();
 

@@ -20,6 +20,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
+import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.Tickets;
 import java.util.Objects;
 import java.util.Set;
@@ -107,9 +108,7 @@ final class ReportHandler {
     } else if (report instanceof Report.BrokerMessage message) {
       return onBrokerMessage(message, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.ProbeFailed probe) {
-      shard.onProbeFailed(probe.spec(), probe.cause(), nowNanos);
-      actions.onPayload(probe.spec().id(), "probe", new byte[0], nowNanos);
-      return Reply.APPLIED;
+      return onProbeFailed(probe, row, mayBeKnown, nowNanos);
     } else if (row == Shard.NONE) {
       // Without the record, "no such client" might be wrong, and the statement would be lost.
       return mayBeKnown && Owner.isStatement(report) ? Status.NOT_NOW : Status.UNKNOWN;
@@ -546,6 +545,31 @@ final class ReportHandler {
         && sameInterval
         && profiles.of(spec.profile()).equals(profiles.of(known.profile()))
         && spec.incarnation() <= known.incarnation();
+  }
+
+  private Reply onProbeFailed(
+      Report.ProbeFailed probe, int row, boolean mayBeKnown, long nowNanos) {
+    ClientSpec spec = probe.spec();
+    Runnable list = () -> shard.onProbeFailed(spec, probe.check(), nowNanos);
+    if (probe.check().state() == FailedCheck.State.PROBED) {
+      // The operator chose the targets of probes, so no quota applies.
+      list.run();
+      actions.onPayload(spec.id(), "probe", new byte[0], nowNanos);
+      return Reply.APPLIED;
+    }
+    if (precedence.statementAgeNanos(spec.id(), nowNanos) >= 0
+        && row != Shard.NONE
+        && spec.incarnation() < shard.spec(row).incarnation()) {
+      // The check is from before the run that has just ended.
+      return Reply.APPLIED;
+    }
+    Reply.Refused full =
+        actions.withinQuotas(spec.id(), probe.caller(), mayBeKnown, list, nowNanos);
+    if (full == null && row == Shard.NONE) {
+      // The next owner must judge the client even if its agent dies first.
+      changed.add(spec.id());
+    }
+    return full != null ? full : Reply.APPLIED;
   }
 
   private Reply onBrokerMessage(

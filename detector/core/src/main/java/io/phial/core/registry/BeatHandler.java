@@ -434,7 +434,7 @@ final class BeatHandler {
     }
     if (verdict == Verdict.UNKNOWN
         && RowFlags.evidence(records.flags(row)) == Evidence.REGISTERED) {
-      // Only failed probes came before, so this is the client's first beat.
+      // Only failed checks came before, so this is the client's first beat.
       String first = ClientReasonText.registered(before);
       judge.change(
           row, Verdict.ALIVE, Evidence.REGISTERED, first, clock.localNanos(), clock.nowNanos());

@@ -534,7 +534,7 @@ final class ClientJudge {
               + commonCause.reason(row);
       case DEAD ->
           isReported(row)
-              ? ClientReasonText.gone("")
+              ? probes.explain(row, ClientReasonText.gone(""))
               : probes.explain(row, sinceSuspected(flags, numbers))
                   + ceilingReason(row, Verdict.DEAD)
                   + sightReason(row);

@@ -1,17 +1,19 @@
 package io.phial.core.registry;
 
+import io.phial.core.wire.FailedCheck;
+import io.phial.core.wire.FailedCheck.State;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers why the latest probe of a client failed, for the reasons of its verdicts. Holds at most
- * one entry per probed client, and none for other clients.
+ * Remembers why the latest probe or agent's check of a client failed, for the reasons of its
+ * verdicts. Holds at most one entry per checked client, and none for other clients.
  */
 final class ProbeFailures {
   /** Applies while the client's last arrival is unchanged, so a beat need not remove it. */
-  private record Failure(String cause, long lastArrivalNanos, boolean neverAnswered) {}
+  private record Failure(FailedCheck check, long lastArrivalNanos, boolean neverAnswered) {}
 
   private final Map<String, Failure> byId = new HashMap<>();
   private final ClientTable clients;
@@ -22,10 +24,10 @@ final class ProbeFailures {
     this.lastArrivalNanos = lastArrivalNanos;
   }
 
-  void put(int row, String cause, boolean isNew) {
+  void put(int row, FailedCheck check, boolean isNew) {
     byId.put(
         clients.id(row),
-        new Failure(cause, lastArrivalNanos.applyAsLong(row), isNew || neverAnswered(row)));
+        new Failure(check, lastArrivalNanos.applyAsLong(row), isNew || neverAnswered(row)));
   }
 
   void remove(int row) {
@@ -39,15 +41,24 @@ final class ProbeFailures {
     return failure != null && failure.neverAnswered();
   }
 
-  /** Adds the cause of a failed probe, if there is one, to the reason of a verdict. */
+  /** Adds the cause of a failed check, if there is one, to the reason of a verdict. */
   String explain(int row, String reason) {
     Failure failure = current(row);
     if (failure == null) {
       return reason;
     }
-    return (failure.neverAnswered() ? VerdictChange.NEVER_ANSWERED : reason)
-        + "; last probe of "
-        + failure.cause();
+    String cause = failure.check().cause();
+    boolean never = failure.neverAnswered();
+    State state = failure.check().state();
+    if (state == State.PROBED) {
+      return (never ? VerdictChange.NEVER_ANSWERED : reason) + "; last probe of " + cause;
+    } else if (!never) {
+      return reason + "; last check: " + cause;
+    } else if (state == State.STARTING) {
+      boolean waits = RowFlags.verdict(clients.records().flags(row)) == Verdict.UNKNOWN;
+      return (waits ? "starting: " : "never came up: ") + cause;
+    }
+    return state == State.SILENT ? "its agent's check fails: " + cause : cause;
   }
 
   private @Nullable Failure current(int row) {

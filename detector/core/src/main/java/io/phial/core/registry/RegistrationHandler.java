@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import io.phial.core.wire.FailedCheck;
 import java.util.Objects;
 
 /** Adds clients to a shard, on registration or on takeover from a dead node. */
@@ -84,20 +85,53 @@ final class RegistrationHandler {
   }
 
   /** Implements {@link Shard#onProbeFailed} for a validated spec. */
-  void probeFailed(ClientSpec spec, String cause) {
+  void probeFailed(ClientSpec spec, FailedCheck check) {
     int known = clients.rowOf(spec.id());
     int row = known == NONE ? add(spec) : known;
     if (row == NONE) {
       return;
     }
-    if (known == NONE) {
-      start(row, spec);
-      judge.arm(row);
-    } else if (judge.verdict(row) == Verdict.DEAD) {
-      // A forgotten target would come back with its next probe and be declared DEAD again.
-      judge.retire(row, clock.localNanos() + spec.intervalNanos());
+    boolean isNextRun =
+        judge.verdict(row) == Verdict.LEFT
+            && spec.incarnation() != 0
+            && spec.incarnation() != clients.incarnation(row);
+    if (isNextRun) {
+      declareAgain(row, spec);
+      clients.set(row, RowFlags.CLOSED, false);
+      clients.set(row, RowFlags.UNHEARD, false);
     }
-    judge.probes().put(row, cause, known == NONE);
+    if (known == NONE || isNextRun) {
+      start(row, spec);
+      judge.model(row).shift(records.page(row), records.at(row), check.waitMillis() * 1_000_000L);
+      judge.arm(row);
+    }
+    // A record does not say that its client is still starting, so a new owner learns it here.
+    boolean isStillStarting =
+        check.state() == FailedCheck.State.STARTING
+            && judge.verdict(row) == Verdict.UNKNOWN
+            && spec.incarnation() == clients.incarnation(row);
+    judge.probes().put(row, check, known == NONE || isNextRun || isStillStarting);
+    if (isNextRun) {
+      change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));
+    }
+    conclude(row, spec, check);
+  }
+
+  /** The report may be late, so it ends neither an ALIVE client nor a later incarnation. */
+  private void conclude(int row, ClientSpec spec, FailedCheck check) {
+    Verdict verdict = judge.verdict(row);
+    boolean isOpen =
+        (verdict == Verdict.UNKNOWN || verdict == Verdict.SUSPECT)
+            && spec.incarnation() >= clients.incarnation(row);
+    if (verdict == Verdict.DEAD) {
+      // A forgotten client would come back with its next check and be declared DEAD again.
+      judge.retire(row, clock.localNanos() + spec.intervalNanos());
+    } else if (isOpen && check.state() == FailedCheck.State.FAILED) {
+      change(row, Verdict.DEAD, Evidence.REPORTED, check.cause());
+    } else if (isOpen && check.state() == FailedCheck.State.CANCELLED) {
+      declareAgain(row, spec);
+      change(row, Verdict.LEFT, Evidence.GOODBYE, check.cause());
+    }
   }
 
   private int add(ClientSpec spec) {

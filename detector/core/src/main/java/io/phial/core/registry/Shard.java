@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import io.phial.core.wire.FailedCheck;
 import java.util.Collection;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -117,11 +118,15 @@ public final class Shard {
     return registrations.restore(record, spreadNanos, nowEpochMillis);
   }
 
-  /** Records why a probe failed. A new client starts as UNKNOWN, and a DEAD one stays listed. */
-  public void onProbeFailed(ClientSpec spec, String cause, long nowNanos) {
+  /**
+   * Records why a check failed. A new client starts as UNKNOWN, and so does a new incarnation of a
+   * LEFT one. A DEAD client stays DEAD and listed. Only the first report sets the time for a start,
+   * so an agent that dies or restarts cannot put off the verdict.
+   */
+  public void onProbeFailed(ClientSpec spec, FailedCheck check, long nowNanos) {
     ClientTable.check(spec);
     clock.input(nowNanos);
-    registrations.probeFailed(spec, cause);
+    registrations.probeFailed(spec, check);
   }
 
   /** The row of an id, or {@link #NONE}. */

@@ -2,7 +2,7 @@ package io.phial.core.registry;
 
 /** The cluster's assessment of a client. */
 public enum Verdict {
-  /** The node cannot decide yet, for example after a takeover or while the MQTT broker is away. */
+  /** The node cannot decide yet, for example after a takeover or while the program is starting. */
   UNKNOWN,
   /** The client's beats arrive as expected. */
   ALIVE,
@@ -27,7 +27,7 @@ public enum Verdict {
       case ALIVE -> to != ALIVE;
       case SUSPECT -> to != SUSPECT;
       case DEAD -> to == ALIVE || to == LEFT;
-      case LEFT -> to == ALIVE;
+      case LEFT -> to == ALIVE || to == UNKNOWN;
     };
   }
 }

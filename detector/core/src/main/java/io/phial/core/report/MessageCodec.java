@@ -15,6 +15,7 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Message.Notice;
 import io.phial.core.report.Report.Closed;
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.OptionalFields;
 import java.nio.BufferOverflowException;
@@ -48,6 +49,7 @@ public final class MessageCodec {
   private static final int WILL = 14;
   private static final int BROKER_STATE = 15;
   private static final int HANDOVER = 16;
+  private static final int AGENT_CHECK_FAILED = 17;
 
   private static final int NAMED = 1;
   private static final int CONNECTED = 2;
@@ -58,6 +60,7 @@ public final class MessageCodec {
   private static final int FIRST_STATUS = 3;
   private static final List<Reply.Status> STATUSES = List.of(Reply.Status.values());
   private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
+  private static final List<FailedCheck.State> STATES = List.of(FailedCheck.State.values());
 
   private MessageCodec() {}
 
@@ -142,7 +145,15 @@ public final class MessageCodec {
     } else if (report instanceof Report.Failure failure) {
       writeString(failure.reason(), head(FAILURE, failure, out));
     } else if (report instanceof Report.ProbeFailed probe) {
-      writeString(probe.cause(), head(PROBE_FAILED, probe, out));
+      // A node that does not know an agent's report must skip it, not take it for a probe.
+      boolean isProbe = probe.check().state() == FailedCheck.State.PROBED;
+      head(isProbe ? PROBE_FAILED : AGENT_CHECK_FAILED, probe, out);
+      if (!isProbe) {
+        write(probe.caller(), out);
+        writeNumber(STATES.indexOf(probe.check().state()), out);
+        writeNumber(probe.check().waitMillis(), out);
+      }
+      writeString(probe.check().cause(), out);
     } else if (report instanceof Report.BrokerMessage message) {
       write(message.mayRegister(), head(BROKER_MESSAGE, message, out));
     } else if (report instanceof Report.Will will) {
@@ -182,12 +193,19 @@ public final class MessageCodec {
       case GOODBYE -> new Report.Goodbye(sender(in), readString(in));
       case FAILURE -> new Report.Failure(sender(in), readString(in));
       case PROBE_FAILED -> new Report.ProbeFailed(ClientSpecCodec.read(in), readString(in));
+      case AGENT_CHECK_FAILED ->
+          new Report.ProbeFailed(ClientSpecCodec.read(in), caller(in), check(in));
       case BROKER_MESSAGE -> new Report.BrokerMessage(ClientSpecCodec.read(in), readByte(in) != 0);
       case WILL -> new Report.Will(sender(in), readByte(in) != 0);
       case BROKER_STATE -> new Report.BrokerState(readByte(in) != 0, readLong(in));
       case HANDOVER -> new Report.Handover(readNumber(in, Long.MAX_VALUE));
       default -> throw unknown("report");
     };
+  }
+
+  private static FailedCheck check(ByteBuffer in) throws MalformedFrameException {
+    FailedCheck.State state = STATES.get((int) readNumber(in, STATES.size() - 1));
+    return new FailedCheck(state, millis(in), readString(in));
   }
 
   private static Report open(ByteBuffer in) throws MalformedFrameException {

@@ -1,6 +1,7 @@
 package io.phial.core.report;
 
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.wire.FailedCheck;
 
 /**
  * One piece of evidence for a client's owner. Every protocol produces these and nothing else.
@@ -137,8 +138,19 @@ public sealed interface Report {
   /** The client or its agent says that the program has failed. The reason may be empty. */
   record Failure(Sender from, String reason) implements Report {}
 
-  /** A probe failed. Lists the client if it is new. */
-  record ProbeFailed(ClientSpec spec, String cause) implements Declaring {}
+  /** A node's probe or an agent's check failed. Lists the client if it is new. Not a beat. */
+  record ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check) implements Declaring {
+    /** A node's own probe failed. */
+    public ProbeFailed(ClientSpec spec, String cause) {
+      this(spec, Caller.UNKNOWN, new FailedCheck(FailedCheck.State.PROBED, 0, cause));
+    }
+
+    /** The next check repeats it. */
+    @Override
+    public boolean isKept() {
+      return false;
+    }
+  }
 
   /**
    * A client published a message at the MQTT broker.

@@ -2,7 +2,10 @@ package io.phial.core.wire;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Parses the plain TCP protocol from arbitrarily chunked input. Buffers at most {@value
@@ -22,6 +25,10 @@ public final class LineParser {
 
   /** Maximum length of the reason after {@code GONE}: {@value}. */
   public static final int GONE_CHARACTERS_MAX = 100;
+
+  private static final Pattern DOWN =
+      Pattern.compile(
+          "DOWN (.+?) state=(starting|silent|failed|cancelled)(?: wait=(\\S+))? reason=([ -~]{1,100})");
 
   private static final byte[] BEAT = "HEARTBEAT".getBytes(StandardCharsets.US_ASCII);
 
@@ -181,6 +188,8 @@ public final class LineParser {
       endWithReason("GONE", text, sink, sink::onGone);
     } else if (text.startsWith("BYE ")) {
       endWithReason("BYE", text, sink, sink::onGoodbye);
+    } else if (text.startsWith("DOWN ")) {
+      down(text, sink);
     } else if (text.regionMatches(true, 0, "Host:", 0, 5)) {
       // Any web page can make a browser post lines to this port. Browsers send this header first.
       errors = errorsMax - 1;
@@ -218,6 +227,25 @@ public final class LineParser {
     String words = text.strip();
     words = words.substring(0, Math.min(words.length(), GONE_CHARACTERS_MAX));
     return words.replaceAll("\\s", " ").replaceAll("[^ -~]", "?").strip();
+  }
+
+  private void down(String text, LineParserListener sink) {
+    Matcher parts = DOWN.matcher(text);
+    BeatLine line = parts.matches() ? BeatLine.parse(parts.group(1)).line() : null;
+    long waitMillis = line == null || parts.group(3) == null ? 0 : BeatLine.millis(parts.group(3));
+    if (line == null
+        || line.id().isEmpty()
+        || line.usage().graceMillis() > 0
+        || line.intervalMillis() == 0
+        || !ClientIds.isInterval(line.intervalMillis())
+        || waitMillis < 0
+        || waitMillis > BeatCodec.SILENCE_MILLIS_MAX) {
+      fail("expected DOWN id interval=TIME state=STATE [wait=TIME] reason=TEXT", false, sink);
+    } else {
+      ended = true;
+      var state = FailedCheck.State.valueOf(parts.group(2).toUpperCase(Locale.ROOT));
+      sink.onDown(line, new FailedCheck(state, (int) waitMillis, parts.group(4)));
+    }
   }
 
   private void endWithReason(

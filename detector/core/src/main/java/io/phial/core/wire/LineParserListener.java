@@ -40,6 +40,9 @@ public interface LineParserListener {
    */
   void onGone(String how);
 
+  /** Handles {@code DOWN}, an agent's report that its program fails its check. Ends the stream. */
+  default void onDown(BeatLine client, FailedCheck check) {}
+
   /**
    * Handles an invalid line. Reply with {@code ERR}, a space, the reason and a newline.
    *

@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.wire.FailedCheck;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -46,7 +47,7 @@ class ProbeFailuresTest {
   }
 
   private void fail() {
-    shard.onProbeFailed(DB, "db:1: refused", now);
+    shard.onProbeFailed(DB, new FailedCheck(FailedCheck.State.PROBED, 0, "db:1: refused"), now);
     pass(SECOND);
   }
 

@@ -7,6 +7,7 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply.Status;
+import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.OptionalFields;
 import io.phial.testkit.Fuzz;
@@ -15,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
@@ -92,6 +94,15 @@ class MessageCodecTest {
       assertThat(read(all)).usingRecursiveComparison().withStrictTypeChecking().isEqualTo(message);
     }
     assertThat(all.hasRemaining()).isFalse();
+  }
+
+  @Test
+  void shouldCarryTheFailedCheckOfAnAgent() throws Exception {
+    for (FailedCheck.State state : EnumSet.complementOf(EnumSet.of(FailedCheck.State.PROBED))) {
+      Report report = new Report.ProbeFailed(SPEC, CALLER, new FailedCheck(state, 9, "404"));
+      Message message = new Delivery("n1", 1, report, -2, 3);
+      assertThat(read(ByteBuffer.wrap(encode(message)))).isEqualTo(message);
+    }
   }
 
   @Test

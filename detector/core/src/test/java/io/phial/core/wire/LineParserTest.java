@@ -65,6 +65,11 @@ class LineParserTest {
     }
 
     @Override
+    public void onDown(BeatLine client, FailedCheck check) {
+      calls.add("down " + client.id() + " " + check.encode());
+    }
+
+    @Override
     public void onError(String reason, boolean oversized) {
       calls.add(oversized ? "oversized" : "error");
       answers.append("ERR ").append(reason).append('\n');
@@ -80,6 +85,27 @@ class LineParserTest {
             .getBytes(StandardCharsets.US_ASCII);
     assertThat(parser.accept(bytes, 0, bytes.length, recorder)).isFalse();
     assertThat(recorder.calls).containsExactly("HEARTBEAT a payload=ok", "gone process 7 exited");
+  }
+
+  @Test
+  void shouldEndWithTheFirstValidFailedCheck() {
+    Recorder recorder = new Recorder();
+    byte[] bytes =
+        """
+        DOWN interval=1s state=failed reason=no id
+        DOWN a state=failed reason=no interval
+        DOWN a interval=1s grace=1s state=failed reason=a job
+        DOWN a interval=1s state=probed reason=only nodes probe
+        DOWN a interval=1s state=starting wait=2d reason=too long
+        DOWN a interval=1s state=starting wait=soon reason=no time
+        DOWN a interval=1s later=1 state=starting wait=2s reason=x state=failed reason=y
+        HEARTBEAT
+        """
+            .getBytes(StandardCharsets.US_ASCII);
+    assertThat(new LineParser(8).accept(bytes, 0, bytes.length, recorder)).isFalse();
+    assertThat(recorder.calls)
+        .hasSize(7)
+        .containsOnly("error", "down a state=starting wait=2000ms reason=x state=failed reason=y");
   }
 
   @Test

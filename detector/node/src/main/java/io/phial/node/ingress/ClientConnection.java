@@ -9,6 +9,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
+import io.phial.core.wire.FailedCheck;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import java.util.function.Function;
@@ -113,6 +114,18 @@ public abstract class ClientConnection extends NettyConnection
   /** Reports a goodbye or a failure, which the protocol will acknowledge. */
   protected final void reportLast(Function<Sender, Report> report) {
     HeldOutput.await(this, release(report), /* isGoodbye= */ true);
+  }
+
+  /** Reports a failed check, for which the connection need not stand for a client. */
+  protected final void reportDown(
+      ReportSink sink, ClientProfiles profiles, ClientSpec spec, FailedCheck check) {
+    Refused tooLong = profiles.refuseConnection(spec);
+    if (tooLong != null) {
+      refuse(tooLong);
+    } else {
+      Future<Reply> reply = sink.request(new Report.ProbeFailed(spec, caller(), check));
+      HeldOutput.await(this, reply, /* isGoodbye= */ false);
+    }
   }
 
   /** Sends the client's last report, if there is a client. Holds no output. */

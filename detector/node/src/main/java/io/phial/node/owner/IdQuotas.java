@@ -142,19 +142,25 @@ final class IdQuotas {
      */
     @Nullable Refused register(
         Shard shard, ClientSpec spec, Caller caller, boolean returning, long nowNanos) {
-      if (shard.rowOf(spec.id()) == Shard.NONE) {
+      return list(shard, spec.id(), caller, returning, () -> shard.register(spec, nowNanos));
+    }
+
+    /** As {@link #register}, for any step that adds the client if it is new. */
+    @Nullable Refused list(Shard shard, String id, Caller caller, boolean returning, Runnable add) {
+      if (shard.rowOf(id) == Shard.NONE) {
         int tag =
             counter(caller.subjectHash())
                 | (counter(network(caller)) << BITS)
                 | (returning ? TAKEN_OVER : 0);
-        Refused refusal = refusal(spec.id(), tag);
+        Refused refusal = refusal(id, tag);
         if (refusal != null) {
           return refusal;
         }
         nextTag = tag;
       }
       try {
-        return shard.register(spec, nowNanos) == Shard.NONE ? NODE_FULL : null;
+        add.run();
+        return shard.rowOf(id) == Shard.NONE ? NODE_FULL : null;
       } finally {
         nextTag = TAKEN_OVER;
       }

@@ -115,6 +115,13 @@ final class ShardHost implements Owner.Actions {
   }
 
   @Override
+  public Reply.@Nullable Refused withinQuotas(
+      String id, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
+    Reply.Refused full = quotas.list(loop.shard(), id, caller, mayBeKnown, list);
+    return full == null ? null : quotas.report(full, id, caller, nowNanos);
+  }
+
+  @Override
   public Reply.@Nullable Refused admit(String id) {
     return admission.refuseDatagrams(id);
   }

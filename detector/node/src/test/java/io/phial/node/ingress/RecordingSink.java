@@ -143,7 +143,7 @@ public final class RecordingSink implements ReportSink {
     } else if (report instanceof Report.Failure failure) {
       calls.add("gone " + who + " " + failure.reason());
     } else if (report instanceof Report.ProbeFailed failed) {
-      calls.add(who + failed.cause().substring(failed.cause().indexOf(": ")));
+      calls.add(who + failed.check().cause().substring(failed.check().cause().indexOf(": ")));
     }
   }
 

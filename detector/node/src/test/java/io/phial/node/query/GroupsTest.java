@@ -10,6 +10,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
+import io.phial.core.wire.FailedCheck;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
@@ -104,7 +105,11 @@ class GroupsTest {
     restore("shop/webhook/1", Verdict.DEAD);
     restore("shop/web/1", Verdict.ALIVE);
     restore("shop/web/2", Verdict.LEFT);
-    shard("shop/web/3").onProbeFailed(spec("shop/web/3"), "refused", System.nanoTime());
+    shard("shop/web/3")
+        .onProbeFailed(
+            spec("shop/web/3"),
+            new FailedCheck(FailedCheck.State.STARTING, 0, "refused"),
+            System.nanoTime());
 
     GroupsAnswer shop = groups("shop/", 9, "*");
 

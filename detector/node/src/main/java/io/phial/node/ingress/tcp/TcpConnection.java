@@ -10,12 +10,14 @@ import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.report.Sender;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.IntervalLine;
 import io.phial.core.wire.LineParser;
 import io.phial.core.wire.LineParserListener;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.ClientConnection;
+import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.ConnectionTimingWheel;
 import io.phial.node.ingress.Denial;
 import io.phial.node.ingress.IngressCounters;
@@ -469,6 +471,20 @@ final class TcpConnection extends ClientConnection
   public void onGone(String reason) {
     counters().gone.increment();
     finish(from -> new Report.Failure(from, reason));
+  }
+
+  @Override
+  public void onDown(BeatLine line, FailedCheck check) {
+    beaten = false;
+    if (spec != null) {
+      onError("DOWN needs a connection of its own", false);
+    } else if (!ended && chargeMessage() && mayRegister(line.id())) {
+      ClientProfiles profiles = ingress.profiles();
+      ClientSpec client = DeclaredParameters.spec(line.id(), line, null, line.usage(), profiles);
+      writeAnswer();
+      reportDown(ingress.sink(), profiles, client, check);
+      say("OK\n");
+    }
   }
 
   private void finish(Function<Sender, Report> last) {
