@@ -35,6 +35,14 @@ groups:
           summary: Node {{ $labels.instance }} cannot judge other nodes.
           description: It keeps pausing or hears no peers. Check its CPU limit and its gossip port.
 
+      - alert: PhialGroupBelowMinimum
+        expr: max by (job, namespace, group) (phial_group_spare_members{job="phial"}) < 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Group {{ $labels.group }} has fewer live members than its minimum.
+          description: Run `phial expect` to see the counts.
+
       - alert: PhialNodeMisconfigured
         expr: phial_cluster_problems_active{job="phial"} > 0
         for: 2m

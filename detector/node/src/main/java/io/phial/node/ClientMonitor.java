@@ -5,6 +5,7 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.api.ExpectationsApi;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventLogService;
 import io.phial.node.events.StatusFeed;
@@ -13,6 +14,7 @@ import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.owner.ArrivalRecorder;
+import io.phial.node.owner.Expectations;
 import io.phial.node.owner.RecordCheckpointer;
 import io.phial.node.owner.SavedNodeState;
 import io.phial.node.owner.ShardLoop;
@@ -21,6 +23,7 @@ import io.phial.node.owner.Shards;
 import io.phial.node.owner.WarmRestart;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
+import io.phial.node.query.ExpectationCounts;
 import io.phial.node.routing.Routing;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.ClusterStore;
@@ -59,6 +62,8 @@ final class ClientMonitor {
   private final RecordCheckpointer checkpoint;
   private final WarmRestart warm;
   private final ClusterQueries queries;
+  private final Expectations expectations;
+  private final ExpectationCounts expectationCounts;
   private volatile @Nullable ArrivalRecorder recorder;
 
   /** Creates the monitor without starting it. */
@@ -93,6 +98,12 @@ final class ClientMonitor {
             gossip,
             warm::memory,
             this::problems);
+    expectations = new Expectations(vertx, config, shards, cluster, warm);
+    expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
+  }
+
+  ExpectationsApi expectationsApi() {
+    return new ExpectationsApi(expectations, expectationCounts::get, queries, routing);
   }
 
   /** Returns the way of reports to their owners. */
@@ -104,6 +115,11 @@ final class ClientMonitor {
     List<String> problems = new ArrayList<>(gossip.problems());
     problems.addAll(routing.problems());
     problems.addAll(warm.problems());
+    problems.addAll(expectations.problems());
+    if (shards.hasEvictedJob()) {
+      problems.add(
+          "this node was full and dropped DEAD jobs early; its log names them, and clients.max sets the limit");
+    }
     if (shards.isStoreAway()) {
       problems.add(
           (store.members() == 1 ? "node.data-dir" : "the store")
@@ -141,6 +157,7 @@ final class ClientMonitor {
   Future<Void> start() {
     routing.start();
     queries.serve();
+    expectationCounts.start(vertx);
 
     bus.listen(RESTORED, from -> routing.reload());
     pauseJudging(true);
@@ -148,6 +165,7 @@ final class ClientMonitor {
       shards.command((shard, now) -> shard.shard().broker().enable(now));
     }
     return warm.load()
+        .compose(loaded -> expectations.start())
         .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
         .compose(deployed -> startRecording());
   }
@@ -184,6 +202,7 @@ final class ClientMonitor {
       bus.publish(RESTORED, Buffer.buffer(config.node().id()));
     }
 
+    expectations.sync();
     secrets().watch(vertx, config.gossip().keysReload(), meters);
     checkpoint.start(vertx, config.cluster().checkpoint());
     warm.start(config.cluster().checkpoint().toMillis());
@@ -247,7 +266,7 @@ final class ClientMonitor {
 
     @Override
     public Future<Void> save(ClientRecord record, boolean isStatement) {
-      if (record.isOver()) {
+      if (record.isOver() && !expectations.isExpectedClient(record.spec().id())) {
         store.retireRecords(List.of(record));
       } else {
         store.putRecords(List.of(record));

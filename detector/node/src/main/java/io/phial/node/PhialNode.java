@@ -99,6 +99,7 @@ public final class PhialNode implements NodeHandle {
     ingresses.attachTo(api);
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise);
     api.admin(admin);
+    api.expectations(clients.expectationsApi());
   }
 
   @Override

@@ -91,6 +91,7 @@ class MetricsReferenceTest {
         assertThat(body).isNotEmpty();
       }
       get(node, "/v1/nodes");
+      get(node, "/v1/expectations");
       return get(node, "/metrics").body();
     } finally {
       await(node.stop());
@@ -105,6 +106,7 @@ class MetricsReferenceTest {
     settings.put("health.port", Integer.toString(freePort()));
     settings.put("node.data-dir", directory.toString());
     settings.put("mqtt.broker.url", "mqtt://127.0.0.1:1");
+    settings.put("expect.ids", "shop/web min=2");
     settings.put("probe.targets", "db tcp://127.0.0.1:1");
     settings.put("webhooks.urls", "http://127.0.0.1:1/");
     Path secret = Files.writeString(directory.resolve("secret"), "ab".repeat(16));

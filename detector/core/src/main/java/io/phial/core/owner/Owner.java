@@ -13,6 +13,7 @@ import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.SharedCapacity;
 import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
+import io.phial.core.registry.VerdictSink;
 import io.phial.core.report.Caller;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.core.report.Message;
@@ -28,6 +29,7 @@ import io.phial.core.wire.Tickets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -120,6 +122,9 @@ public final class Owner {
     /** A sender without a connection is about to register or beat. */
     default void onConnectionlessSender(ClientSpec spec, Caller sender, long nowNanos) {}
 
+    /** A full shard has dropped a DEAD job before its time. */
+    default void onJobEvicted(String id) {}
+
     /** A record was read. Its client is listed, either from it or from before. */
     default void onRestored(ClientRecord record) {}
   }
@@ -154,6 +159,11 @@ public final class Owner {
   private final int[] batchRows = new int[BEATS_PER_BATCH];
   private final int[] batchSessions = new int[BEATS_PER_BATCH];
   private final int[] batchSequences = new int[BEATS_PER_BATCH];
+
+  /** Since when this owner has missed each expected client. */
+  private final Map<String, Long> missingSinceNanos = new HashMap<>();
+
+  private Set<String> expected = Set.of();
   private boolean isShared;
   private boolean isLoading = true;
   private boolean isImpaired;
@@ -173,7 +183,19 @@ public final class Owner {
       long nowNanos) {
     this.selfId = selfId;
     this.actions = actions;
-    this.shard = new Shard(options, capacity, (row, change) -> verdicts.add(change), nowNanos);
+    VerdictSink sink =
+        new VerdictSink() {
+          @Override
+          public void onVerdict(int row, VerdictChange change) {
+            verdicts.add(change);
+          }
+
+          @Override
+          public void onJobEvicted(String id) {
+            actions.onJobEvicted(id);
+          }
+        };
+    this.shard = new Shard(options, capacity, sink, nowNanos);
     this.reports =
         new ReportHandler(shard, options.allProfiles(), random, precedence, changed, actions);
     this.markChanged = row -> changed.add(shard.id(row));
@@ -351,6 +373,34 @@ public final class Owner {
   public void impaired(boolean value, long nowNanos) {
     isImpaired = value;
     shard.impaired(value, nowNanos);
+  }
+
+  /**
+   * Sets the clients that must exist, and declares DEAD those that have not come. Call it about
+   * once a second. The wait for a client starts again when its slot moves or this node distrusts
+   * itself.
+   *
+   * @param ids valid ids that belong to this shard, whichever node owns them; immutable
+   */
+  public void expect(Set<String> ids, long waitNanos, long nowNanos) {
+    // The record of a DEAD or LEFT client expires only while the client is not expected.
+    ids.stream().filter(id -> !expected.contains(id)).forEach(changed::add);
+    expected.stream().filter(id -> !ids.contains(id)).forEach(changed::add);
+    expected = ids;
+    shard.keepListed(ids);
+    missingSinceNanos.keySet().retainAll(ids);
+    for (String id : ids) {
+      if (isImpaired
+          || slots[Slots.slotOf(id)] != SlotState.OWNED
+          || shard.rowOf(id) != Shard.NONE) {
+        missingSinceNanos.remove(id);
+      } else if (nowNanos - missingSinceNanos.computeIfAbsent(id, absent -> nowNanos) >= waitNanos
+          && !shard.isSettling()
+          && !isFenced(nowNanos)) {
+        shard.onMissing(id, nowNanos);
+      }
+    }
+    saveChanges(nowNanos);
   }
 
   /** The store has the record that was saved with this number. */

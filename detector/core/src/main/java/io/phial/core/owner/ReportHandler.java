@@ -540,6 +540,7 @@ final class ReportHandler {
     boolean sameGrace =
         spec.graceNanos() == known.graceNanos() || (!spec.isJob() && spec.intervalNanos() == 0);
     return shard.verdict(row) != Verdict.LEFT
+        && !shard.hasNeverCome(row)
         && (holder(row) != null || known.transport() == Transport.UDP)
         && sameGrace
         && sameInterval

@@ -432,10 +432,8 @@ final class BeatHandler {
       judge.arm(row);
       return;
     }
-    if (verdict == Verdict.UNKNOWN
-        && RowFlags.evidence(records.flags(row)) == Evidence.REGISTERED) {
-      // Only failed checks came before, so this is the client's first beat.
-      String first = ClientReasonText.registered(before);
+    if (judge.isUnproven(row)) {
+      String first = ClientReasonText.registered(judge.numbers(row, clock.localNanos()));
       judge.change(
           row, Verdict.ALIVE, Evidence.REGISTERED, first, clock.localNanos(), clock.nowNanos());
       return;

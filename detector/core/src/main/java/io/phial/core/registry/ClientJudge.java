@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import java.util.Set;
 
 /**
  * Decides a shard's verdicts: their deadlines, allowed transitions and reasons. All times use the
@@ -9,6 +10,12 @@ import io.phial.core.phi.ArrivalModel;
 final class ClientJudge {
   /** Ticks between rechecks of a due row while verdicts are suspended. */
   private static final int HELD_TICKS = 16;
+
+  /** Time between checks whether a DEAD or LEFT client is still expected. */
+  private static final long EXPECTED_NANOS = 60_000_000_000L;
+
+  /** A full shard looks at this many DEAD and LEFT rows before it drops a job. */
+  private static final int EVICTION_LOOKS = 64;
 
   /** Multiplies the reconnect grace period when many clients disconnect together. */
   private static final int CROWD_GRACES = 4;
@@ -29,6 +36,7 @@ final class ClientJudge {
   private final ClientTraces traces;
   private final RowMarks marks = new RowMarks();
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
+  private Set<String> expected = Set.of();
   private boolean impaired;
   private long holdNanos;
 
@@ -226,9 +234,46 @@ final class ClientJudge {
     }
   }
 
-  /** The oldest DEAD or LEFT row, or {@link ClientTable#NONE}. */
-  int oldestRetired() {
-    return retired.oldest();
+  /**
+   * Chooses the DEAD or LEFT row that a full shard drops, or returns {@link ClientTable#NONE}. It
+   * prefers old rows, takes a DEAD job only if it finds nothing else, and spares expected clients.
+   */
+  int chooseEvicted() {
+    int job = ClientTable.NONE;
+    for (int i = Math.min(EVICTION_LOOKS, count(Verdict.DEAD) + count(Verdict.LEFT)); i > 0; i--) {
+      int row = retired.oldest();
+      if (!isExpected(row)) {
+        if (!isJob(row) || verdict(row) == Verdict.LEFT || clients.is(row, RowFlags.ANONYMOUS)) {
+          return row;
+        }
+        job = job == ClientTable.NONE ? row : job;
+      }
+      retired.remove(row);
+      retired.add(row);
+    }
+    if (job != ClientTable.NONE) {
+      sink.onJobEvicted(clients.id(job));
+    }
+    return job;
+  }
+
+  void keepListed(Set<String> ids) {
+    expected = ids;
+  }
+
+  private boolean isExpected(int row) {
+    return !expected.isEmpty() && expected.contains(clients.id(row));
+  }
+
+  /** Whether the row only stands for an expected client. */
+  boolean hasNeverCome(int row) {
+    return verdict(row) == Verdict.DEAD && isUnproven(row);
+  }
+
+  /** Whether the client is listed, but has given no sign of life yet. */
+  boolean isUnproven(int row) {
+    return verdict(row) != Verdict.ALIVE
+        && RowFlags.evidence(records.flags(row)) == Evidence.REGISTERED;
   }
 
   /** Gives a row its previous verdict after a takeover. */
@@ -255,7 +300,10 @@ final class ClientJudge {
   /** Handles an expired deadline. Returns true if the caller should free the row. */
   boolean onDue(int row, long localNanos, long nowNanos) {
     Verdict verdict = verdict(row);
-    if (verdict.isOver()) {
+    if (verdict.isOver() && isExpected(row)) {
+      recheck(row, EXPECTED_NANOS);
+      return false;
+    } else if (verdict.isOver()) {
       return true;
     }
     boolean closed = clients.is(row, RowFlags.CLOSED);
@@ -515,6 +563,9 @@ final class ClientJudge {
 
   /** Returns the reason for the current verdict. */
   String explain(int row, ClientReasonText.Numbers numbers) {
+    if (hasNeverCome(row)) {
+      return probes.explain(row, ClientReasonText.neverCame());
+    }
     int flags = records.flags(row);
     return switch (RowFlags.verdict(flags)) {
       case UNKNOWN ->

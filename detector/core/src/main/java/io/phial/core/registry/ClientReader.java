@@ -83,7 +83,7 @@ final class ClientReader {
             row, declared ? model.intervalNanos(page, at) : clients.jobs().intervalNanos(row)),
         home,
         judge.verdict(row),
-        nowEpochMillis - silence / 1_000_000,
+        judge.hasNeverCome(row) ? 0 : nowEpochMillis - silence / 1_000_000,
         known ? model.exported(page, at) : new byte[0],
         quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0,
         records.sequence(row),

@@ -118,6 +118,10 @@ final class ClientReasonText {
         : "no message since the MQTT broker was away";
   }
 
+  static String neverCame() {
+    return "is expected, but no beat has arrived";
+  }
+
   static String goodbye() {
     return "said goodbye";
   }

@@ -9,7 +9,8 @@ import java.util.List;
  * @param spec what the client declared
  * @param home the id of the node that judged it
  * @param verdict the last published verdict
- * @param lastSeenEpochMillis time of the last beat before this record was written
+ * @param lastSeenEpochMillis time of the last beat before this record was written; 0 for an
+ *     expected client that never came
  * @param estimator the exported arrival estimate, at most 40 bytes; empty when there is none
  * @param quietUntilEpochMillis end of the announced silence, or 0 if there is none
  * @param sequence the last sequence number in the client's session, 1 to 65535; 0 if unknown

@@ -38,6 +38,13 @@ public record ClientSpec(
   /** The longest interval and the longest grace of a job: 31 days. */
   public static final long JOB_NANOS_MAX = 31 * 86_400_000_000_000L;
 
+  private static final long DEAD_JOB_NANOS_MIN = 30 * 86_400_000_000_000L;
+
+  /** Returns the spec of a client of which only the id is known. */
+  public static ClientSpec of(String id) {
+    return new ClientSpec(id, 0, 0, Transport.UDP, 0, false);
+  }
+
   /** A client that is not a job. */
   public ClientSpec(
       String id,
@@ -166,9 +173,10 @@ public record ClientSpec(
     return Math.max(1_000_000_000L, intervalNanos / 2);
   }
 
-  /** Returns how long this client stays listed. A DEAD job stays for at least two more runs. */
+  /** Returns how long this client stays listed. A DEAD job stays for 30 days, or two more runs. */
   public long retentionNanos(Verdict verdict, long usualNanos) {
     boolean stays = isJob() && !anonymous && verdict == Verdict.DEAD;
-    return stays ? Math.max(usualNanos, 2 * (intervalNanos + graceNanos)) : usualNanos;
+    long nanos = Math.max(DEAD_JOB_NANOS_MIN, 2 * (intervalNanos + graceNanos));
+    return stays ? Math.max(usualNanos, nanos) : usualNanos;
   }
 }

@@ -2,7 +2,7 @@ package io.phial.core.registry;
 
 /** The kind of evidence behind a verdict. */
 public enum Evidence {
-  /** The client registered or sent its first beat. */
+  /** The client registered or sent its first beat. For DEAD: it is expected, but never came. */
   REGISTERED,
   /** A beat arrived. */
   BEAT,

@@ -134,15 +134,24 @@ final class RegistrationHandler {
     }
   }
 
+  /** Implements {@link Shard#onMissing}. */
+  void missing(ClientSpec spec) {
+    int row = clients.rowOf(spec.id()) == NONE ? add(spec) : NONE;
+    if (row != NONE) {
+      start(row, spec);
+      change(row, Verdict.DEAD, Evidence.REGISTERED, ClientReasonText.neverCame());
+    }
+  }
+
   private int add(ClientSpec spec) {
     int row = clients.add(spec);
-    int oldest = row == NONE ? judge.oldestRetired() : NONE;
+    int oldest = row == NONE ? judge.chooseEvicted() : NONE;
     // Repeats only if another shard claims the freed capacity first.
     while (oldest != NONE) {
       judge.freed(oldest);
       clients.remove(oldest);
       row = clients.add(spec);
-      oldest = row == NONE ? judge.oldestRetired() : NONE;
+      oldest = row == NONE ? judge.chooseEvicted() : NONE;
     }
     if (row == NONE) {
       refused++;

@@ -3,6 +3,7 @@ package io.phial.core.registry;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.FailedCheck;
 import java.util.Collection;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -111,7 +112,7 @@ public final class Shard {
     clock.input(nowNanos);
     int row = record.spec().isJob() ? rowOf(record.spec().id()) : NONE;
     if (row != NONE
-        && judge.isJob(row)
+        && (judge.isJob(row) || judge.hasNeverCome(row))
         && record.supersedes(record(row, "", nowNanos, nowEpochMillis))) {
       registrations.catchUp(row, record, nowEpochMillis);
     }
@@ -127,6 +128,24 @@ public final class Shard {
     ClientTable.check(spec);
     clock.input(nowNanos);
     registrations.probeFailed(spec, check);
+  }
+
+  /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
+  public void keepListed(Set<String> ids) {
+    judge.keepListed(ids);
+  }
+
+  /** Lists an expected client as DEAD, unless it is listed already or the shard is full. */
+  public void onMissing(String id, long nowNanos) {
+    ClientSpec spec = ClientSpec.of(id);
+    ClientTable.check(spec);
+    clock.input(nowNanos);
+    registrations.missing(spec);
+  }
+
+  /** Returns whether only {@link #onMissing} has listed this client. */
+  public boolean hasNeverCome(int row) {
+    return judge.hasNeverCome(row);
   }
 
   /** The row of an id, or {@link #NONE}. */

@@ -9,4 +9,7 @@ public interface VerdictSink {
    * @param row the client's row, valid only during this call
    */
   void onVerdict(int row, VerdictChange change);
+
+  /** Reports a DEAD job that a full shard drops before its time. */
+  default void onJobEvicted(String id) {}
 }

@@ -128,7 +128,7 @@ public final class AdminApi {
     return new EffectiveSetting(setting.name(), isHidden ? Secret.MASK : value, setting.source());
   }
 
-  private static void audit(HttpServerRequest request, Rights rights, String action) {
+  static void audit(HttpServerRequest request, Rights rights, String action) {
     AUDIT
         .atInfo()
         .addKeyValue("subject", ClientIds.printable(rights.subject()))

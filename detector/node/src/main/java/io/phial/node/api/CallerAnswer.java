@@ -10,6 +10,7 @@ record CallerAnswer(
     String subject,
     List<String> beat,
     List<String> read,
+    List<String> expect,
     boolean admin,
     @Nullable Long expiresAt) {
   static CallerAnswer of(boolean open, Rights rights) {
@@ -19,6 +20,7 @@ record CallerAnswer(
         rights.subject(),
         rights.beat(),
         rights.read(),
+        rights.expect(),
         rights.admin(),
         expiry == Long.MAX_VALUE ? null : expiry);
   }

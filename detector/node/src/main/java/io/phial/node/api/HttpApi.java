@@ -26,6 +26,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,8 @@ public final class HttpApi {
   private final HttpRoutes routes;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
   private final FairShares<HttpServerRequest> lists = new FairShares<>();
+  private Function<Rights, Future<ExpectationsAnswer>> expected =
+      rights -> Future.succeededFuture(new ExpectationsAnswer(false, List.of()));
   private volatile int port;
   private volatile int tlsPort;
   private @Nullable Context context;
@@ -124,6 +127,12 @@ public final class HttpApi {
   /** Serves the endpoints for administrators too. Call before starting. */
   public void admin(AdminApi admin) {
     admin.addTo(routes, answers);
+  }
+
+  /** Serves expectations too. Call before starting. */
+  public void expectations(ExpectationsApi api) {
+    api.addTo(routes, answers);
+    expected = api::readableBy;
   }
 
   /** Registers datagram clients too. Call before starting. */
@@ -260,9 +269,10 @@ public final class HttpApi {
   }
 
   private void summary(HttpServerRequest request, Rights rights) {
+    Future<ExpectationsAnswer> expectations = expected.apply(rights);
     answers.later(
         request,
-        queries.summary(rights),
+        queries.summary(rights).compose(summary -> expectations.map(summary::with)),
         found ->
             answers.json(request, 200, request.isSSL() ? found.withUrls(this::secureUrl) : found));
   }

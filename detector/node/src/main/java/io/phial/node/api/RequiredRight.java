@@ -16,6 +16,7 @@ enum RequiredRight {
   BEAT,
   READ,
   READ_ALL,
+  EXPECT,
   ADMIN;
 
   /** Throws if the operation declares nothing, so that no endpoint is public by mistake. */
@@ -42,6 +43,7 @@ enum RequiredRight {
       case BEAT -> rights.beat().isEmpty() ? "a beat right" : null;
       case READ -> rights.read().isEmpty() ? "a read right" : null;
       case READ_ALL -> rights.mayReadAll() ? null : "the read right for *";
+      case EXPECT -> rights.expect().isEmpty() ? "an expect right" : null;
       case ADMIN -> rights.admin() ? null : "the admin right";
     };
   }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param beatsPerSecond beats accepted in the last second
  * @param mistakes counted since each node started
  * @param nodes sorted by id
+ * @param unmet the first expectations that are not met, sorted by id
  */
 public record SummaryAnswer(
     long at,
@@ -30,7 +31,38 @@ public record SummaryAnswer(
     Map<Verdict, Long> clients,
     @Nullable Double beatsPerSecond,
     @Nullable Mistakes mistakes,
-    List<Node> nodes) {
+    List<Node> nodes,
+    List<ExpectationsAnswer.Row> unmet) {
+
+  private static final int UNMET_MAX = 100;
+
+  /** Creates a summary without expectations. */
+  public SummaryAnswer(
+      long at,
+      String self,
+      String cluster,
+      boolean partial,
+      Map<Verdict, Long> clients,
+      @Nullable Double beatsPerSecond,
+      @Nullable Mistakes mistakes,
+      List<Node> nodes) {
+    this(at, self, cluster, partial, clients, beatsPerSecond, mistakes, nodes, List.of());
+  }
+
+  SummaryAnswer with(ExpectationsAnswer expected) {
+    var rows = expected.expectations().stream().filter(row -> !row.met()).limit(UNMET_MAX).toList();
+    return new SummaryAnswer(
+        at,
+        self,
+        cluster,
+        partial || expected.partial(),
+        clients,
+        beatsPerSecond,
+        mistakes,
+        nodes,
+        rows);
+  }
+
   /** Returns a copy with these counts for each node, and null for all else that covers clients. */
   public SummaryAnswer withOnly(Map<String, Map<Verdict, Long>> countsByNode) {
     Map<Verdict, Long> total = new EnumMap<>(Verdict.class);
@@ -58,7 +90,7 @@ public record SummaryAnswer(
             .map(node -> node.with(change.apply(node.url()), node.clients(), node.beatsPerSecond()))
             .toList();
     return new SummaryAnswer(
-        at, self, cluster, partial, clients, beatsPerSecond, mistakes, changed);
+        at, self, cluster, partial, clients, beatsPerSecond, mistakes, changed, unmet);
   }
 
   /** The wrong verdicts for a number of beats that phi judged. */

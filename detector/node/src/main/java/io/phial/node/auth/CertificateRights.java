@@ -15,7 +15,8 @@ import javax.net.ssl.SSLSession;
 
 /**
  * Reads the rights of a client certificate from its URI names {@code phial:beat:PREFIX}, {@code
- * phial:read:PREFIX} and {@code phial:admin}. Without any, it may beat for its common name.
+ * phial:read:PREFIX}, {@code phial:expect:PREFIX} and {@code phial:admin}. Without any, it may beat
+ * for its common name.
  */
 final class CertificateRights {
   /** The tag of a URI among the subject's alternative names (RFC 5280, section 4.2.1.6). */
@@ -56,6 +57,7 @@ final class CertificateRights {
             : ClientIds.printable(subject),
         grants.isEmpty() ? commonName(subject) : prefixes(grants, "beat:"),
         prefixes(grants, "read:"),
+        prefixes(grants, "expect:"),
         grants.contains("admin"),
         certificate.getNotAfter().toInstant().toEpochMilli());
   }

@@ -11,13 +11,20 @@ import java.util.List;
  * @param subject names the caller in logs and quotas; empty without a token or certificate
  * @param beat prefixes of the ids that it may send beats and goodbyes for
  * @param read prefixes of the ids that it may see
+ * @param expect prefixes of the ids that it may expect and forget
  * @param admin whether it may drain a node, set its log level and read its configuration
  * @param expiresAtMillis the Unix time at which these rights end
  */
 public record Rights(
-    String subject, List<String> beat, List<String> read, boolean admin, long expiresAtMillis) {
+    String subject,
+    List<String> beat,
+    List<String> read,
+    List<String> expect,
+    boolean admin,
+    long expiresAtMillis) {
   /** The rights of every caller of an open node. */
-  public static final Rights ALL = new Rights("", List.of("*"), List.of("*"), true, Long.MAX_VALUE);
+  public static final Rights ALL =
+      new Rights("", List.of("*"), List.of("*"), List.of("*"), true, Long.MAX_VALUE);
 
   /** The rights of a caller without credentials. */
   public static final Rights NONE = new Rights("", List.of(), List.of(), false, Long.MAX_VALUE);
@@ -26,6 +33,18 @@ public record Rights(
   public Rights {
     beat = List.copyOf(beat);
     read = List.copyOf(read);
+    expect = List.copyOf(expect);
+  }
+
+  /** Creates rights that do not cover expectations. */
+  public Rights(
+      String subject, List<String> beat, List<String> read, boolean admin, long expiresAtMillis) {
+    this(subject, beat, read, List.of(), admin, expiresAtMillis);
+  }
+
+  /** True if the caller may expect and forget this id. */
+  public boolean mayExpect(String id) {
+    return matches(expect, id);
   }
 
   /** True if the caller may speak for this client. */

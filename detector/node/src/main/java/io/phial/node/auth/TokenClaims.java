@@ -35,6 +35,7 @@ final class TokenClaims {
         subject.isEmpty() ? "token" : ClientIds.printable(subject),
         prefixes(claims, "beat"),
         prefixes(claims, "read"),
+        prefixes(claims, "expect"),
         Boolean.TRUE.equals(claims.getValue("admin")),
         expiresAtMillis);
   }

@@ -97,6 +97,7 @@ public final class TokenIssuer {
             .put("exp", rights.expiresAtMillis() / 1000)
             .put("beat", new JsonArray(rights.beat()))
             .put("read", new JsonArray(rights.read()))
+            .put("expect", new JsonArray(rights.expect()))
             .put("admin", rights.admin()));
   }
 

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.node.config.Expectation;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +40,9 @@ final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--min",
       paramLabel = "N",
-      description = "Take ID as a group, such as shop/web, that needs this many live members.")
+      description =
+          "Take ID as a group, such as shop/web, that needs this many live members"
+              + " (default for an expected group: its minimum).")
   private @Nullable Integer min;
 
   @Spec private CommandSpec spec;
@@ -52,6 +55,13 @@ final class CheckCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     if (min != null) {
       return checkGroup(min);
+    }
+    if (!spec.commandLine().getParseResult().hasMatchedOption("--kind")) {
+      for (Fields row : ExpectCommand.read(api).objects("expectations")) {
+        if (row.number("min") > 0 && row.text("id").equals(Expectation.groupOf(wanted.id()))) {
+          return checkGroup((int) row.number("min"));
+        }
+      }
     }
     Optional<Subject> subject = wanted.find(api);
     Fields summary = subject.map(Subject::summary).orElseGet(wanted::missing);

@@ -57,7 +57,8 @@ final class Explanation {
   private static String nextForClient(Fields client) {
     String verdict = client.text("verdict");
     if (verdict.equals("DEAD") || verdict.equals("LEFT")) {
-      return "It becomes ALIVE if it returns. Otherwise Phial forgets it after clients.dead-retention.";
+      return "It becomes ALIVE if it returns. Otherwise Phial forgets it after clients.dead-retention."
+          + " A DEAD job stays for 30 days, and an expected client until `phial forget`.";
     }
     String beat = verdict.equals("ALIVE") ? "" : "One beat makes it ALIVE. ";
     if (client.number("deadInMs") < 0) {

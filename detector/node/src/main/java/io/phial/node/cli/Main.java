@@ -99,6 +99,8 @@ public final class Main {
     commands.put("groups", () -> new GroupsCommand(environment));
     commands.put("explain", () -> new ExplainCommand(environment));
     commands.put("check", () -> new CheckCommand(environment));
+    commands.put("expect", () -> new ExpectCommand(environment));
+    commands.put("forget", () -> new ForgetCommand(environment));
     commands.put("watch", () -> new WatchCommand(environment));
     commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
     commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));

@@ -39,6 +39,11 @@ final class MembersCommand implements Callable<Integer> {
         problems.add("cannot list the problems of the other nodes: " + e.getMessage());
       }
     }
+    try {
+      problems.addAll(ExpectCommand.problems(api));
+    } catch (IOException e) {
+      problems.add("cannot list the expectations: " + e.getMessage());
+    }
     return problems;
   }
 

@@ -52,6 +52,12 @@ final class TokenCommand implements Callable<Integer> {
   private List<String> read = new ArrayList<>();
 
   @Option(
+      names = "--expect",
+      paramLabel = "PREFIX",
+      description = "Allow expecting and forgetting these ids. Repeatable.")
+  private List<String> expect = new ArrayList<>();
+
+  @Option(
       names = "--admin",
       description = "Allow draining a node, setting its log level and reading its settings.")
   private boolean admin;
@@ -66,8 +72,8 @@ final class TokenCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    if (beat.isEmpty() && read.isEmpty() && !admin) {
-      throw misuse("give at least one of --beat, --read and --admin");
+    if (beat.isEmpty() && read.isEmpty() && expect.isEmpty() && !admin) {
+      throw misuse("give at least one of --beat, --read, --expect and --admin");
     }
     String holder =
         subject.isEmpty()
@@ -76,10 +82,13 @@ final class TokenCommand implements Callable<Integer> {
     checkText("--subject", holder);
     beat.forEach(prefix -> checkText("--beat", prefix));
     read.forEach(prefix -> checkText("--read", prefix));
+    expect.forEach(prefix -> checkText("--expect", prefix));
     long ttlMillis = ttlMillis();
     String token =
         KeyFiles.readIssuer(key)
-            .issue(new Rights(holder, beat, read, admin, System.currentTimeMillis() + ttlMillis));
+            .issue(
+                new Rights(
+                    holder, beat, read, expect, admin, System.currentTimeMillis() + ttlMillis));
     if (token.length() > Authenticator.TOKEN_CHARS_MAX) {
       throw misuse(
           "the token must be at most "

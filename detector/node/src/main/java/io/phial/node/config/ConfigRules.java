@@ -233,6 +233,7 @@ final class ConfigRules {
             webhookSecret(),
             DerivedLimits.WEBHOOK_TIMEOUT,
             DerivedLimits.WEBHOOK_PAUSE_MAX),
+        new NodeConfig.Expect(of(Settings.EXPECT_IDS), of(Settings.EXPECT_WITHIN)),
         of(Settings.EVENTS_PRINT),
         of(Settings.NODE_RECORD));
   }

@@ -28,8 +28,17 @@ public record NodeConfig(
     Log log,
     Events events,
     Webhooks webhooks,
+    Expect expect,
     boolean printEvents,
     String recordFile) {
+
+  /**
+   * Settings of expectations.
+   *
+   * @param ids those that the settings declare
+   * @param within how long an owner waits for an expected client that it does not know
+   */
+  public record Expect(List<Expectation> ids, Duration within) {}
 
   /**
    * Process settings.

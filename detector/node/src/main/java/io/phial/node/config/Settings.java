@@ -238,6 +238,17 @@ public final class Settings {
               "Services to probe because they send no heartbeats. Example: `db-1 "
                   + "tcp://10.0.0.5:5432 interval=2s`. Give all nodes the same list.");
 
+  static final Setting<List<Expectation>> EXPECT_IDS =
+      option("expect.ids", ValueTypes.expectations(), "")
+          .help(
+              "Clients that must exist, and groups that need a minimum of live members. Example: "
+                  + "`backup, shop/web min=2`. Give all nodes the same list.");
+  static final Setting<Duration> EXPECT_WITHIN =
+      option("expect.within", ValueTypes.duration("1s", "31d"), "1m")
+          .help(
+              "How long a node waits for an expected client that it does not know. The client is "
+                  + "then DEAD. Longer: slow starts cause no event. Shorter: you hear sooner.");
+
   static final Setting<Duration> MEMBER_INTERVAL =
       option("member.interval", ValueTypes.duration("20ms", "60s"), "500ms")
           .help(

@@ -84,6 +84,17 @@ final class ValueTypes {
         value -> value.stream().map(ProbeTarget::toString).collect(Collectors.joining(",")));
   }
 
+  /** Expectations with unique ids. */
+  static ValueType<List<Expectation>> expectations() {
+    return checked(
+        "at most "
+            + Expectation.COUNT_MAX
+            + " different ids, each with an optional min=N, separated by commas",
+        text -> words(text, Expectation.COUNT_MAX).stream().map(Expectation::parse).toList(),
+        all -> all.stream().map(Expectation::id).distinct().count() == all.size(),
+        all -> all.stream().map(Expectation::text).collect(Collectors.joining(",")));
+  }
+
   /** The address of an MQTT broker; empty if unset. */
   static ValueType<String> brokerUrl() {
     return new ValueType<>(

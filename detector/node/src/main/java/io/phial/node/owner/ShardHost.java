@@ -19,14 +19,17 @@ import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.logging.RateLimitedLog;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** Does for one {@link Owner} what the core cannot: quotas, metrics, events and the store. */
 final class ShardHost implements Owner.Actions {
@@ -40,6 +43,9 @@ final class ShardHost implements Owner.Actions {
   private final AdmissionControl admission;
   private final Shards.Outputs outputs;
   private final Map<Verdict, Counter> published = new EnumMap<>(Verdict.class);
+  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger(ShardHost.class));
+  private final Counter evictedJobs;
+  private volatile long evictionShownUntilNanos = System.nanoTime();
 
   ShardHost(
       NodeConfig config,
@@ -61,6 +67,7 @@ final class ShardHost implements Owner.Actions {
         new VerdictHistories(
             Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / shards, meters);
     duplicates = new DuplicateIds(meters);
+    evictedJobs = meters.counter("phial.jobs.evicted");
     for (Verdict to : Verdict.values()) {
       published.put(to, meters.counter("phial.client.verdicts", "to", to.name()));
     }
@@ -174,6 +181,23 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void onConnectionlessSender(ClientSpec spec, Caller sender, long nowNanos) {
     duplicates.onConnectionless(loop.shard(), spec, sender.address(), nowNanos);
+  }
+
+  @Override
+  public void onJobEvicted(String id) {
+    evictedJobs.increment();
+    long nowNanos = System.nanoTime();
+    evictionShownUntilNanos = nowNanos + TimeUnit.DAYS.toNanos(1);
+    log.warn("", "dropped the DEAD job " + id + " early, because clients.max is reached", nowNanos);
+    // Without its grace, the record expires like that of any other client.
+    long nowMillis = System.currentTimeMillis();
+    outputs.save(
+        new ClientRecord(ClientSpec.of(id), selfId, Verdict.DEAD, nowMillis, new byte[0]), false);
+  }
+
+  /** Whether a DEAD job was dropped early within the last day. Thread-safe. */
+  boolean hasEvictedJob() {
+    return evictionShownUntilNanos - System.nanoTime() > 0;
   }
 
   @Override

@@ -127,6 +127,10 @@ public final class ShardLoop extends VerticleBase {
     return host.duplicates;
   }
 
+  boolean hasEvictedJob() {
+    return host.hasEvictedJob();
+  }
+
   ShardGauges gauges() {
     return gauges;
   }

@@ -105,6 +105,11 @@ public final class Shards {
     return shards.stream().anyMatch(shard -> shard.gauges().isStoreAwaySeen());
   }
 
+  /** Returns whether a DEAD job was dropped early within the last day. Thread-safe. */
+  public boolean hasEvictedJob() {
+    return shards.stream().anyMatch(ShardLoop::hasEvictedJob);
+  }
+
   /** Returns the profiles. */
   public Profiles profiles() {
     return profiles;

@@ -308,7 +308,8 @@ public final class WarmRestart {
     SnapshotFile.Decoder<ClientRecord> ifCurrent =
         (index, entry) -> {
           ClientRecord record = SharedValueDecoder.decode(entry);
-          boolean isRecent = record.lastSeenEpochMillis() >= oldest || record.spec().isJob();
+          long seenMillis = record.lastSeenEpochMillis();
+          boolean isRecent = seenMillis >= oldest || seenMillis == 0 || record.spec().isJob();
           return seen.add(record.spec().id()) && isRecent ? record : null;
         };
     List<ClientRecord> records = new ArrayList<>();
@@ -325,7 +326,8 @@ public final class WarmRestart {
     return records.subList(0, records.size() - surplus);
   }
 
-  private <T> List<T> read(SnapshotFile file, SnapshotFile.Decoder<T> decoder) {
+  /** Reads what is intact, and shows any damage as a problem. Blocks. */
+  <T> List<T> read(SnapshotFile file, SnapshotFile.Decoder<T> decoder) {
     if (!file.exists()) {
       return List.of();
     }
@@ -501,7 +503,7 @@ public final class WarmRestart {
         .otherwise(away -> era);
   }
 
-  private void onWrite(String what, AsyncResult<?> result) {
+  void onWrite(String what, AsyncResult<?> result) {
     if (result.succeeded()) {
       problems.remove(what);
       return;

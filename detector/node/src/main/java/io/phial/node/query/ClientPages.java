@@ -98,12 +98,12 @@ final class ClientPages {
   }
 
   /** Work that runs in chunks on a shard's thread. */
-  private interface Stretches {
+  interface Stretches {
     /** Runs the next chunk and returns whether more remain. */
     boolean next(long nowNanos);
   }
 
-  private static Future<Void> run(ShardLoop shard, Stretches work) {
+  static Future<Void> run(ShardLoop shard, Stretches work) {
     Promise<Void> end = Promise.promise();
     if (!shard.offer((asked, now) -> step(asked, work, end, now))) {
       end.fail("shard overloaded");

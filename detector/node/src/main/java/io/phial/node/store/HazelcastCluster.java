@@ -230,7 +230,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   @Override
   public void retireRecords(Collection<ClientRecord> records) {
     for (ClientRecord record : records) {
-      boolean stays = retired.take(System.nanoTime());
+      // The quotas of the shards limit DEAD jobs.
+      boolean stays =
+          record.spec().retentionNanos(record.verdict(), 0) > 0 || retired.take(System.nanoTime());
       enqueue(record.spec().id(), stays ? RecordChange.retire(record) : RecordChange.REMOVE);
     }
     writer.kick();
@@ -291,6 +293,13 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     SharedLog.checkMark(name, mark);
     return operations.run(
         "write mark", joined -> joined.log().mark(name, version, mark), written -> null);
+  }
+
+  @Override
+  public Future<Boolean> swapMark(String name, long version, byte[] mark) {
+    SharedLog.checkMark(name, mark);
+    return operations.run(
+        "write mark", joined -> joined.log().swapMark(name, version, mark), swapped -> swapped);
   }
 
   @Override

@@ -92,6 +92,11 @@ final class HazelcastLog {
                     .flatMap(packed -> seal.open(HazelcastSettings.MARKS_MAP, name, packed)));
   }
 
+  CompletionStage<Boolean> swapMark(String name, long version, byte[] mark) {
+    byte[] packed = seal.pack(HazelcastSettings.MARKS_MAP, name, version, mark);
+    return marks.submitToKey(name, new ViewCompareAndSet(version - 1, packed));
+  }
+
   CompletionStage<Void> mark(String name, long version, byte[] mark) {
     return marks.setAsync(name, seal.pack(HazelcastSettings.MARKS_MAP, name, version, mark));
   }

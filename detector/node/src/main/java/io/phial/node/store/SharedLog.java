@@ -22,7 +22,7 @@ public interface SharedLog {
   int PAGE_MAX = 512;
 
   /** The longest mark in bytes. */
-  int MARK_BYTES_MAX = 1 << 10;
+  int MARK_BYTES_MAX = 1 << 20;
 
   /**
    * Appends entries atomically and in order. A full ring overwrites its oldest entries.
@@ -59,6 +59,16 @@ public interface SharedLog {
    * @param mark at most {@value #MARK_BYTES_MAX} bytes
    */
   Future<Void> writeMark(String name, long version, byte[] mark);
+
+  /**
+   * Writes a mark if the stored one has the version before, which is 0 if there is none. The
+   * default suits a store with a single writer.
+   *
+   * @return false if another node wrote first
+   */
+  default Future<Boolean> swapMark(String name, long version, byte[] mark) {
+    return writeMark(name, version, mark).map(true);
+  }
 
   /**
    * Validates entries before an append.

@@ -122,6 +122,63 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/expectations:
+    get:
+      operationId: listExpectations
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: List the expected clients and groups, and whether they are there
+      responses:
+        '200':
+          description: The expectations that the caller may read.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Expectations'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/expectations/{id}:
+    parameters: [*id]
+    put:
+      operationId: expect
+      security: [{token: [expect]}, {certificate: [expect]}]
+      tags: [clients]
+      summary: Expect a client, or a minimum of live members in a group
+      description: Replaces an earlier expectation with this id.
+      parameters:
+        - name: min
+          in: query
+          description: Above 0, the id names a group, which needs this many live members.
+          schema: {type: integer, minimum: 0, maximum: 100000000, default: 0}
+      responses:
+        '200':
+          description: The cluster has stored the expectation.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/ExpectReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: The settings declare this id, or there are too many expectations.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      operationId: forget
+      security: [{token: [expect]}, {certificate: [expect]}]
+      tags: [clients]
+      summary: Remove an expectation, and retire a DEAD client
+      description: A DEAD client with this id becomes LEFT, whether or not it was expected.
+      responses:
+        '200':
+          description: The id is not expected any more.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/ForgetReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: The settings declare this id.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/traces/{id}:
     get:
       operationId: getTrace
@@ -525,8 +582,8 @@ components:
       scheme: bearer
       bearerFormat: JWT
       description: >-
-        Grants `beat` and `read` for id prefixes, and `admin`. `read-all` means `read` for `*`.
-        An open node needs no credentials.
+        Grants `beat`, `read` and `expect` for id prefixes, and `admin`. `read-all` means `read` for
+        `*`. An open node needs no credentials.
     certificate:
       type: mutualTLS
       description: A client certificate that `tls.client-ca` signed. A token takes precedence.

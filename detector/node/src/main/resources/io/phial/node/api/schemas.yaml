@@ -206,7 +206,7 @@ GoodbyeReply:
 Summary:
   description: The whole cluster at one moment.
   type: object
-  required: [at, self, cluster, partial, clients, beatsPerSecond, mistakes, nodes]
+  required: [at, self, cluster, partial, clients, beatsPerSecond, mistakes, nodes, unmet]
   properties:
     at: {$ref: '#/Time', description: The time on the answering node.}
     self: {type: string, description: The answering node.}
@@ -227,6 +227,48 @@ Summary:
       oneOf: [{$ref: '#/Mistakes'}, {type: 'null'}]
       description: Counted since these nodes started. Null unless the caller may read `*`.
     nodes: {type: array, items: {$ref: '#/NodeSummary'}, description: Sorted by id.}
+    unmet:
+      type: array
+      items: {$ref: '#/Expectation'}
+      description: The first 100 expectations that are not met and that the caller may read.
+
+Expectations:
+  description: What should exist.
+  type: object
+  required: [partial, expectations]
+  properties:
+    partial: {type: boolean, description: Expectations or live clients may be missing.}
+    expectations: {type: array, items: {$ref: '#/Expectation'}, description: Sorted by id.}
+
+Expectation:
+  description: A client that must exist, or a group that needs a minimum of live members.
+  type: object
+  required: [id, min, live, met, source]
+  properties:
+    id: {type: string, description: The client's id or the group's prefix.}
+    min: {type: integer, description: The group's minimum. 0 for a single client.}
+    live:
+      type: integer
+      format: int64
+      description: The clients that have given a sign of life and are neither DEAD nor LEFT.
+    met: {type: boolean, description: Enough live clients were counted.}
+    source: {type: string, enum: [api, settings], description: Where it was declared.}
+
+ExpectReply:
+  description: Confirms an expectation.
+  type: object
+  required: [id, min]
+  properties:
+    id: {type: string, description: A group's id has no final slash.}
+    min: {type: integer, description: The group's minimum. 0 for a single client.}
+
+ForgetReply:
+  description: What was forgotten.
+  type: object
+  required: [removed, retired]
+  properties:
+    removed: {type: boolean, description: The id was expected.}
+    retired: {type: boolean, description: The client was DEAD and is now LEFT.}
 
 VerdictCounts:
   description: The number of clients with each verdict.
@@ -442,12 +484,13 @@ Health:
 Caller:
   description: What the caller may do.
   type: object
-  required: [open, subject, beat, read, admin, expiresAt]
+  required: [open, subject, beat, read, expect, admin, expiresAt]
   properties:
     open: {type: boolean, description: The node checks no credentials.}
     subject: {type: string, description: The caller's name. Empty without credentials.}
     beat: {type: array, items: {type: string}, description: The id prefixes that it may beat for.}
     read: {type: array, items: {type: string}, description: The id prefixes that it may see.}
+    expect: {type: array, items: {type: string}, description: The id prefixes that it may expect.}
     admin: {type: boolean, description: It has the admin right.}
     expiresAt:
       type: [integer, 'null']

@@ -66,6 +66,7 @@ class QueryCommandsTest {
   private HttpServer server;
   private volatile String nodes = NODES;
   private volatile String summary = "{}";
+  private volatile String expectations = "";
 
   @BeforeEach
   void serve() throws IOException {
@@ -90,6 +91,10 @@ class QueryCommandsTest {
     asked.add(path);
     if (path.equals("/v1/nodes")) {
       send(exchange, 200, nodes);
+    } else if (path.equals("/v1/expectations") && !expectations.isEmpty()) {
+      send(exchange, 200, expectations);
+    } else if (path.startsWith("/v1/expectations/")) {
+      send(exchange, 200, "{\"id\":\"shop/web\",\"removed\":" + path.contains("shop") + "}");
     } else if (path.startsWith("/v1/groups")) {
       send(exchange, 200, GROUPS.formatted(path.endsWith("cut")));
     } else if (path.equals("/v1/summary")) {
@@ -158,6 +163,27 @@ class QueryCommandsTest {
   @CsvSource({"shop, 2, 0", "shop, 3, 4", "cut, 2, 0", "cut, 3, 6", "shop, 0, 2", "'', 1, 2"})
   void shouldCheckTheMinimumOfAGroup(String group, String min, int exitCode) {
     assertThat(phial.run("check", group, "--min", min, api())).isEqualTo(exitCode);
+  }
+
+  @Test
+  void shouldNotLookGreenWhileAnExpectationIsUnmet() {
+    expectations =
+        """
+        {"partial":true,"expectations":[{"id":"shop","min":3,"live":2,"met":false,"source":"api"}]}
+        """;
+    assertThat(phial.run("members", api())).isZero();
+    assertThat(phial.output())
+        .contains("! group shop is below its minimum: 2 of 3", "may be too low");
+    assertThat(phial.run("check", "shop", api())).isEqualTo(4);
+  }
+
+  @Test
+  void shouldExpectAndForget() {
+    assertThat(phial.run("expect", "shop/web", "--min", "2", api())).isZero();
+    assertThat(asked).containsExactly("/v1/expectations/shop%2Fweb?min=2");
+    assertThat(phial.run("expect", "shop/web", "--min", "0", api())).isEqualTo(2);
+    assertThat(phial.run("forget", "shop/web", api())).isZero();
+    assertThat(phial.run("forget", "typo", api())).isOne();
   }
 
   @Test

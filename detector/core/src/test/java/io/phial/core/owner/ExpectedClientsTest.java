@@ -1,0 +1,70 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.Shard;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ExpectedClientsTest {
+  private final ClusterFixture f = new ClusterFixture();
+
+  private void expectFor(int seconds, ClusterFixture.Node... nodes) {
+    f.everySecond(
+        seconds,
+        () -> List.of(nodes).forEach(node -> node.owner.expect(Set.of(ID), 5 * SECOND, f.now)));
+  }
+
+  @Test
+  void shouldDeclareAClientDeadOnceAndOnlyAtItsOwner() {
+    expectFor(5, f.n1, f.n2, f.n3);
+    assertThat(f.verdicts()).isEmpty();
+    expectFor(10, f.n1, f.n2, f.n3);
+    assertThat(f.verdicts()).containsExactly(DEAD);
+    assertThat(f.lastEvent().judge()).isEqualTo("n1");
+    assertThat(f.lastEvent().isPartial()).isFalse();
+  }
+
+  @Test
+  void shouldKeepTheVerdictAndItsReasonAcrossATakeover() {
+    expectFor(8, f.n1, f.n2);
+    f.kill(f.n1);
+    expectFor(8, f.n2);
+    Shard shard = f.n2.owner.shard();
+    assertThat(shard.snapshot(shard.rowOf(ID), f.now).reason())
+        .isEqualTo("is expected, but no beat has arrived");
+    assertThat(f.verdicts()).containsExactly(DEAD);
+  }
+
+  @Test
+  void shouldAccuseNobodyWhileImpaired() {
+    f.n1.owner.impaired(true, f.now);
+    expectFor(10, f.n1);
+    assertThat(f.verdicts()).isEmpty();
+  }
+
+  @Test
+  void shouldKeepAClientListedOnlyWhileItIsExpected() {
+    expectFor(700, f.n1);
+    assertThat(f.verdicts()).containsExactly(DEAD);
+    f.n1.owner.expect(Set.of(), SECOND, f.now);
+    f.pass(61_000);
+    assertThat(f.verdict()).isNull();
+  }
+
+  @Test
+  void shouldBelieveTheRecordOfAJobThatANodeRestoresLate() {
+    expectFor(8, f.n1);
+    long beforeMillis = f.n1.epochMillisAt(f.now) - 9_000;
+    var job = ClusterFixture.job(ClusterFixture.udp(1));
+    f.n1.owner.restore(
+        new ClientRecord(job, "n3", ALIVE, beforeMillis, new byte[0]), null, 0, f.now);
+    assertThat(f.verdicts()).containsExactly(DEAD, ALIVE);
+  }
+}

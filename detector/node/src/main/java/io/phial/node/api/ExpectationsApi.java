@@ -1,0 +1,150 @@
+package io.phial.node.api;
+
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.node.auth.Rights;
+import io.phial.node.config.Expectation;
+import io.phial.node.ingress.BeatUrlParameters;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.owner.Expectations;
+import io.phial.node.routing.ReportSink;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Serves {@code /v1/expectations} on the API's event loop, and logs who changed what. */
+public final class ExpectationsApi {
+
+  /** A response that is not ready when the request's handler returns. */
+  private record Outcome(int status, Object body) {}
+
+  private final Expectations table;
+  private final Supplier<Future<ExpectationsAnswer>> counts;
+  private final NodeQueries queries;
+  private final ReportSink reports;
+
+  /** Creates the endpoints. The counts must not fail. */
+  public ExpectationsApi(
+      Expectations table,
+      Supplier<Future<ExpectationsAnswer>> counts,
+      NodeQueries queries,
+      ReportSink reports) {
+    this.table = table;
+    this.counts = counts;
+    this.queries = queries;
+    this.reports = reports;
+  }
+
+  void addTo(HttpRoutes routes, HttpResponses answers) {
+    routes.add(
+        "listExpectations",
+        (request, none, rights) ->
+            answers.later(request, readableBy(rights), found -> answers.json(request, 200, found)));
+    routes.add(
+        "expect",
+        (request, parameters, rights) ->
+            answer(answers, request, expect(request, parameters, rights)));
+    routes.add(
+        "forget",
+        (request, parameters, rights) -> {
+          String id = BeatUrlParameters.id(parameters.get("id"));
+          // Another node may have stored the expectation a moment ago.
+          answer(answers, request, table.sync().compose(current -> forget(request, id, rights)));
+        });
+  }
+
+  Future<ExpectationsAnswer> readableBy(Rights rights) {
+    return counts
+        .get()
+        .map(
+            all -> {
+              List<ExpectationsAnswer.Row> rows =
+                  all.expectations().stream()
+                      .filter(row -> rights.mayRead(new Expectation(row.id(), row.min()).scope()))
+                      .toList();
+              return new ExpectationsAnswer(all.partial(), rows);
+            });
+  }
+
+  private Future<Outcome> expect(
+      HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
+    String length = request.getHeader("content-length");
+    if (length != null && !length.equals("0")) {
+      throw new Unreadable("give the minimum in the URL, as ?min=2, and send no body");
+    }
+    var wanted =
+        new Expectation(
+            BeatUrlParameters.id(parameters.get("id")), Integer.parseInt(parameters.get("min")));
+    if (!rights.mayExpect(wanted.scope())
+        || !rights.mayExpect(table.all().getOrDefault(wanted.id(), wanted).scope())) {
+      return forbidden(wanted.id());
+    }
+    return table
+        .put(wanted, !rights.expect().contains("*"))
+        .onSuccess(stored -> AdminApi.audit(request, rights, "expects " + wanted.text()))
+        .map(new Outcome(200, Map.of("id", wanted.id(), "min", wanted.min())));
+  }
+
+  private Future<Outcome> forget(HttpServerRequest request, String id, Rights rights) {
+    Expectation known = find(id);
+    if (!rights.mayExpect(known == null ? id : known.scope())) {
+      return forbidden(id);
+    }
+    return (known == null ? Future.<Void>succeededFuture() : table.remove(known))
+        .compose(removed -> rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
+        .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
+        .map(retired -> new Outcome(200, Map.of("removed", known != null, "retired", retired)));
+  }
+
+  private @Nullable Expectation find(String id) {
+    Expectation group = table.all().get(Expectation.groupOf(id));
+    return table.all().getOrDefault(id, group != null && group.isGroup() ? group : null);
+  }
+
+  /** Says goodbye for a DEAD client. That ends its alarms and gives it the usual retention. */
+  private Future<Boolean> retire(String id) {
+    return queries
+        .client(id, false)
+        .compose(
+            row -> {
+              if (row.isEmpty() || !row.get().verdict().equals(Verdict.DEAD.name())) {
+                return Future.succeededFuture(false);
+              }
+              return reports
+                  .request(new Report.Goodbye(new Sender.Named(id), "an operator retired it"))
+                  .compose(
+                      reply ->
+                          reply instanceof Reply.Applied
+                              ? Future.succeededFuture(true)
+                              : Future.failedFuture("the owner did not confirm: " + reply));
+            });
+  }
+
+  private static Future<Outcome> forbidden(String id) {
+    return Future.succeededFuture(
+        new Outcome(403, "this request needs the expect right for " + id));
+  }
+
+  private static void answer(
+      HttpResponses answers, HttpServerRequest request, Future<Outcome> outcome) {
+    answers.later(
+        request,
+        outcome.recover(
+            cause ->
+                cause instanceof Expectations.RefusedException
+                    ? Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())))
+                    : Future.failedFuture(cause)),
+        done -> {
+          if (done.status() == 200) {
+            answers.json(request, 200, done.body());
+          } else {
+            answers.error(request, done.status(), done.body().toString());
+          }
+        });
+  }
+}

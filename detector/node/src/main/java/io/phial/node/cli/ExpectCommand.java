@@ -1,0 +1,117 @@
+package io.phial.node.cli;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Declares or lists expectations. */
+@Command(
+    name = "expect",
+    description = "Declare that a client or a group must exist, or list what is expected.")
+final class ExpectCommand implements Callable<Integer> {
+
+  static final String PATH = "/v1/expectations";
+
+  private static final String PARTIAL =
+      "the counts of expected clients may be too low, because a node or the store did not answer in full";
+  private static final int UNMET_SHOWN_MAX = 10;
+
+  @Parameters(
+      paramLabel = "ID",
+      arity = "0..1",
+      description = "A client's id, or with --min a group's prefix. Without it, list all.")
+  private String id = "";
+
+  @Option(
+      names = "--min",
+      paramLabel = "N",
+      description = "The group needs this many live members.")
+  private @Nullable Integer min;
+
+  @Mixin private ApiOptions api;
+  @Mixin private OutputOptions output = new OutputOptions();
+  @Spec private CommandSpec spec;
+
+  ExpectCommand(Map<String, String> environment) {
+    api = new ApiOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    if (min != null && (id.isEmpty() || min < 1)) {
+      throw new ParameterException(spec.commandLine(), "--min needs an ID and must be 1 or more");
+    } else if (id.isEmpty()) {
+      Fields answer = api.list(PATH, "expectations");
+      output.print(answer, terminal -> table(answer, terminal));
+    } else {
+      Fields answer =
+          api.call("PUT", PATH + "/" + ApiOptions.encoded(id) + (min == null ? "" : "?min=" + min));
+      String what = min == null ? "the client " : min + " or more live members in ";
+      output.print(
+          answer, terminal -> "Expecting " + what + Terminal.escape(answer.text("id")) + "\n");
+    }
+    return Main.OK;
+  }
+
+  private static String table(Fields answer, Terminal terminal) {
+    TextTable table = new TextTable("ID", "KIND", "LIVE", "MIN", "MET", "SOURCE");
+    for (Fields row : answer.objects("expectations")) {
+      boolean isGroup = row.number("min") > 0;
+      table.row(
+          row.text("id"),
+          isGroup ? "group" : "client",
+          row.text("live"),
+          isGroup ? row.text("min") : "1",
+          row.is("met") ? "yes" : "NO",
+          row.text("source"));
+    }
+    return (answer.is("partial") ? "! " + terminal.wrap(PARTIAL, 2) + "\n" : "")
+        + table.render(terminal);
+  }
+
+  /** Returns the expectations. A node of an older version has none. */
+  static Fields read(ApiOptions api) throws IOException {
+    try {
+      return api.call("GET", PATH);
+    } catch (ApiOptions.NotFoundException e) {
+      return Fields.empty();
+    }
+  }
+
+  /** Describes the expectations that are not met, one sentence each. */
+  static List<String> problems(ApiOptions api) throws IOException {
+    Fields answer = read(api);
+    List<Fields> unmet =
+        answer.objects("expectations").stream().filter(row -> !row.is("met")).toList();
+    List<String> problems = new ArrayList<>();
+    for (Fields row : unmet.subList(0, Math.min(unmet.size(), UNMET_SHOWN_MAX))) {
+      problems.add(
+          row.number("min") > 0
+              ? "group "
+                  + row.text("id")
+                  + " is below its minimum: "
+                  + row.text("live")
+                  + " of "
+                  + row.text("min")
+                  + " members are live"
+              : "client " + row.text("id") + " is expected, but is not live");
+    }
+    if (unmet.size() > UNMET_SHOWN_MAX) {
+      problems.add(unmet.size() + " expectations are not met; `phial expect` lists them all");
+    }
+    if (answer.is("partial") && !answer.list("expectations").isEmpty()) {
+      problems.add(PARTIAL);
+    }
+    return problems;
+  }
+}

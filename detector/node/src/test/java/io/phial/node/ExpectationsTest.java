@@ -1,0 +1,204 @@
+package io.phial.node;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.json;
+import static io.phial.node.NodeFixture.metric;
+import static io.phial.node.NodeFixture.told;
+import static io.phial.node.NodeFixture.until;
+import static io.phial.node.NodeFixture.untilLast;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(180)
+class ExpectationsTest {
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private static final String ALL = "/v1/expectations";
+
+  private final List<PhialNode> running = new ArrayList<>();
+  @TempDir private Path directory;
+  private String token = "";
+
+  @AfterEach
+  void stop() throws Exception {
+    for (PhialNode node : running) {
+      await(node.stop());
+    }
+    running.clear();
+  }
+
+  private PhialNode start(Map<String, String> settings) throws Exception {
+    PhialNode node = new PhialNode(NodeFixture.config("n1", settings), "test");
+    running.add(node);
+    await(node.start());
+    until("ready", () -> NodeFixture.get(node, "/readyz").statusCode() == 200);
+    return node;
+  }
+
+  private CompletableFuture<HttpResponse<String>> call(PhialNode node, String method, String path) {
+    var request =
+        HttpRequest.newBuilder(URI.create("http://" + node.info().http() + path))
+            .method(method, HttpRequest.BodyPublishers.noBody());
+    if (!token.isEmpty()) {
+      request.header("authorization", "Bearer " + token);
+    }
+    return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Returns the status, and repeats the request while the node asks for that. */
+  private int send(PhialNode node, String method, String path) throws Exception {
+    int[] status = new int[1];
+    until(
+        path,
+        () -> {
+          status[0] = call(node, method, path).get().statusCode();
+          return status[0] != 503;
+        });
+    return status[0];
+  }
+
+  private static void untilUnmet(PhialNode node, String... ids) throws Exception {
+    until(
+        "unmet " + Arrays.toString(ids),
+        () -> {
+          var summary = json(node, "/v1/summary");
+          return !summary.at("/partial").asBoolean(true)
+              && summary.at("/unmet").findValuesAsText("id").equals(List.of(ids));
+        });
+  }
+
+  @Test
+  void shouldDeclareAClientDeadUntilItComesOrIsForgotten() throws Exception {
+    PhialNode node = start(Map.of("expect.within", "1s"));
+    send(node, "PUT", ALL + "/late");
+    send(node, "PUT", ALL + "/never");
+    untilLast(node, "late", "DEAD");
+    untilLast(node, "never", "DEAD");
+    untilUnmet(node, "late", "never");
+    assertThat(json(node, "/v1/nodes").at("/problems").toString()).contains("expectations");
+
+    send(node, "PUT", "/v1/clients/late/beat?interval=1h");
+    untilUnmet(node, "never");
+    assertThat(json(node, "/v1/clients/late").toString()).contains("registered with a 1");
+    send(node, "DELETE", ALL + "/never");
+    send(node, "DELETE", ALL + "/late");
+    untilUnmet(node);
+    untilLast(node, "never", "LEFT");
+    assertThat(told(node, "late")).containsExactly("UNKNOWN DEAD", "DEAD ALIVE");
+  }
+
+  @Test
+  void shouldMissMembersThatLeftPolitely() throws Exception {
+    PhialNode node = start(Map.of("expect.ids", "shop/web/ min=2"));
+    for (String id : List.of("shop/web/0", "shop/web/a/1", "shop/webhook")) {
+      send(node, "PUT", "/v1/clients/" + id + "/beat?interval=1h");
+    }
+    untilUnmet(node);
+    send(node, "DELETE", "/v1/clients/shop/web/0/beat");
+    untilUnmet(node, "shop/web");
+    assertThat(json(node, ALL).at("/expectations/0").toString())
+        .isEqualTo(
+            "{'id':'shop/web','min':2,'live':1,'met':false,'source':'settings'}"
+                .replace('\'', '"'));
+    assertThat(NodeFixture.get(node, "/metrics").body())
+        .contains("phial_group_spare_members{group=\"shop/web\"} -1");
+    assertThat(send(node, "DELETE", ALL + "/shop/web")).isEqualTo(409);
+  }
+
+  @Test
+  void shouldSurviveARestartAndShowADamagedFile() throws Exception {
+    var settings = Map.of("node.data-dir", directory.toString(), "expect.within", "1s");
+    PhialNode first = start(settings);
+    for (String id : List.of("a", "b?min=3", "c")) {
+      send(first, "PUT", ALL + "/" + id);
+    }
+    send(first, "DELETE", ALL + "/c");
+    untilLast(first, "a", "DEAD");
+    stop();
+    Files.write(
+        directory.resolve("expectations.snapshot"), new byte[] {1}, StandardOpenOption.APPEND);
+
+    PhialNode second = start(Map.of("node.data-dir", directory.toString(), "expect.within", "1h"));
+    untilUnmet(second, "a", "b");
+    assertThat(json(second, "/v1/clients/a").at("/reason").asText()).startsWith("is expected");
+    assertThat(json(second, "/v1/nodes").at("/problems").toString())
+        .contains("expectations.snapshot is damaged");
+  }
+
+  @Test
+  void shouldKeepConcurrentChangesAndOutliveANode() throws Exception {
+    running.addAll(NodeFixture.two(Map.of()));
+    PhialNode first = running.get(0);
+    var calls =
+        IntStream.range(0, 10)
+            .mapToObj(i -> call(running.get(i % 2), "PUT", ALL + "/g" + i + "?min=8"))
+            .toList();
+    for (int i = 0; i < 10; i++) {
+      if (calls.get(i).get().statusCode() != 200) {
+        send(first, "PUT", ALL + "/g" + i + "?min=8");
+      }
+    }
+    for (int i = 0; i < 8; i++) {
+      send(first, "PUT", "/v1/clients/g0/" + i + "/beat?interval=1h");
+    }
+    send(running.get(1), "DELETE", ALL + "/g9");
+    String[] unmet = IntStream.range(1, 9).mapToObj(i -> "g" + i).toArray(String[]::new);
+    for (PhialNode node : running) {
+      untilUnmet(node, unmet);
+    }
+    await(running.remove(1).stop());
+    untilUnmet(first, unmet);
+  }
+
+  @Test
+  void shouldShowThatAFullNodeDroppedADeadJob() throws Exception {
+    PhialNode node = start(Map.of("clients.max", "1", "node.event-loops", "1"));
+    send(node, "PUT", "/v1/clients/job/beat?interval=100ms&grace=100ms");
+    untilLast(node, "job", "DEAD");
+    send(node, "PUT", "/v1/clients/other/beat?interval=1h");
+    assertThat(json(node, "/v1/nodes").at("/problems").toString()).contains("dropped DEAD jobs");
+    assertThat(metric(node, "phial_jobs_evicted_total")).isOne();
+  }
+
+  @Test
+  void shouldKeepTenantsApartAndWithinTheirShare() throws Exception {
+    TokenIssuer issuer = TokenIssuer.generate();
+    Path keys = Files.writeString(directory.resolve("jwks.json"), issuer.jwks());
+    PhialNode node = start(Map.of("auth.jwks", keys.toString(), "expect.ids", "bank/db"));
+    List<String> shop = List.of("shop/");
+    long expiry = System.currentTimeMillis() + 3_600_000;
+
+    token = issuer.issue(new Rights("s", List.of("*"), List.of("*"), true, expiry));
+    assertThat(send(node, "PUT", ALL + "/shop/a")).isEqualTo(403);
+
+    token = issuer.issue(new Rights("s", List.of(), shop, shop, false, expiry));
+    assertThat(send(node, "PUT", ALL + "/bank/a")).isEqualTo(403);
+    assertThat(send(node, "DELETE", ALL + "/bank/db")).isEqualTo(403);
+    assertThat(send(node, "PUT", ALL + "/shop?min=1")).isEqualTo(200);
+    for (int i = 1; i <= 100; i++) {
+      assertThat(send(node, "PUT", ALL + "/shop/" + i)).isEqualTo(i < 100 ? 200 : 409);
+    }
+    for (String path : List.of(ALL, "/v1/summary")) {
+      assertThat(call(node, "GET", path).get().body()).contains("shop/99").doesNotContain("bank");
+    }
+  }
+}
