@@ -210,6 +210,13 @@ class ChartTest extends ChartClaims {
   }
 
   @Test
+  void shouldTellTheAgentItsStartLimit() throws IOException {
+    JsonNode env = web(CA, "phial: {startLimit: 5m}").agent().path("env");
+    assertThat(Manifests.named(env, "PHIAL_AGENT_START_LIMIT").path("value").asText())
+        .isEqualTo("5m");
+  }
+
+  @Test
   void shouldRefuseATypoInTheAgentsSettings() {
     assertThatThrownBy(() -> web(CA, "phial: {htpp: 8080/healthz}")).hasMessageContaining("htpp");
   }
