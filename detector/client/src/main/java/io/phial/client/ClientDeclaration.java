@@ -62,7 +62,8 @@ final class ClientDeclaration {
   /** The only line of a connection that reports a failed check. */
   byte[] down(String check) {
     String client = new String(first("", 0), US_ASCII).strip().replaceFirst("HEARTBEAT", "DOWN");
-    return ClientLines.of(client + " " + check);
+    String interval = pace.isLeft() ? " interval=" + pace.intervalNanos() / MILLI + "ms " : " ";
+    return ClientLines.of(client + interval + check);
   }
 
   /** Builds a subsequent line, including any pending declaration. */

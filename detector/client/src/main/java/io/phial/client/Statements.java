@@ -15,6 +15,7 @@ final class Statements {
 
   private final ConnectionStatusTracker tally;
   private final LongConsumer send;
+  private final boolean isJob;
   private @Nullable Statement pending;
   private long begunNanos;
   private boolean unreachable;
@@ -27,7 +28,8 @@ final class Statements {
   private boolean isReportedDead;
 
   /** {@code send} gets the time, and sends the pending statement or else a plain beat. */
-  Statements(ConnectionStatusTracker tally, LongConsumer send) {
+  Statements(BeaterOptions options, ConnectionStatusTracker tally, LongConsumer send) {
+    this.isJob = options.isJob();
     this.tally = tally;
     this.send = send;
   }
@@ -59,7 +61,7 @@ final class Statements {
     }
   }
 
-  /** Takes each result of the health check, so a failure that was given up is sent again. */
+  /** Takes each result of the health check, and repeats a failure that a node may have lost. */
   void onHealth(Health next, long nowNanos) {
     boolean recovers = next.isPassing() && !health.isPassing();
     health = next;
@@ -67,7 +69,9 @@ final class Statements {
     if (done || isSilent() || (isPending() && !is(Kind.JOB_BEAT))) {
       return;
     }
-    if (next.state() == Health.State.FAILED && !isReportedDead) {
+    // A job can be listed only by a beat, which would move its deadline.
+    boolean isDue = !isReportedDead || (!isJob && nowNanos - begunNanos >= REPEAT_NANOS);
+    if (next.state() == Health.State.FAILED && isDue) {
       add(Statement.of(Kind.UNHEALTHY, next.why()), nowNanos);
     } else if (recovers) {
       send.accept(nowNanos);
@@ -112,7 +116,7 @@ final class Statements {
       return;
     }
     Kind kind = pending.kind();
-    if (kind != Kind.FAILED_CHECK) { // Its sender repeats it, and would flood the log.
+    if (!isFailedCheck()) { // Its sender repeats it, and would flood the log.
       tally.unconfirmed(pending.name(), why);
     }
     settle(false);
@@ -152,6 +156,11 @@ final class Statements {
 
   boolean isLast() {
     return pending != null && pending.isLast();
+  }
+
+  /** True for an agent's failed check, and for the repetition of a confirmed failure. */
+  boolean isFailedCheck() {
+    return is(Kind.FAILED_CHECK) || (is(Kind.UNHEALTHY) && isReportedDead);
   }
 
   boolean isFailure() {

@@ -5,6 +5,7 @@ import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 import io.phial.client.Statement.Kind;
 import io.phial.client.access.AccessProblems;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.IntervalLine;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +71,7 @@ final class TcpBeater implements Beater {
     this.random = random;
     this.out = out;
     this.tally = new ConnectionStatusTracker(options.nodes(), listener);
-    this.statements = new Statements(tally, this::onStatement);
+    this.statements = new Statements(options, tally, this::onStatement);
     this.backoff = new Backoff(random);
     this.schedule = new BeatSchedule(options.intervalNanos());
     this.pace = new IntervalPolicy(options);
@@ -143,10 +144,14 @@ final class TcpBeater implements Beater {
   private boolean sendEnd(long nowNanos) {
     if (isEnding()) {
       waiting.add(nowNanos);
-      out.write(
-          statements.is(Kind.FAILED_CHECK)
-              ? declaration.down(statements.how())
-              : ClientLines.ended(statements.is(Kind.GOODBYE) ? "BYE" : "GONE", statements.how()));
+      String how = statements.how();
+      if (statements.is(Kind.FAILED_CHECK)) {
+        out.write(declaration.down(how));
+      } else if (statements.isFailedCheck()) {
+        out.write(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode()));
+      } else {
+        out.write(ClientLines.ended(statements.is(Kind.GOODBYE) ? "BYE" : "GONE", how));
+      }
     }
     return isEnding();
   }
@@ -251,7 +256,7 @@ final class TcpBeater implements Beater {
     writtenNanos = nowNanos;
     known = true;
     statements.unreachable(false);
-    if (!statements.is(Kind.FAILED_CHECK)) {
+    if (!statements.isFailedCheck()) {
       send(declaration.first(payload, silenceMillis()), nowNanos);
     }
     sendEnd(nowNanos);

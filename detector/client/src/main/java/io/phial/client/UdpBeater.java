@@ -85,7 +85,7 @@ final class UdpBeater implements Beater {
     this.out = out;
     this.tickets = new TicketSender(out);
     this.tally = new ConnectionStatusTracker(options.nodes(), listener);
-    this.statements = new Statements(tally, this::onStatement);
+    this.statements = new Statements(options, tally, this::onStatement);
     this.schedule = new BeatSchedule(options.intervalNanos());
     this.registration = new UdpRegistration(options, tally, schedule, random, out);
     this.foregroundNanos = options.intervalNanos();

@@ -214,6 +214,34 @@ class ReportedFailuresTest {
     never.countDown();
   }
 
+  @Test
+  void shouldRepeatAFailureToANodeThatHasForgottenIt() throws Exception {
+    String port = Integer.toString(NodeFixture.freePort());
+    Map<String, String> settings = Map.of("tcp.port", port, "udp.port", port);
+    List<Phial> clients = new ArrayList<>();
+    for (String id : List.of("UDP", "TCP", "TCP-profile")) {
+      Phial.Builder builder = Phial.builder().id(id).nodes("127.0.0.1:" + port);
+      builder = id.endsWith("profile") ? builder.profile("service") : builder;
+      builder.transport(Transport.valueOf(id.substring(0, 3)));
+      builder.credentials(Credentials.warningTo(ignored -> {}));
+      clients.add(builder.healthyWhen(() -> false, Duration.ofMillis(10)).connect());
+    }
+    for (int run = 0; run < 2; run++) {
+      PhialNode restarted = new PhialNode(config("n1", settings), "test");
+      await(restarted.start());
+      try {
+        for (Phial client : clients) {
+          untilLast(restarted, client.id(), "DEAD");
+          assertThat(json(restarted, "/v1/clients/" + client.id()).toString())
+              .contains("never came up: health check");
+        }
+      } finally {
+        await(restarted.stop());
+      }
+    }
+    clients.forEach(Phial::abandon);
+  }
+
   @ParameterizedTest
   @EnumSource(Transport.class)
   void shouldNotSayGoodbyeAfterAFailedStart(Transport transport) throws Exception {
