@@ -321,8 +321,8 @@ public final class Settings {
   static final Setting<Duration> CLIENTS_DEAD_RETENTION =
       option("clients.dead-retention", ValueTypes.duration("0s", "7d"), "10m")
           .help(
-              "How long a DEAD or LEFT client stays listed. Longer: more history. Shorter: "
-                  + "less memory.");
+              "How long a DEAD or LEFT client stays listed, unless it is expected or a DEAD job. "
+                  + "Longer: more history. Shorter: less memory.");
   static final Setting<Integer> CLIENTS_REGISTRATIONS_MAX =
       option("clients.registrations-per-second-max", ValueTypes.integer(1, 1_000_000), "5000")
           .help(

@@ -89,6 +89,7 @@ public final class Expectations {
   private volatile Map<String, Change> onDisk = Map.of();
   private volatile SortedMap<String, Expectation> all = Collections.emptySortedMap();
   private volatile boolean isCurrent;
+  private volatile boolean wasRead;
   private Future<?> last = Future.succeededFuture();
   private long ticks;
 
@@ -130,9 +131,9 @@ public final class Expectations {
     return all;
   }
 
-  /** Returns false if the last attempt to read the store failed, or none was made yet. */
-  public boolean isCurrent() {
-    return isCurrent;
+  /** Returns whether this node has never read the store, or has expectations and cannot read it. */
+  public boolean mayBeOutdated() {
+    return !isCurrent && (!wasRead || !all.isEmpty());
   }
 
   /** Returns whether the settings declare this id. */
@@ -218,6 +219,7 @@ public final class Expectations {
             .andThen(
                 result -> {
                   isCurrent = result.succeeded() || result.cause() instanceof RefusedException;
+                  wasRead = wasRead || isCurrent;
                   waiting.decrementAndGet();
                 });
     last = done;

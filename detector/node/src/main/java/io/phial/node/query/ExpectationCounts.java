@@ -111,7 +111,7 @@ public final class ExpectationCounts {
   }
 
   private ExpectationsAnswer sum(Map<String, Expectation> all, List<Counts> nodes) {
-    boolean isPartial = !table.isCurrent() || (!all.isEmpty() && queries.view().partial());
+    boolean isPartial = table.mayBeOutdated() || (!all.isEmpty() && queries.view().partial());
     List<ExpectationsAnswer.Row> rows = new ArrayList<>();
     List<MultiGauge.Row<?>> series = new ArrayList<>();
     for (Expectation one : all.values()) {
