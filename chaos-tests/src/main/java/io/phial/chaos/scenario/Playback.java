@@ -207,6 +207,17 @@ public final class Playback {
         first.putIfAbsent(new Pair(isClient(v.subject()) ? "" : v.observer(), v.subject()), v.at());
       }
     }
+    // A node that keeps pausing stays suspected from one fault through the next.
+    Map<Pair, Verdict> last = new HashMap<>();
+    verdicts.stream()
+        .filter(v -> v.at() < injection.until())
+        .forEach(v -> last.put(new Pair(v.observer(), v.subject()), v));
+    last.forEach(
+        (pair, v) -> {
+          if (kind == Event.Kind.SUSPECT && v.kind() == kind && v.at() < from) {
+            first.put(pair, from);
+          }
+        });
     List<String> members = injection.step().members();
     Stream<Double> nodes =
         members.stream()

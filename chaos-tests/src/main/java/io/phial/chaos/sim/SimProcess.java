@@ -68,6 +68,7 @@ final class SimProcess {
   private final List<MemberEvent> memberEvents = new ArrayList<>();
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
   private long gossipNanos;
+  private long pausingVersion;
   private boolean isRejoining;
   private boolean isPaused = true;
 
@@ -140,12 +141,14 @@ final class SimProcess {
   void afterGossip() {
     Membership members = node.membership;
     if (memberEvents.isEmpty()
+        && members.pausingVersion() == pausingVersion
         && members.isImpaired() == gossip.impaired()
         && members.hasMajority() == gossip.majority()
         && cluster.time.now() - gossipNanos < SECOND) {
       return;
     }
     gossipNanos = cluster.time.now();
+    pausingVersion = members.pausingVersion();
     gossip =
         new GossipLoop.Snapshot(
             members.members(node.clock()),

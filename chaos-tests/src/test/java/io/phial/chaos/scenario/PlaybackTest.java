@@ -38,6 +38,14 @@ class PlaybackTest {
   }
 
   @Test
+  void shouldCountAnEarlierSuspicionOnlyIfItLasts() throws Exception {
+    Playback held = play("fault: freeze", "5 m2 m1 SUSPECT", "5 m3 m1 SUSPECT", "22 m3 m1 ALIVE");
+    assertThat(held.detectionTime(0, SUSPECT)).isZero();
+    Playback ended = play("fault: freeze", "5 m2 m1 SUSPECT", "5 m3 m1 SUSPECT", "11 m3 m1 ALIVE");
+    assertThat(ended.detectionTime(0, SUSPECT)).isInfinite();
+  }
+
+  @Test
   void shouldCountWhatNoFaultExplains() throws Exception {
     Playback run =
         play(

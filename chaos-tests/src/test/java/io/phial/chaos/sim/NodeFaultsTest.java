@@ -277,4 +277,129 @@ class NodeFaultsTest extends ScriptedCluster {
       assertThat(SimCluster.stable(7, size).bytesPerSecond(30)).isLessThan(size <= 5 ? 640 : 1300);
     }
   }
+
+  /** Pauses nodes together, and then lets them run. */
+  private void pause(double seconds, double runSeconds, SimNode... nodes) {
+    sinceNanos = cluster.time.now();
+    List.of(nodes).forEach(SimNode::pause);
+    run(seconds);
+    List.of(nodes).forEach(SimNode::resume);
+    run(runSeconds);
+  }
+
+  private void pauseThreeTimes(double seconds, SimNode node) {
+    for (int i = 0; i < 3; i++) {
+      pause(seconds, 0.5, node);
+      allBut(node).forEach(other -> assertSeconds(other, node, UNREACHABLE).isLessThan(2.5));
+    }
+  }
+
+  private void assertPausing(SimNode subject) {
+    assertState(allBut(), List.of(subject), UNREACHABLE);
+    assertThat(allBut()).allMatch(node -> member(node, subject).pausing());
+    assertThat(allBut(subject))
+        .allMatch(node -> member(node, subject).reason().contains("keeps pausing"));
+  }
+
+  @Property(tries = 15)
+  void shouldHoldANodeThatKeepsPausingUntilItIsSteady(
+      @ForAll long seed, @ForAll @IntRange(min = 3, max = 25) int size) {
+    warm(seed, size);
+    pauseThreeTimes(3, n(1));
+    long heldNanos = cluster.time.now();
+    for (int i = 0; i < 12; i++) {
+      assertPausing(n(1));
+      pause(3, 0.5, n(1));
+    }
+    run(18);
+    assertVerdicts(ALIVE).noneMatch(v -> v.subject() == n(1) && v.atNanos() > heldNanos);
+    run(4);
+    assertConverged();
+    assertVerdicts(DEAD).isEmpty();
+    assertOnly(n(1));
+  }
+
+  @Property
+  void shouldHoldANodeThatKeepsReturningFromTheDead(@ForAll long seed) {
+    warm(seed, 5);
+    for (int i = 0; i < 5; i++) {
+      pause(10, 6, n(2));
+    }
+    assertPausing(n(2));
+    run(16);
+    assertConverged();
+  }
+
+  @Property
+  void shouldForgetPausesThatAreFarApart(@ForAll long seed) {
+    warm(seed, 3);
+    for (int i = 0; i < 4; i++) {
+      pause(3, 3, n(2));
+      assertAllAlive();
+      run(20);
+    }
+  }
+
+  @Property
+  void shouldNoticeEveryPauseOfOneOfTwoAndHoldNeither(@ForAll long seed) {
+    warm(seed, 2);
+    for (int i = 0; i < 20; i++) {
+      pause(10, 6, n(2));
+      assertSeconds(n(1), n(2), UNREACHABLE).isLessThan(2.0);
+      assertAllAlive();
+    }
+  }
+
+  @Property
+  void shouldHoldNoNodeWhenAllPauseTogether(@ForAll long seed) {
+    warm(seed, 3);
+    for (int i = 0; i < 8; i++) {
+      pause(3, 0.5, n(1), n(2), n(3));
+    }
+    assertVerdicts(UNREACHABLE).isEmpty();
+  }
+
+  @Property
+  void shouldKeepAMajorityWhenAllPauseInTurn(@ForAll long seed) {
+    warm(seed, 3);
+    for (int i = 0; i < 18; i++) {
+      pause(3, 1.5, n(1 + i % 3));
+      assertThat(allBut()).filteredOn(node -> member(node, node).pausing()).hasSizeLessThan(2);
+    }
+  }
+
+  @Property
+  void shouldNeedAPausingNodeAgainWhenAnotherHangs(@ForAll long seed) {
+    warm(seed, 3);
+    pauseThreeTimes(3, n(3));
+    n(2).pause();
+    run(10);
+    assertState(List.of(n(1), n(3)), List.of(n(2)), DEAD);
+    assertState(List.of(n(1), n(3)), List.of(n(3)), ALIVE);
+  }
+
+  @Property
+  void shouldConvictAPausingNodeThatHangsAndTrustItsNextProcess(@ForAll long seed) {
+    warm(seed, 5);
+    pauseThreeTimes(3, n(2));
+    n(2).pause();
+    run(7);
+    assertState(allBut(n(2)), List.of(n(2)), DEAD);
+    n(2).kill();
+    n(2).start();
+    run(5);
+    assertAllAlive();
+  }
+
+  @Property
+  void shouldNotTakeLostPacketsForPauses(@ForAll long seed) {
+    warm(seed, 5);
+    for (int i = 0; i < 6; i++) {
+      network(cut((from, to) -> from == n(2) || to == n(2)));
+      run(3);
+      heal();
+      run(1);
+      assertThat(allBut()).noneMatch(node -> member(node, n(2)).pausing());
+    }
+  }
 }

@@ -120,19 +120,12 @@ final class LossyPeerDetector {
     PeerLossState lossState = watch.lossState;
     lossState.agreed = true;
     lossState.confirmedNanos = nowNanos;
-    if (subject.state == MemberState.ALIVE || subject.state == MemberState.SUSPECT) {
-      lossState.sole = true;
-      roster.move(subject, MemberState.UNREACHABLE, 0, reason, nowNanos);
-    }
+    roster.hold(subject, reason, nowNanos);
   }
 
   private void end(RosterEntry subject, PeerObservation watch, String reason, long nowNanos) {
-    PeerLossState lossState = watch.lossState;
-    lossState.agreed = false;
-    if (lossState.sole) {
-      lossState.sole = false;
-      roster.move(subject, MemberState.ALIVE, 0, reason, nowNanos);
-    }
+    watch.lossState.agreed = false;
+    roster.release(subject, reason, nowNanos);
   }
 
   /** Handles another node's loss report about a subject. */

@@ -13,6 +13,7 @@ import io.phial.core.wire.NodeInfo;
  * @param roundTripNanos last measured round trip; -1 when none
  * @param observed true when this node is one of its observers
  * @param heard false if it is DEAD or LEFT, or if this node observes it and its beats do not arrive
+ * @param pausing true if it runs but keeps pausing, so that it must own no slots
  * @param reason one sentence that explains the state
  */
 public record Member(
@@ -24,8 +25,9 @@ public record Member(
     long roundTripNanos,
     boolean observed,
     boolean heard,
+    boolean pausing,
     String reason) {
-  /** Creates a member that is heard if it is ALIVE. */
+  /** Creates a member that is heard if it is ALIVE, and does not keep pausing. */
   public Member(
       NodeInfo node,
       long incarnation,
@@ -44,6 +46,7 @@ public record Member(
         roundTripNanos,
         observed,
         state == MemberState.ALIVE,
+        false,
         reason);
   }
 }

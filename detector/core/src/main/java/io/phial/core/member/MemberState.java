@@ -6,7 +6,7 @@ public enum MemberState {
   ALIVE,
   /** An observer accuses the node, but too few others have confirmed it. */
   SUSPECT,
-  /** Enough observers agree that the node is silent or lossy. Route around it until it recovers. */
+  /** The node is silent or lossy, as enough observers agree, or it keeps pausing. */
   UNREACHABLE,
   /** The node has failed. It can return only with a higher incarnation. */
   DEAD,

@@ -36,6 +36,7 @@ public final class Membership {
   private final ReachableShare reach;
   private final NodeJudge judge;
   private final LossyPeerDetector lossyPeers;
+  private final PausingNodeDetector pauses;
   private final RumourHandler news;
   private final HeartbeatExchange heartbeats;
   private final AntiEntropy antiEntropy;
@@ -63,7 +64,8 @@ public final class Membership {
     reach = new ReachableShare(options, roster, reachability);
     judge = new NodeJudge(options, roster, gossipSender, health, reach, outbox);
     lossyPeers = new LossyPeerDetector(options, roster, gossipSender, health, judge);
-    news = new RumourHandler(options, roster, gossipSender, judge, lossyPeers, outbox);
+    pauses = new PausingNodeDetector(options, roster, gossipSender, health);
+    news = new RumourHandler(options, roster, gossipSender, judge, lossyPeers, pauses, outbox);
     heartbeats = new HeartbeatExchange(options, roster, assignments, gossipSender, health);
     antiEntropy = new AntiEntropy(options, roster, gossipSender, random);
     joining = new JoinProtocol(options, roster, gossipSender, random);
@@ -287,7 +289,10 @@ public final class Membership {
     assignments.lookAtOnce(peer, nowNanos);
     long silence = peer.silenceNanos(nowNanos);
     boolean learn = peer.state == MemberState.ALIVE && peer.phi(nowNanos) < options.suspectPhi();
-    watch.onBeat(beat.sequence(), nowNanos, learn, health.isDraining(nowNanos));
+    // A pause at either end says nothing about the network. Learning it would hide the next one.
+    boolean paused =
+        health.isDraining(nowNanos) || beat.health() == LocalHealth.Ill.RECOVERING.code;
+    watch.onBeat(beat.sequence(), nowNanos, learn, paused);
     heartbeats.echo(peer, echoWanted);
     news.tellEpitaph(peer);
     if (!peer.observed) {
@@ -388,7 +393,9 @@ public final class Membership {
       RosterEntry peer = roster.watches().get(i).peer;
       judge.judge(peer, nowNanos);
       lossyPeers.judge(peer, nowNanos);
+      pauses.judge(roster.watch(peer), nowNanos);
     }
+    pauses.onTick(nowNanos);
     assignments.update(nowNanos);
     reachability.onTick(nowNanos);
     heartbeats.beat(nowNanos);
@@ -403,6 +410,7 @@ public final class Membership {
     lastInputNanos = nowNanos;
     if (gap > options.stallNanos()) {
       health.recover(heartbeats.nextSequence(), nowNanos);
+      pauses.onResumed(nowNanos);
       gossipSender.health(health.ill().code);
       for (RosterEntry peer : roster.peers()) {
         peer.shift(gap - options.tickNanos());
@@ -433,18 +441,22 @@ public final class Membership {
   /** All known nodes, including this one, sorted by id. */
   public List<Member> members(long nowNanos) {
     List<Member> members = new ArrayList<>();
+    boolean pausing = !left && pauses.isPausing();
+    MemberState state = pausing ? MemberState.UNREACHABLE : MemberState.ALIVE;
     members.add(
         new Member(
             gossipSender.self(),
             gossipSender.incarnation(),
-            left ? MemberState.LEFT : MemberState.ALIVE,
+            left ? MemberState.LEFT : state,
             0,
             0,
             0,
             false,
-            health.ill().reason));
+            !left,
+            pausing,
+            pausing && !isImpaired() ? pauses.reason() : health.ill().reason));
     for (RosterEntry peer : roster.peers()) {
-      members.add(peer.toMember(options.intervalNanos(), nowNanos));
+      members.add(peer.toMember(options.intervalNanos(), pauses.reason(), nowNanos));
     }
     members.sort(Comparator.comparing(member -> member.node().id()));
     return members;
@@ -463,6 +475,11 @@ public final class Membership {
   /** True while this node observes several peers and hears none of them. */
   public boolean isDeaf() {
     return health.ill() == LocalHealth.Ill.DEAF;
+  }
+
+  /** Increases when {@link Member#pausing} may have changed without a {@link MemberEvent}. */
+  public long pausingVersion() {
+    return pauses.version();
   }
 
   /** True if a majority of the roster is reachable. */

@@ -107,6 +107,16 @@ final class NodeReasonText {
     return "observers no longer report lost beats";
   }
 
+  static String pausing(long steadyNanos) {
+    return "it keeps pausing, so other nodes judge its clients until it has run for "
+        + DurationText.rounded(steadyNanos)
+        + " without a pause";
+  }
+
+  static String pausingNoMore() {
+    return "it has stopped pausing, or the cluster needs it for a majority";
+  }
+
   static String joined(long birth) {
     return "joined with incarnation " + birth;
   }

@@ -2,7 +2,7 @@ package io.phial.core.member;
 
 import java.util.TreeMap;
 
-/** Beat loss statistics and reports for one peer. */
+/** Beat loss statistics for one peer, and the reports that keep it UNREACHABLE while it beats. */
 final class PeerLossState {
   private static final double DECAY = 1 / 16.0;
 
@@ -27,13 +27,18 @@ final class PeerLossState {
   /** A quorum agreed, so the peer stays UNREACHABLE even if some beats arrive. */
   boolean agreed;
 
-  /** The peer is UNREACHABLE only because of loss, not silence. */
+  /** The peer is UNREACHABLE only because of loss or repeated pauses, not silence. */
   boolean sole;
 
   /** When the verdict was last confirmed. */
   long confirmedNanos;
 
   long sequence = -1;
+
+  /** The peer reports that it keeps pausing. This outlasts its death, but not its process. */
+  boolean pausing;
+
+  long pausingNanos;
 
   void onBeats(long lost) {
     for (long i = 0; i < lost; i++) {
@@ -43,9 +48,14 @@ final class PeerLossState {
     lossy = loss >= (lossy ? LOSS_LEAVE : LOSS_ENTER);
   }
 
+  /** True if the peer stays UNREACHABLE although its beats arrive. */
+  boolean isHeld() {
+    return agreed || pausing;
+  }
+
   /** True when there is nothing to judge. */
   boolean isQuiet() {
-    return !lossy && !agreed && callers.isEmpty();
+    return !lossy && !isHeld() && callers.isEmpty();
   }
 
   /** Resets the local measurement. */
@@ -67,5 +77,6 @@ final class PeerLossState {
   void reborn() {
     clear();
     sequence = -1;
+    pausing = false;
   }
 }

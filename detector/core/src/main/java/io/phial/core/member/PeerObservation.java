@@ -178,6 +178,7 @@ final class PeerObservation {
   void shift(long stallNanos, boolean observed) {
     observedNanos += stallNanos;
     lossState.confirmedNanos += stallNanos;
+    lossState.pausingNanos += stallNanos;
     SingleSubjectPhi current = estimate;
     if (observed && current != null) {
       current.shift(stallNanos);

@@ -98,13 +98,30 @@ final class Roster {
         new MemberEvent(peer.node, peer.incarnation, null, MemberState.ALIVE, 0, peer.reason()));
   }
 
-  /** Marks a peer that is no longer silent as ALIVE, unless it is lossy. */
+  /** Marks a peer that is no longer silent as ALIVE, unless it is lossy or keeps pausing. */
   void relent(RosterEntry peer, double phi, String reason, long nowNanos) {
     PeerObservation watch = peer.watch;
-    if (peer.state == MemberState.UNREACHABLE && watch != null && watch.lossState.agreed) {
+    if (peer.state == MemberState.UNREACHABLE && watch != null && watch.lossState.isHeld()) {
       watch.lossState.sole = true;
     } else {
       move(peer, MemberState.ALIVE, phi, reason, nowNanos);
+    }
+  }
+
+  /** Makes a peer UNREACHABLE although it is not silent. */
+  void hold(RosterEntry peer, String reason, long nowNanos) {
+    if (peer.state == MemberState.ALIVE || peer.state == MemberState.SUSPECT) {
+      watch(peer).lossState.sole = true;
+      move(peer, MemberState.UNREACHABLE, 0, reason, nowNanos);
+    }
+  }
+
+  /** Makes a held peer ALIVE, unless it is silent or another report still holds it. */
+  void release(RosterEntry peer, String reason, long nowNanos) {
+    PeerLossState lossState = watch(peer).lossState;
+    if (lossState.sole && !lossState.isHeld()) {
+      lossState.sole = false;
+      move(peer, MemberState.ALIVE, 0, reason, nowNanos);
     }
   }
 

@@ -31,6 +31,9 @@ final class RosterEntry {
   /** The peer was already DEAD or LEFT when this node learned of it. */
   boolean hearsay;
 
+  /** The number of the latest report in which the peer's process said whether it keeps pausing. */
+  long pauseReports;
+
   // The last direct contact.
   boolean heard;
   byte health;
@@ -73,7 +76,7 @@ final class RosterEntry {
     return given == null ? NodeReasonText.joined(birth) : given;
   }
 
-  /** UNREACHABLE because its beats get lost, not because it is silent. */
+  /** UNREACHABLE because its beats get lost or it keeps pausing, not because it is silent. */
   boolean isLossyOnly() {
     return watch != null && watch.lossState.sole;
   }
@@ -96,7 +99,8 @@ final class RosterEntry {
     return observed && watch != null ? watch.phi(nowNanos) : 0;
   }
 
-  Member toMember(long intervalNanos, long nowNanos) {
+  Member toMember(long intervalNanos, String pausingReason, long nowNanos) {
+    boolean pausing = !isGone() && watch != null && watch.lossState.pausing;
     return new Member(
         node,
         incarnation,
@@ -106,7 +110,8 @@ final class RosterEntry {
         watch == null ? -1 : watch.roundTripNanos,
         observed,
         !isGone() && silenceNanos(nowNanos) < UNHEARD_BEATS * intervalNanos,
-        reason());
+        pausing,
+        pausing ? pausingReason : reason());
   }
 
   void shift(long stallNanos) {

@@ -16,6 +16,7 @@ final class RumourHandler {
   private final GossipSender gossipSender;
   private final NodeJudge judge;
   private final LossyPeerDetector lossyPeers;
+  private final PausingNodeDetector pauses;
   private final MembershipActions outbox;
   private long buriedIncarnation = -1;
 
@@ -25,12 +26,14 @@ final class RumourHandler {
       GossipSender gossipSender,
       NodeJudge judge,
       LossyPeerDetector lossyPeers,
+      PausingNodeDetector pauses,
       MembershipActions outbox) {
     this.options = options;
     this.roster = roster;
     this.gossipSender = gossipSender;
     this.judge = judge;
     this.lossyPeers = lossyPeers;
+    this.pauses = pauses;
     this.outbox = outbox;
   }
 
@@ -39,6 +42,9 @@ final class RumourHandler {
       onAlive(alive.node(), alive.birth(), alive.incarnation(), nowNanos);
     } else if (rumour.subject().equals(gossipSender.self().id())) {
       onOwn(rumour, from);
+      if (rumour instanceof Rumour.Verdict) {
+        pauses.onOwnVerdict(nowNanos);
+      }
     } else {
       RosterEntry subject = roster.get(rumour.subject());
       if (subject != null) {
@@ -215,6 +221,7 @@ final class RumourHandler {
     peer.hearsay = false;
     if (reborn) {
       peer.health = 0;
+      peer.pauseReports = 0;
       peer.missedCall = false;
     }
     PeerObservation watch = peer.watch;
@@ -271,7 +278,9 @@ final class RumourHandler {
 
   private void onOther(
       Frame.Speaker by, Endpoint from, Rumour rumour, RosterEntry subject, long nowNanos) {
-    if (rumour instanceof Rumour.Lossy lossy) {
+    if (rumour instanceof Rumour.Lossy report && report.isAboutPauses()) {
+      pauses.onRumour(report, subject, nowNanos);
+    } else if (rumour instanceof Rumour.Lossy lossy) {
       lossyPeers.onRumour(by, lossy, subject, nowNanos);
     } else if (rumour.incarnation() < subject.incarnation) {
       correct(from, rumour, subject);

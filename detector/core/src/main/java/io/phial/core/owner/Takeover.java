@@ -156,7 +156,7 @@ public final class Takeover {
         .filter(slot -> next.owner(slot).id().equals(selfId))
         .forEach(now::set);
     BitSet gained = without(now, owned);
-    release(without(owned, now), next.contains(selfId));
+    release(without(owned, now), staysWith(next, selfId));
     owned = now;
     setSlots(gained, SlotState.LOADING);
     // First, because the router forgets an UNREACHABLE node that the view has dropped.
@@ -177,6 +177,11 @@ public final class Takeover {
     onTick(nowNanos);
   }
 
+  /** Returns false if a view drops a node because it was DEAD or LEFT. */
+  private boolean staysWith(View next, String node) {
+    return next.contains(node) || router.isPausing(node);
+  }
+
   private static Set<String> ids(View view) {
     return view.nodes().stream().map(NodeInfo::id).collect(Collectors.toSet());
   }
@@ -191,7 +196,7 @@ public final class Takeover {
         .distinct()
         .mapToLong(
             node ->
-                router.isRunning(node) && !next.contains(node)
+                router.isRunning(node) && !staysWith(next, node)
                     ? Shard.FAILOVER_USED_NANOS_MAX // It is back already, or the news is late.
                     : router.silenceOfDeadNanos(node))
         .min()
@@ -206,7 +211,7 @@ public final class Takeover {
             && gained.stream()
                 .mapToObj(slot -> before.owner(slot).id())
                 .distinct()
-                .noneMatch(node -> router.isRunning(node) && next.contains(node));
+                .noneMatch(node -> router.isRunning(node) && staysWith(next, node));
     Set<String> nodes = new TreeSet<>();
     // A slot may have moved twice before its first owner has saved, so ask them all.
     Stream.concat(next.nodes().stream(), before == null ? Stream.of() : before.nodes().stream())

@@ -212,10 +212,14 @@ public final class Router {
     for (Member member : members) {
       String id = member.node().id();
       MemberState state = member.state();
-      if (!id.equals(selfId) && (state == MemberState.ALIVE || state == MemberState.SUSPECT)) {
+      if (id.equals(selfId)) {
+        continue;
+      }
+      if (state == MemberState.ALIVE || state == MemberState.SUSPECT) {
         running.add(id);
         reached.add(id);
-      } else if (state == MemberState.UNREACHABLE && view != null && view.contains(id)) {
+      } else if (member.pausing()
+          || (state == MemberState.UNREACHABLE && view != null && view.contains(id))) {
         running.add(id);
       }
     }
@@ -230,6 +234,14 @@ public final class Router {
   /** Returns whether a node is this one or may still be running. */
   public boolean isRunning(String node) {
     return node.equals(selfId) || peers().contains(node);
+  }
+
+  /**
+   * Returns whether a node keeps pausing. It leaves the view, but it hands its slots over first and
+   * goes on forwarding reports.
+   */
+  public boolean isPausing(String node) {
+    return members.stream().anyMatch(member -> member.pausing() && member.node().id().equals(node));
   }
 
   /** Returns whether gossip lists a node, in any state. */

@@ -115,6 +115,9 @@ public sealed interface Rumour {
    * Reports that most of the subject's beats are lost. A refutation does not cancel this, because a
    * live node can still be hard to reach.
    *
+   * <p>A node that names itself as the observer reports that it keeps pausing. It numbers these
+   * reports in {@code sequence}, and sends a loss of 100 or, at the end, 0.
+   *
    * @param incarnation identifies the subject's process; later refutations do not matter
    * @param observer the reporting node
    * @param sequence the last beat received, used to order reports
@@ -137,6 +140,11 @@ public sealed interface Rumour {
       }
     }
 
+    /** Returns whether this is a node's report about its own pauses. */
+    public boolean isAboutPauses() {
+      return observer.equals(subject);
+    }
+
     @Override
     public int bytesMax() {
       return 1 + 1 + subject.length() + 9 + 1 + observer.length() + 9 + 2 + 1;
@@ -145,7 +153,7 @@ public sealed interface Rumour {
     @Override
     public String topic() {
       // Use a separate topic so that this never replaces a queued liveness rumour.
-      return "frail " + subject;
+      return (isAboutPauses() ? "pausing " : "frail ") + subject;
     }
   }
 }

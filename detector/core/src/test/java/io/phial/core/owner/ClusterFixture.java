@@ -108,6 +108,9 @@ final class ClusterFixture {
   /** What gossip says about the nodes that were killed. */
   MemberState stateOfDead = MemberState.DEAD;
 
+  /** The nodes that, as gossip says, keep pausing. */
+  final Set<String> pausing = new HashSet<>();
+
   private final Set<List<String>> cuts = new HashSet<>();
 
   final Node n1 = start("n1");
@@ -183,11 +186,17 @@ final class ClusterFixture {
                     new Member(
                         node,
                         1,
-                        dead.contains(node.id()) ? stateOfDead : MemberState.ALIVE,
+                        dead.contains(node.id())
+                            ? stateOfDead
+                            : pausing.contains(node.id())
+                                ? MemberState.UNREACHABLE
+                                : MemberState.ALIVE,
                         0,
                         dead.contains(node.id()) ? silenceOfDeadNanos : 0,
                         0,
                         true,
+                        !dead.contains(node.id()),
+                        pausing.contains(node.id()),
                         ""))
             .toList();
     running().forEach(node -> node.router.onMembers(members, now));

@@ -191,6 +191,31 @@ class TakeoverTest {
   }
 
   @Test
+  void shouldStopAPausingNodeFromJudgingBeforeItHasTheView() {
+    Connection client = f.n3.connect(tcp(1));
+    f.everySecond(5, client::beat);
+    f.pausing.add("n1");
+    f.gossip();
+    f.adopt(f.next("n2", "n3"), f.n1);
+    f.everySecond(10, client::beat);
+    f.adopt(f.view);
+    f.everySecond(10, client::beat);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldJudgeAClientThatBeatsThroughAPausingNode() {
+    Connection client = f.n1.connect(tcp(1));
+    f.pausing.add("n1");
+    f.gossip();
+    f.adopt(f.next("n2", "n3"));
+    f.everySecond(20, client::beat);
+    assertThat(f.n2.verdict(ID)).isEqualTo(ALIVE);
+    f.pass(20_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
   void shouldNotAccuseAClientWhoseBeatsGoToTheOldOwner() {
 
     Connection client = f.n3.connect(tcp(1));

@@ -112,7 +112,7 @@ final class Explanation {
       case "SUSPECT" ->
           "It becomes UNREACHABLE if most of its observers agree, and ALIVE if one still hears it.";
       case "UNREACHABLE" ->
-          "It becomes ALIVE when its beats arrive again. It becomes DEAD if it stays silent for"
+          "It becomes ALIVE when its beats arrive steadily again. It becomes DEAD if it stays silent for"
               + " member.stability, two observers accuse it, and a majority of the nodes is reachable.";
       case "DEAD", "LEFT" ->
           "The other nodes take over its clients. It becomes ALIVE if it joins again.";

@@ -135,6 +135,7 @@ public final class GossipLoop extends VerticleBase {
   private @Nullable GossipTransport transport;
   private volatile Snapshot snapshot;
   private long snapshotNanos;
+  private long pausingVersion;
   private volatile long turnedAway;
   private boolean joined;
 
@@ -295,6 +296,7 @@ public final class GossipLoop extends VerticleBase {
   private boolean isChanged() {
     Snapshot last = snapshot;
     return !events.isEmpty()
+        || membership.pausingVersion() != pausingVersion
         || membership.isImpaired() != last.impaired()
         || membership.hasMajority() != last.majority()
         || membership.isDeaf() != last.deaf();
@@ -307,6 +309,7 @@ public final class GossipLoop extends VerticleBase {
       return;
     }
     snapshotNanos = now;
+    pausingVersion = membership.pausingVersion();
     turnedAway = membership.turnedAway();
     List<Member> members = membership.members(now);
 

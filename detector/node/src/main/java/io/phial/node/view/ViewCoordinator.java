@@ -456,6 +456,7 @@ public final class ViewCoordinator extends VerticleBase {
     return !inStore.isEmpty() && !inStore.contains(node);
   }
 
+  // A node that keeps pausing gets no slots.
   // A silent node keeps its slots until it is DEAD. Just after startup, gossip may not know every
   // node in the view yet. Those nodes keep their slots for a while, counted from when this node
   // first found them missing.
@@ -468,6 +469,9 @@ public final class ViewCoordinator extends VerticleBase {
     long now = clock.getAsLong();
     for (Member member : members) {
       NodeInfo known = before.remove(member.node().id());
+      if (member.pausing()) {
+        continue;
+      }
       switch (member.state()) {
         case ALIVE -> {
           if (!isRejoining(member.node().id())) {

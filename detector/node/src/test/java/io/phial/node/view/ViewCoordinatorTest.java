@@ -93,6 +93,18 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldGiveANodeThatKeepsPausingNoSlotsThoughItHasTheLowestId() {
+    store.view = ShardsFixture.view("n1", "n2", "n3");
+    Member pausing =
+        new Member(node("n1"), 1, MemberState.UNREACHABLE, 0, 0, 0, false, true, true, "");
+    gossip = sees(pausing, member("n2", MemberState.ALIVE), member("n3", MemberState.ALIVE));
+    pass(viewCoordinator("n1"));
+    assertThat(store.written).isEmpty();
+    pass(viewCoordinator("n2"));
+    assertThat(nodes()).containsExactly("n2", "n3");
+  }
+
+  @Test
   void shouldGiveANodeThatWasDeadNoSlotsUntilItIsBackInTheStore() {
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     store.memberIds = Set.of("n1");
