@@ -109,7 +109,7 @@ final class RegistrationHandler {
     boolean isStillStarting =
         check.state() == FailedCheck.State.STARTING
             && judge.verdict(row) == Verdict.UNKNOWN
-            && spec.incarnation() == clients.incarnation(row);
+            && spec.incarnation() >= clients.incarnation(row);
     judge.probes().put(row, check, known == NONE || isNextRun || isStillStarting);
     if (isNextRun) {
       change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));

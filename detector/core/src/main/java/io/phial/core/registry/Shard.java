@@ -328,7 +328,10 @@ public final class Shard {
     records.check(row);
     clock.input(nowNanos);
     Verdict verdict = judge.verdict(row);
-    if (verdict != Verdict.LEFT && verdict != Verdict.DEAD) {
+    if (verdict == Verdict.DEAD) {
+      // A forgotten client would register to repeat its failure, and be ALIVE for a moment.
+      judge.retire(row, clock.localNanos());
+    } else if (verdict != Verdict.LEFT) {
       String reason = ClientReasonText.gone(how);
       judge.change(row, Verdict.DEAD, Evidence.REPORTED, reason, clock.localNanos(), nowNanos);
     }

@@ -13,9 +13,11 @@ import static io.phial.core.wire.FailedCheck.State.SILENT;
 import static io.phial.core.wire.FailedCheck.State.STARTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.registry.Shard;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.core.wire.FailedCheck;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +72,27 @@ class FailedChecksTest {
       assertThat(f.verdict()).isEqualTo(DEAD);
     }
     assertThat(f.verdicts()).containsExactly(DEAD);
+  }
+
+  @Test
+  void shouldStayListedWhileTheClientRepeatsItsFailure() {
+    f.n3.request(ClusterFixture.http(ClusterFixture.udp(1)));
+    for (int minute = 0; minute < 12; minute++) {
+      f.pass(60_000);
+      assertThat(f.n3.request(new Report.Failure(new Sender.Named(ClusterFixture.ID), "blocked")))
+          .containsExactly(Reply.APPLIED);
+    }
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotCountAStartingProgramAsLiveAfterATakeoverAndANewAgent() {
+    down(1, STARTING);
+    f.kill(f.n1);
+    f.pass(3_000);
+    down(2, STARTING);
+    Shard shard = f.n2.owner.shard();
+    assertThat(shard.isLive(shard.rowOf(ClusterFixture.ID))).isFalse();
   }
 
   @Test
