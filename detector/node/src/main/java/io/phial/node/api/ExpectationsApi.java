@@ -85,7 +85,7 @@ public final class ExpectationsApi {
       return forbidden(wanted.id());
     }
     return table
-        .put(wanted, !rights.expect().contains("*"))
+        .put(wanted, rights.expect())
         .onSuccess(stored -> AdminApi.audit(request, rights, "expects " + wanted.text()))
         .map(new Outcome(200, Map.of("id", wanted.id(), "min", wanted.min())));
   }

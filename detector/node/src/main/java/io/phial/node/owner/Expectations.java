@@ -20,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -158,10 +159,18 @@ public final class Expectations {
   /**
    * Stores an expectation, or fails with {@link RefusedException}.
    *
-   * @param isLimited whether the caller may only fill its tenant's share
+   * @param granted the prefixes of the caller's right. Without {@code *}, it may fill only one
+   *     share, for its tenant and the prefix together.
    */
-  public Future<Void> put(Expectation wanted, boolean isLimited) {
+  public Future<Void> put(Expectation wanted, List<String> granted) {
     String tenant = ClientIds.tenant(wanted.scope());
+    // A prefix such as team- covers any number of tenants.
+    List<String> used =
+        granted.stream().filter(prefix -> ClientIds.hasPrefix(wanted.scope(), prefix)).toList();
+    Predicate<String> sharesLimit =
+        scope ->
+            ClientIds.tenant(scope).equals(tenant)
+                || used.stream().anyMatch(prefix -> ClientIds.hasPrefix(scope, prefix));
     return update(
         table -> {
           List<String> others =
@@ -169,7 +178,7 @@ public final class Expectations {
                   .filter(
                       change ->
                           !change.isRemoval() && !change.expectation().id().equals(wanted.id()))
-                  .map(change -> ClientIds.tenant(change.expectation().scope()))
+                  .map(change -> change.expectation().scope())
                   .toList();
           Change before = table.get(wanted.id());
           boolean isNew = before == null || before.isRemoval();
@@ -177,8 +186,8 @@ public final class Expectations {
             throw new RefusedException(
                 "the cluster stores at most " + Expectation.COUNT_MAX + " expectations");
           } else if (isNew
-              && isLimited
-              && Collections.frequency(others, tenant) >= PER_TENANT_MAX) {
+              && !granted.contains("*")
+              && others.stream().filter(sharesLimit).count() >= PER_TENANT_MAX) {
             throw new RefusedException(
                 "a tenant may have at most " + PER_TENANT_MAX + " expectations");
           }
