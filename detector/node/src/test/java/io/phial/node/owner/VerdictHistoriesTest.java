@@ -92,7 +92,8 @@ class VerdictHistoriesTest {
     takeOver();
     Shard shard = second.shards.ofId(ID).shard();
     shard.onGone(shard.rowOf(ID), "", second.nowNanos);
-    assertThat(shard.snapshot(shard.rowOf(ID), second.nowNanos).reason()).isEqualTo("reported a failure");
+    assertThat(shard.snapshot(shard.rowOf(ID), second.nowNanos).reason())
+        .isEqualTo("reported a failure");
     assertThat(shard.isOutOfSight(shard.rowOf(ID))).isFalse();
   }
 
