@@ -102,7 +102,9 @@ final class RegistrationHandler {
     }
     if (known == NONE || isNextRun) {
       start(row, spec);
-      judge.model(row).shift(records.page(row), records.at(row), check.waitMillis() * 1_000_000L);
+      long waitNanos =
+          Math.min(check.waitMillis() * 1_000_000L, judge.profile(row).silenceNanosMax());
+      judge.model(row).shift(records.page(row), records.at(row), waitNanos);
       judge.arm(row);
     }
     // A record does not say that its client is still starting, so a new owner learns it here.

@@ -46,6 +46,30 @@ class ProbeFailuresTest {
     assertThat(snapshot().reason()).doesNotContain("probe");
   }
 
+  @Test
+  void shouldNotWaitForAStartLongerThanForAnAnnouncedSilence() {
+    ShardOptions strict =
+        new ShardOptions(
+            100,
+            SECOND / 100,
+            SECOND / 4,
+            4,
+            8,
+            4,
+            2 * SECOND,
+            3 * SECOND,
+            30 * SECOND,
+            600 * SECOND,
+            List.of(),
+            10 * SECOND);
+    Shard limited = new Shard(strict, (row, change) -> {}, now);
+    limited.onProbeFailed(DB, new FailedCheck(FailedCheck.State.STARTING, 3_600_000, "404"), now);
+    for (long end = now + 21 * SECOND; now < end; now += strict.tickNanos()) {
+      limited.onTick(now);
+    }
+    assertThat(limited.verdict(limited.rowOf("db"))).isEqualTo(Verdict.DEAD);
+  }
+
   private void fail() {
     shard.onProbeFailed(DB, new FailedCheck(FailedCheck.State.PROBED, 0, "db:1: refused"), now);
     pass(SECOND);
