@@ -47,6 +47,7 @@ class DocumentedCommandsIT {
               Stream.of("README.md", "docs/get-started.md"),
               guides.map(guide -> ROOT.relativize(guide).toString()).sorted())
           .filter(page -> !page.equals(KUBERNETES))
+          .filter(page -> !page.equals("docs/guides/java.md")) // It has no shell commands.
           .filter(page -> page.contains(System.getProperty("phial.docs.page", "")))
           .toList();
     }
