@@ -203,6 +203,7 @@ class PageIT {
           summary.unmet = [{ id: 'a', min: 2, live: 1 }]  | Group a has 1 of 2 live members.
           summary.unmet = [{ id: 'a', min: 0, live: 0 }]  | Client a is missing.
           summary.nodes[0].problems = ['the disk is full'] | Node n1 reports a problem.
+          summary.restarting = ['a']                      | Client a keeps restarting.
           summary.clients.DEAD = 1                        | 1 client is dead.
           """)
   void shouldSayAllIsWellOnlyWhenNothingIsWrong(String change, String headline) throws Exception {

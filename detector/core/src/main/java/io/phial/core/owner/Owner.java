@@ -122,6 +122,12 @@ public final class Owner {
     /** A sender without a connection is about to register or beat. */
     default void onConnectionlessSender(ClientSpec spec, Caller sender, long nowNanos) {}
 
+    /** A probed client has closed its port after this many beats. Each failed probe repeats it. */
+    default void onPortClosed(String id, long beats, long nowNanos) {}
+
+    /** A client has announced a silence. */
+    default void onQuiet(String id) {}
+
     /** A full shard has dropped a DEAD job before its time. */
     default void onJobEvicted(String id) {}
 

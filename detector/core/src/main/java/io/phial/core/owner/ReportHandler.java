@@ -275,6 +275,7 @@ final class ReportHandler {
     boolean isNew = shard.onQuiet(row, sequence(delivery), delivery.readNanos() + nanos, nowNanos);
     if (isNew) {
       precedence.onStatement(spec.id(), delivery);
+      actions.onQuiet(spec.id());
     }
     return isNew;
   }
@@ -553,6 +554,9 @@ final class ReportHandler {
     ClientSpec spec = probe.spec();
     Runnable list = () -> shard.onProbeFailed(spec, probe.check(), nowNanos);
     if (probe.check().state() == FailedCheck.State.PROBED) {
+      if (row != Shard.NONE && probe.check().cause().endsWith(FailedCheck.REFUSED)) {
+        actions.onPortClosed(spec.id(), shard.snapshot(row, nowNanos).beats(), nowNanos);
+      }
       // The operator chose the targets of probes, so no quota applies.
       list.run();
       actions.onPayload(spec.id(), "probe", new byte[0], nowNanos);

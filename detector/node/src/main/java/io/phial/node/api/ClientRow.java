@@ -69,12 +69,16 @@ public record ClientRow(
 
   /** Creates a detailed row from a snapshot. */
   public static ClientRow of(ClientSnapshot client, String home, int slot) {
-    return of(client, home, slot, List.of());
+    return of(client, home, slot, List.of(), "");
   }
 
-  /** Creates a detailed row. A DEAD or LEFT client keeps the reason that decided its verdict. */
+  /**
+   * Creates a detailed row. A DEAD or LEFT client keeps the reason that decided its verdict.
+   *
+   * @param warning precedes the reason
+   */
   public static ClientRow of(
-      ClientSnapshot client, String home, int slot, List<PastVerdict> history) {
+      ClientSnapshot client, String home, int slot, List<PastVerdict> history, String warning) {
     PastVerdict last = history.isEmpty() ? null : history.get(history.size() - 1);
     boolean over = client.verdict() == Verdict.DEAD || client.verdict() == Verdict.LEFT;
     return new ClientRow(
@@ -89,9 +93,10 @@ public record ClientRow(
         NumberRounding.rounded(client.lossRate()),
         home,
         slot,
-        over && last != null && last.verdict() == client.verdict()
-            ? last.reason()
-            : client.reason(),
+        warning
+            + (over && last != null && last.verdict() == client.verdict()
+                ? last.reason()
+                : client.reason()),
         over ? null : (Long) NumberRounding.millis(client.suspectInNanos()),
         over ? null : (Long) NumberRounding.millis(client.deadInNanos()),
         null,

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param mistakes counted since each node started
  * @param nodes sorted by id
  * @param unmet the first expectations that are not met, sorted by id
+ * @param restarting the ids of clients that keep restarting, sorted; at most 100 of each node
  */
 public record SummaryAnswer(
     long at,
@@ -32,22 +34,10 @@ public record SummaryAnswer(
     @Nullable Double beatsPerSecond,
     @Nullable Mistakes mistakes,
     List<Node> nodes,
-    List<ExpectationsAnswer.Row> unmet) {
+    List<ExpectationsAnswer.Row> unmet,
+    List<String> restarting) {
 
   private static final int UNMET_MAX = 100;
-
-  /** Creates a summary without expectations. */
-  public SummaryAnswer(
-      long at,
-      String self,
-      String cluster,
-      boolean partial,
-      Map<Verdict, Long> clients,
-      @Nullable Double beatsPerSecond,
-      @Nullable Mistakes mistakes,
-      List<Node> nodes) {
-    this(at, self, cluster, partial, clients, beatsPerSecond, mistakes, nodes, List.of());
-  }
 
   SummaryAnswer with(ExpectationsAnswer expected) {
     var rows = expected.expectations().stream().filter(row -> !row.met()).limit(UNMET_MAX).toList();
@@ -60,11 +50,13 @@ public record SummaryAnswer(
         beatsPerSecond,
         mistakes,
         nodes,
-        rows);
+        rows,
+        restarting);
   }
 
-  /** Returns a copy with these counts for each node, and null for all else that covers clients. */
-  public SummaryAnswer withOnly(Map<String, Map<Verdict, Long>> countsByNode) {
+  /** Returns a copy with these counts and the readable ids. Other figures on clients are null. */
+  public SummaryAnswer withOnly(
+      Map<String, Map<Verdict, Long>> countsByNode, Predicate<String> mayRead) {
     Map<Verdict, Long> total = new EnumMap<>(Verdict.class);
     for (Verdict verdict : Verdict.values()) {
       total.put(
@@ -81,7 +73,8 @@ public record SummaryAnswer(
       Long sum = counts == null ? null : counts.values().stream().reduce(0L, Long::sum);
       cut.add(node.with(node.url(), sum, null));
     }
-    return new SummaryAnswer(at, self, cluster, isPartial, total, null, null, cut);
+    List<String> readable = restarting.stream().filter(mayRead).toList();
+    return new SummaryAnswer(at, self, cluster, isPartial, total, null, null, cut, unmet, readable);
   }
 
   SummaryAnswer withUrls(UnaryOperator<String> change) {
@@ -90,7 +83,7 @@ public record SummaryAnswer(
             .map(node -> node.with(change.apply(node.url()), node.clients(), node.beatsPerSecond()))
             .toList();
     return new SummaryAnswer(
-        at, self, cluster, partial, clients, beatsPerSecond, mistakes, changed, unmet);
+        at, self, cluster, partial, clients, beatsPerSecond, mistakes, changed, unmet, restarting);
   }
 
   /** The wrong verdicts for a number of beats that phi judged. */

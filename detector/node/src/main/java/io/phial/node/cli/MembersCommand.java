@@ -28,16 +28,22 @@ final class MembersCommand implements Callable<Integer> {
   /** Returns the problems of the answering node, then those of the others with their ids. */
   private List<Object> problems(Fields answer) {
     List<Object> problems = new ArrayList<>(answer.list("problems"));
-    if (answer.list("nodes").size() > 1) {
-      try {
-        for (Fields node : api.list("/v1/summary", "nodes").objects("nodes")) {
-          if (!node.text("id").equals(answer.text("self"))) {
-            node.list("problems").forEach(text -> problems.add(node.text("id") + ": " + text));
-          }
+    try {
+      Fields summary = api.list("/v1/summary", "nodes");
+      for (Fields node : summary.objects("nodes")) {
+        if (!node.text("id").equals(answer.text("self"))) {
+          node.list("problems").forEach(text -> problems.add(node.text("id") + ": " + text));
         }
-      } catch (IOException e) {
-        problems.add("cannot list the problems of the other nodes: " + e.getMessage());
       }
+      List<?> ids = summary.list("restarting");
+      if (!ids.isEmpty()) {
+        problems.add(
+            ids.size() == 1
+                ? "client " + ids.get(0) + " keeps restarting"
+                : "these clients keep restarting: " + summary.text("restarting"));
+      }
+    } catch (IOException e) {
+      problems.add("cannot list the problems of other nodes and of clients: " + e.getMessage());
     }
     try {
       problems.addAll(ExpectCommand.problems(api));

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
@@ -36,6 +37,7 @@ final class ShardHost implements Owner.Actions {
   final LatestPayloads payloads;
   final VerdictHistories histories;
   final DuplicateIds duplicates;
+  final CrashLoops crashLoops;
 
   private final String selfId;
   private final ShardLoop loop;
@@ -67,6 +69,7 @@ final class ShardHost implements Owner.Actions {
         new VerdictHistories(
             Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / shards, meters);
     duplicates = new DuplicateIds(meters);
+    crashLoops = new CrashLoops(meters);
     evictedJobs = meters.counter("phial.jobs.evicted");
     for (Verdict to : Verdict.values()) {
       published.put(to, meters.counter("phial.client.verdicts", "to", to.name()));
@@ -99,6 +102,14 @@ final class ShardHost implements Owner.Actions {
           change.id(),
           new PastVerdict(atEpochMillis, change.to(), change.evidence(), change.reason()));
     }
+    if (change.to() == Verdict.LEFT) {
+      crashLoops.forget(change.id());
+    } else if (incarnation == 0
+        && change.to() == Verdict.SUSPECT
+        && change.evidence() == Evidence.CONNECTION_CLOSED) {
+      // Without an incarnation, a lost connection is the only trace of a restart.
+      crashLoops.onCrash(change.id(), change.atNanos(), nowNanos);
+    }
     outputs.publish(event, isPartial);
   }
 
@@ -117,6 +128,14 @@ final class ShardHost implements Owner.Actions {
   @Override
   public Reply.@Nullable Refused register(
       ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    int row = loop.shard().rowOf(spec.id());
+    // A job starts anew for each run.
+    if (row != Shard.NONE && !spec.isJob() && loop.shard().verdict(row) != Verdict.LEFT) {
+      long known = loop.shard().spec(row).incarnation();
+      if (known != 0 && spec.incarnation() > known) {
+        crashLoops.onCrash(spec.id(), known, nowNanos);
+      }
+    }
     Reply.Refused full = quotas.register(loop.shard(), spec, caller, mayBeKnown, nowNanos);
     return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);
   }
@@ -181,6 +200,16 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void onConnectionlessSender(ClientSpec spec, Caller sender, long nowNanos) {
     duplicates.onConnectionless(loop.shard(), spec, sender.address(), nowNanos);
+  }
+
+  @Override
+  public void onPortClosed(String id, long beats, long nowNanos) {
+    crashLoops.onCrash(id, beats, nowNanos);
+  }
+
+  @Override
+  public void onQuiet(String id) {
+    crashLoops.forget(id);
   }
 
   @Override

@@ -127,6 +127,11 @@ public final class ShardLoop extends VerticleBase {
     return host.duplicates;
   }
 
+  /** Returns the clients that keep restarting. */
+  public CrashLoops crashLoops() {
+    return host.crashLoops;
+  }
+
   boolean hasEvictedJob() {
     return host.hasEvictedJob();
   }
@@ -331,6 +336,7 @@ public final class ShardLoop extends VerticleBase {
       host.payloads.sweep(id -> shard.rowOf(id) != Shard.NONE);
       host.histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
 
+      host.crashLoops.sweep(id -> shard.rowOf(id) != Shard.NONE, nowNanos);
       gauges.onSecond(shard, nowNanos);
     }
   }

@@ -110,6 +110,14 @@ public final class Shards {
     return shards.stream().anyMatch(ShardLoop::hasEvictedJob);
   }
 
+  /** Returns some of the clients that keep restarting, up to a second old. Thread-safe. */
+  public List<String> restarting() {
+    return shards.stream()
+        .flatMap(shard -> shard.crashLoops().ids().stream())
+        .limit(CrashLoops.IDS_MAX)
+        .toList();
+  }
+
   /** Returns the profiles. */
   public Profiles profiles() {
     return profiles;
@@ -183,6 +191,7 @@ public final class Shards {
 
   private void meter(MeterRegistry meters) {
     meterVerdicts(meters);
+    Gauge.builder("phial.clients.restarting", this, c -> c.restarting().size()).register(meters);
     Gauge.builder("phial.clients", this, Shards::size).register(meters);
     Gauge.builder(
             "phial.load.steps",

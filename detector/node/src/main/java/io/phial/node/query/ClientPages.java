@@ -250,7 +250,12 @@ final class ClientPages {
       protocol = latest.protocol();
     }
     boolean hasPayload = latest != null && latest.bytes().length > 0;
-    return ClientRow.of(client, selfId, Slots.slotOf(id), shard.histories().of(id))
+    return ClientRow.of(
+            client,
+            selfId,
+            Slots.slotOf(id),
+            shard.histories().of(id),
+            shard.crashLoops().warning(id))
         .with(
             protocol,
             profileOf(client.spec()),

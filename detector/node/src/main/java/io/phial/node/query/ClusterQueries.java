@@ -156,7 +156,7 @@ public final class ClusterQueries implements NodeQueries {
         ? whole
         : prefixCounts
             .of(rights.read(), slotOwners.selfId(), peers())
-            .compose(counts -> whole.map(answer -> answer.withOnly(counts)));
+            .compose(counts -> whole.map(answer -> answer.withOnly(counts, rights::mayRead)));
   }
 
   @Override

@@ -134,7 +134,13 @@ final class ClusterSummary {
         clients,
         beatsPerSecond,
         SummaryAnswer.Mistakes.of(statistics),
-        known.nodes().stream().map(row -> node(row, reports.get(row.id()))).toList());
+        known.nodes().stream().map(row -> node(row, reports.get(row.id()))).toList(),
+        List.of(),
+        reports.values().stream()
+            .flatMap(report -> report.restarting().stream())
+            .sorted()
+            .distinct()
+            .toList());
   }
 
   private static SummaryAnswer.Node node(NodeRow row, @Nullable NodeReport report) {

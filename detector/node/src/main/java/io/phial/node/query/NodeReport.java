@@ -21,13 +21,16 @@ record NodeReport(
     BeatStatistics statistics,
     @Nullable String impaired,
     List<String> problems,
-    List<SummaryAnswer.Peer> peers) {
+    List<SummaryAnswer.Peer> peers,
+    List<String> restarting) {
   // Rejects missing values, since a report may come from another node.
   NodeReport {
     clients = Map.copyOf(clients);
     Objects.requireNonNull(statistics, "statistics");
     problems = List.copyOf(problems);
     peers = List.copyOf(peers);
+    // A node of an earlier version sends none.
+    restarting = restarting == null ? List.of() : List.copyOf(restarting);
   }
 
   static NodeReport of(
@@ -52,7 +55,8 @@ record NodeReport(
         shards.statistics(),
         gossip.impaired() ? reason + ", so it has paused judging" : null,
         problems,
-        peers);
+        peers,
+        shards.restarting());
   }
 
   long clientsTotal() {

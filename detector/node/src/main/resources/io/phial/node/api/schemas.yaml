@@ -206,7 +206,7 @@ GoodbyeReply:
 Summary:
   description: The whole cluster at one moment.
   type: object
-  required: [at, self, cluster, partial, clients, beatsPerSecond, mistakes, nodes, unmet]
+  required: [at, self, cluster, partial, clients, beatsPerSecond, mistakes, nodes, unmet, restarting]
   properties:
     at: {$ref: '#/Time', description: The time on the answering node.}
     self: {type: string, description: The answering node.}
@@ -231,6 +231,12 @@ Summary:
       type: array
       items: {$ref: '#/Expectation'}
       description: The first 100 expectations that are not met and that the caller may read.
+    restarting:
+      type: array
+      items: {type: string}
+      description: >-
+        The ids of clients that keep restarting, whatever their verdict. Each node names at most
+        100, and the caller sees those that it may read.
 
 Expectations:
   description: What should exist.

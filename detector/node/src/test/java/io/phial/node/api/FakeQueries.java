@@ -154,7 +154,9 @@ final class FakeQueries implements NodeQueries {
                     null,
                     null,
                     List.of(),
-                    List.of()))));
+                    List.of())),
+            List.of(),
+            List.of()));
   }
 
   @Override

@@ -65,7 +65,7 @@ class QueryCommandsTest {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private HttpServer server;
   private volatile String nodes = NODES;
-  private volatile String summary = "{}";
+  private volatile String summary = "{\"nodes\":[]}";
   private volatile String expectations = "";
 
   @BeforeEach
@@ -416,14 +416,22 @@ class QueryCommandsTest {
         """
         {"self":"n1","problems":["damaged"],"nodes":[{"id":"n1"},{"id":"n2"}]}
         """;
+    summary = "{}";
     assertThat(phial.run("members", api())).isZero();
-    assertThat(phial.output())
-        .contains("! damaged", "! cannot list the problems of the other nodes");
+    assertThat(phial.output()).contains("! damaged", "! cannot list the problems of other nodes");
     summary =
         """
         {"nodes":[{"id":"n1","problems":["damaged"]},{"id":"n2","problems":["disk full"]}]}
         """;
     assertThat(phial.run("members", api())).isZero();
     assertThat(phial.output()).contains("! damaged\n! n2: disk full\n");
+  }
+
+  @Test
+  void shouldNameTheClientsThatKeepRestarting() {
+    summary = "{\"nodes\":[],\"restarting\":[\"a\",\"b\"]}";
+
+    assertThat(phial.run("members", api())).isZero();
+    assertThat(phial.output()).contains("! these clients keep restarting: a, b\n");
   }
 }

@@ -9,6 +9,7 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
+import io.phial.core.wire.FailedCheck;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.ingress.ConnectionTimingWheel;
@@ -156,7 +157,7 @@ public final class Prober {
     }
     String text = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     if (ConnectFailures.isRefused(failure)) {
-      return "connection refused";
+      return FailedCheck.REFUSED;
     }
     // The message may quote what the target sent.
     return text.substring(0, Math.min(text.length(), CAUSE_CHARACTERS_MAX))

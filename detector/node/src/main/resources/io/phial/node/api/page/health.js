@@ -70,11 +70,15 @@ export function headlineOf(summary) {
   const dead = summary.nodes.filter(({ state }) => state === "DEAD").length;
   const unmet = unmetOf(summary);
   const many = `${unmet.length}${unmet.length < UNMET_MAX ? "" : " or more"} expectations`;
+  const restarting = summary.restarting ?? [];
   const troubles = [
     dead > 1 ? `${dead} nodes are dead.` : worst && `${worst.title}.`,
     unmet.length > 1 ? `${many} are not met.` : unmet[0]?.title.concat("."),
     DEAD && are(DEAD, "dead"),
     SUSPECT && are(SUSPECT, "suspect"),
+    restarting.length > 1
+      ? "Several clients keep restarting."
+      : restarting[0] && `Client ${restarting[0]} keeps restarting.`,
   ].filter(Boolean);
   if (troubles.length)
     return { verdict: DEAD || dead || unmet.length ? "DEAD" : "SUSPECT", text: troubles.join(" ") };

@@ -4,6 +4,7 @@ import { count, number, percent, withQuery } from "./format.js";
 import { clientTotal, findingsOf, headlineOf, unmetOf } from "./health.js";
 import {
   card,
+  clientLink,
   empty,
   eventList,
   firstClientHelp,
@@ -50,6 +51,7 @@ export class Overview {
       ),
       worst && findingCard(worst),
       state === "live" && unmetCard(unmetOf(summary)),
+      state === "live" && restartingCard(summary.restarting ?? []),
       clientTotal(summary) === 0 && !summary.partial && firstClientHelp(url),
       h(
         "div",
@@ -82,6 +84,12 @@ function unmetCard(unmet) {
   };
   const title = "Expectations that are not met";
   return unmet.length > 0 && card({ title }, h("ul.findings.scrolling", unmet.map(item)));
+}
+
+function restartingCard(ids) {
+  const items = ids.map((id) => h("li", { key: id }, clientLink(id)));
+  const title = "Clients that keep restarting";
+  return ids.length > 0 && card({ title }, h("ul.findings.scrolling", items));
 }
 
 function countTile({ clients }, state) {

@@ -1,0 +1,83 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.Nanos;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Finds the clients that keep restarting. Such a client may be back before its deadline each time,
+ * so its verdict does not show it. Only clients that crashed recently have an entry. Shard thread
+ * only, except for {@link #ids}.
+ */
+public final class CrashLoops {
+  /** The most ids that a shard or a node reports. */
+  public static final int IDS_MAX = 100;
+
+  static final int ENTRIES_MAX = 4096;
+  private static final int CRASHES_MIN = 3;
+
+  /** Twice the longest delay before Kubernetes restarts a container. */
+  private static final long STEADY_NANOS = 600 * Nanos.SECOND;
+
+  private record Crashes(long count, long run, long lastNanos) {}
+
+  /** Ordered by the latest crash, so a full table drops the longest steady client. */
+  private final Map<String, Crashes> byId = new LinkedHashMap<>();
+
+  private final Counter evicted;
+  private volatile List<String> ids = List.of();
+
+  CrashLoops(MeterRegistry meters) {
+    evicted = meters.counter("phial_table_full", "table", "crashes");
+  }
+
+  /**
+   * Notes that a run of a client has ended without a goodbye.
+   *
+   * @param run any number that tells this run from the one before, so that it counts once
+   */
+  void onCrash(String id, long run, long nowNanos) {
+    Crashes before = byId.get(id);
+    if (before != null && before.run == run) {
+      return;
+    }
+    byId.remove(id);
+    byId.put(id, new Crashes(before == null ? 1 : before.count + 1, run, nowNanos));
+    if (byId.size() > ENTRIES_MAX) {
+      byId.remove(byId.keySet().iterator().next());
+      evicted.increment();
+    }
+  }
+
+  /** Forgets the crashes of a client that has ended a run in order. */
+  void forget(String id) {
+    byId.remove(id);
+  }
+
+  /** Forgets the clients that are steady or gone, and updates {@link #ids}. */
+  void sweep(Predicate<String> isHere, long nowNanos) {
+    byId.values().removeIf(crashes -> nowNanos - crashes.lastNanos > STEADY_NANOS);
+    ids = byId.keySet().stream().filter(this::isLooping).filter(isHere).limit(IDS_MAX).toList();
+  }
+
+  private boolean isLooping(String id) {
+    Crashes crashes = byId.get(id);
+    return crashes != null && crashes.count >= CRASHES_MIN;
+  }
+
+  /** Returns the clients that kept restarting at the last sweep. Thread-safe. */
+  List<String> ids() {
+    return ids;
+  }
+
+  /** Returns the words that precede the reason of a client, or nothing if it is steady. */
+  public String warning(String id) {
+    return isLooping(id)
+        ? "keeps restarting: ended " + byId.get(id).count + " times without a goodbye; "
+        : "";
+  }
+}

@@ -1,0 +1,144 @@
+package io.phial.node.owner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.Nanos;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalPreferences;
+import io.phial.core.registry.Transport;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.node.store.RecordingStore;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class CrashLoopsTest {
+  private static final String ID = "pump";
+
+  private final ShardsFixture node = new ShardsFixture("n1", new RecordingStore());
+
+  @BeforeEach
+  void start() {
+    node.adopt(ShardsFixture.view("n1"));
+  }
+
+  private static ClientSpec run(long incarnation) {
+    return new ClientSpec(ID, 0, incarnation, Transport.UDP, Nanos.SECOND, false);
+  }
+
+  private void beat(ClientSpec spec) {
+    node.report(new Report.DeclaredBeat(spec, Caller.UNKNOWN, "http", new byte[0], 0));
+    node.pass(Duration.ofMillis(300));
+  }
+
+  private List<String> restarting() {
+    node.pass(Duration.ofMillis(1_100));
+    return node.shards.restarting();
+  }
+
+  @Test
+  void shouldShowAClientThatIsBackBeforeItsDeadlineUntilItIsSteady() {
+    List.of(1, 2, 3).forEach(incarnation -> beat(run(incarnation)));
+    assertThat(restarting()).isEmpty();
+
+    beat(run(4));
+
+    assertThat(restarting()).containsExactly(ID);
+    assertThat(node.events(ID)).containsExactly("UNKNOWN ALIVE");
+    assertThat(node.shards.ofId(ID).crashLoops().warning(ID))
+        .isEqualTo("keeps restarting: ended 3 times without a goodbye; ");
+    node.pass(Duration.ofMinutes(9));
+    beat(run(4));
+    assertThat(restarting()).containsExactly(ID);
+    node.pass(Duration.ofMinutes(1));
+    assertThat(restarting()).isEmpty();
+  }
+
+  @Test
+  void shouldNotCountRunsThatEndInOrder() {
+    for (int i = 1; i < 6; i++) {
+      beat(run(i));
+      node.report(new Report.Quiet(new Sender.Named(ID), 100));
+      node.pass(Duration.ofMillis(300));
+    }
+    assertThat(restarting()).isEmpty();
+    for (int i = 6; i < 12; i++) {
+      beat(run(i));
+    }
+    assertThat(restarting()).containsExactly(ID);
+
+    node.report(new Report.Goodbye(new Sender.Named(ID), ""));
+
+    assertThat(restarting()).isEmpty();
+  }
+
+  @Test
+  void shouldNotCountTheRunsOfAJob() {
+    long minute = 60 * Nanos.SECOND;
+    for (int i = 1; i < 6; i++) {
+      beat(
+          new ClientSpec(
+              ID, 0, i, Transport.UDP, minute, false, "", "", IntervalPreferences.NONE, minute));
+    }
+
+    assertThat(restarting()).isEmpty();
+  }
+
+  @Test
+  void shouldNotCountTwoSendersThatTakeTurns() {
+    for (int i = 0; i < 10; i++) {
+      node.register(run(1 + i % 2));
+      node.pass(Duration.ofMillis(300));
+    }
+
+    assertThat(restarting()).isEmpty();
+  }
+
+  @Test
+  void shouldCountLostConnectionsOnlyWithoutAnIncarnation() {
+    for (int i = 0; i < 3; i++) {
+      for (int incarnation : List.of(0, 7)) {
+        var spec =
+            new ClientSpec("c" + incarnation, 0, incarnation, Transport.TCP, Nanos.SECOND, false);
+        node.report(new Report.Closed(node.connect(spec, "a:1").from(), Report.Closed.Cause.LOST));
+        node.pass(Duration.ofMillis(300));
+      }
+    }
+
+    assertThat(restarting()).containsExactly("c0");
+  }
+
+  @Test
+  void shouldCountAClosedPortOnceForEachRun() {
+    for (int i = 0; i < 3; i++) {
+      assertThat(restarting()).isEmpty();
+      for (String cause : List.of("timed out after 1s", "connection refused")) {
+        beat(run(0));
+        for (int probe = 0; probe < 5; probe++) {
+          node.report(new Report.ProbeFailed(run(0), "a:1: " + cause));
+        }
+      }
+    }
+
+    assertThat(restarting()).containsExactly(ID);
+  }
+
+  @Test
+  void shouldKeepALoopWhileMoreClientsCrashThanFit() {
+    CrashLoops loops = new CrashLoops(node.meters);
+    for (int round = 0; round < 3; round++) {
+      for (int i = 0; i < CrashLoops.ENTRIES_MAX / 2; i++) {
+        loops.onCrash(round + "-" + i, 1, 0);
+      }
+      loops.onCrash(ID, round, 0);
+    }
+    loops.sweep(id -> true, 0);
+
+    assertThat(loops.ids()).containsExactly(ID);
+    assertThat(node.meters.get("phial_table_full").tag("table", "crashes").counter().count())
+        .isEqualTo(CrashLoops.ENTRIES_MAX / 2 + 1);
+  }
+}
