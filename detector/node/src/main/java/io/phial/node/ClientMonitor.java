@@ -36,6 +36,7 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,7 +104,7 @@ final class ClientMonitor {
   }
 
   ExpectationsApi expectationsApi() {
-    return new ExpectationsApi(expectations, expectationCounts::get, queries, routing);
+    return new ExpectationsApi(expectations, expectationCounts::get, routing);
   }
 
   /** Returns the way of reports to their owners. */
@@ -116,6 +117,11 @@ final class ClientMonitor {
     problems.addAll(routing.problems());
     problems.addAll(warm.problems());
     problems.addAll(expectations.problems());
+    problems.addAll(expectationCounts.problems());
+    if (System.currentTimeMillis() - store.lossEpochMillis() < TimeUnit.DAYS.toMillis(1)) {
+      problems.add(
+          "the store lost records, because too many nodes failed together; jobs and DEAD clients of those nodes may be missing");
+    }
     if (shards.hasEvictedJob()) {
       problems.add(
           "this node was full and dropped DEAD jobs early; its log names them, and clients.max sets the limit");
@@ -202,7 +208,7 @@ final class ClientMonitor {
       bus.publish(RESTORED, Buffer.buffer(config.node().id()));
     }
 
-    expectations.sync();
+    expectations.sync(List.of());
     secrets().watch(vertx, config.gossip().keysReload(), meters);
     checkpoint.start(vertx, config.cluster().checkpoint());
     warm.start(config.cluster().checkpoint().toMillis());

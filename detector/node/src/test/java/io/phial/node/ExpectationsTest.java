@@ -10,10 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -206,5 +210,74 @@ class ExpectationsTest {
     for (int i = 0; i <= 100; i++) {
       assertThat(send(node, "PUT", ALL + "/team-" + i + "/a")).isEqualTo(i < 100 ? 200 : 409);
     }
+  }
+
+  @Test
+  void shouldNameNoGroupOnTheHealthPortOfAProtectedNode() throws Exception {
+    Path keys = Files.writeString(directory.resolve("jwks.json"), TokenIssuer.generate().jwks());
+    String port = Integer.toString(NodeFixture.freePort());
+    String groups = "bank/db min=3,shop min=1";
+    start(Map.of("auth.jwks", keys.toString(), "expect.ids", groups, "health.port", port));
+    var scrape =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/metrics")).build();
+    Callable<List<String>> series =
+        () ->
+            HTTP.send(scrape, HttpResponse.BodyHandlers.ofLines())
+                .body()
+                .filter(line -> line.startsWith("phial_group"))
+                .toList();
+    until(
+        "only the worst group",
+        () -> series.call().equals(List.of("phial_group_spare_members{group=\"(hidden)\"} -3.0")));
+  }
+
+  @Test
+  void shouldCountAsTheGroupsDo() throws Exception {
+    PhialNode node =
+        start(Map.of("expect.ids", "web- min=9,web min=9,web-1 min=9,web-1/a. min=9,no min=9"));
+    for (String id : List.of("web", "web-", "web-1", "web-1/a.b", "web-12", "web/0", "webs")) {
+      send(node, "PUT", "/v1/clients/" + id + "/beat?interval=1h");
+    }
+    until(
+        "the counts",
+        () -> json(node, ALL).findValuesAsText("live").equals(List.of("0", "2", "4", "2", "1")));
+    for (var row : json(node, ALL).at("/expectations")) {
+      assertThat(json(node, "/v1/groups?prefix=" + row.at("/id").asText()).at("/total/live"))
+          .isEqualTo(row.at("/live"));
+    }
+  }
+
+  @Test
+  void shouldRefuseWhatIsNoGroup() throws Exception {
+    PhialNode node = start(Map.of());
+    for (String group : List.of("%2F", "web*", "web-%2F")) {
+      assertThat(send(node, "PUT", ALL + "/" + group + "?min=1")).as(group).isEqualTo(400);
+    }
+  }
+
+  @Test
+  void shouldShowWhyTheCheckOfAnExpectedClientFails() throws Exception {
+    PhialNode node = start(Map.of("expect.ids", "web", "expect.within", "1s"));
+    untilLast(node, "web", "DEAD");
+    try (Socket agent = new Socket(InetAddress.getLoopbackAddress(), node.info().tcp().port())) {
+      agent
+          .getOutputStream()
+          .write(
+              "DOWN web interval=1s state=starting reason=404\n".getBytes(StandardCharsets.UTF_8));
+      until(
+          "the cause",
+          () -> json(node, "/v1/clients/web").at("/reason").asText().equals("never came up: 404"));
+    }
+  }
+
+  @Test
+  void shouldSayThatTheSettingsOfTwoNodesDiffer() throws Exception {
+    running.addAll(NodeFixture.two(Map.of(), Map.of("expect.ids", "shop min=1")));
+    until(
+        "the problem",
+        () ->
+            json(running.get(0), "/v1/summary")
+                .toString()
+                .contains("expect.ids differs between this node and n1"));
   }
 }

@@ -77,6 +77,12 @@ public final class NodeFixture {
 
   /** Starts n1 and n2 with a real store and waits until both own slots. */
   static List<PhialNode> two(Map<String, String> more) throws Exception {
+    return two(more, Map.of());
+  }
+
+  /** As {@link #two(Map)}, with further settings for n2. */
+  static List<PhialNode> two(Map<String, String> more, Map<String, String> second)
+      throws Exception {
     int first = freePorts(4);
     Map<String, String> both = new HashMap<>(more);
     both.put("cluster.view", "hazelcast");
@@ -88,6 +94,7 @@ public final class NodeFixture {
       both.put("hazelcast.port", Integer.toString(first + 2 * i + 1));
       PhialNode node = new PhialNode(config("n" + (i + 1), both), "test");
       started.add(node);
+      both.putAll(second);
       await(node.start());
     }
     for (PhialNode node : started) {

@@ -403,7 +403,10 @@ public final class Owner {
       } else if (nowNanos - missingSinceNanos.computeIfAbsent(id, absent -> nowNanos) >= waitNanos
           && !shard.isSettling()
           && !isFenced(nowNanos)) {
-        shard.onMissing(id, nowNanos);
+        // If a quota refuses the id, the wait starts again.
+        missingSinceNanos.remove(id);
+        actions.withinQuotas(
+            id, Caller.UNKNOWN, false, () -> shard.onMissing(id, nowNanos), nowNanos);
       }
     }
     saveChanges(nowNanos);
@@ -500,7 +503,7 @@ public final class Owner {
   }
 
   /** Has a client's record written again, if it is listed. */
-  void saveAgain(String id) {
+  public void saveAgain(String id) {
     changed.add(id);
   }
 
@@ -604,12 +607,15 @@ public final class Owner {
     ClientSpec spec = record.spec();
     boolean wasListed = shard.rowOf(spec.id()) != Shard.NONE;
     long epochMillis = actions.epochMillisAt(nowNanos);
+    if (slots[Slots.slotOf(spec.id())] == SlotState.FOREIGN) {
+      return;
+    }
     // Round down, so that no job ends early.
-    int row =
-        slots[Slots.slotOf(spec.id())] == SlotState.FOREIGN
-            ? Shard.NONE
-            : shard.restore(record, spreadNanos, nowNanos, epochMillis - 1);
+    int row = shard.restore(record, spreadNanos, nowNanos, epochMillis - 1);
     if (row == Shard.NONE) {
+      if (spec.isJob() && record.verdict() == Verdict.DEAD) {
+        actions.onJobEvicted(spec.id());
+      }
       return;
     }
     PastVerdict last =

@@ -287,6 +287,9 @@ final class ReportHandler {
     if (isFromReplaced(delivery, row)) {
       return Status.REPLACED;
     }
+    if (shard.verdict(row) != Verdict.DEAD && report.equals(Report.Goodbye.retire(shard.id(row)))) {
+      return Status.OUTDATED;
+    }
     boolean isOutdated = isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
     if (isFromHolder(delivery, row)) {
       shard.attach(row, null);
@@ -296,7 +299,8 @@ final class ReportHandler {
     }
     int sequence = sequence(delivery);
     if (report instanceof Report.Failure failure) {
-      if (failure.from() instanceof Sender.Named && shard.verdict(row) == Verdict.LEFT) {
+      if (failure.from() instanceof Sender.Named
+          && (shard.verdict(row) == Verdict.LEFT || shard.hasNeverCome(row))) {
         // A new run has failed before its first beat. Other protocols would have registered it.
         shard.onBeat(row, -1, nowNanos);
       }

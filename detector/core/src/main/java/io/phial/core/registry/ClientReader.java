@@ -87,7 +87,10 @@ final class ClientReader {
         known ? model.exported(page, at) : new byte[0],
         quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0,
         records.sequence(row),
-        List.of());
+        List.of(),
+        0,
+        0,
+        !judge.verdict(row).isOver() && judge.probes().neverAnswered(row));
   }
 
   long silenceToHandOverMillis(int row, long nowNanos) {

@@ -18,6 +18,7 @@ import java.util.List;
  * @param statedEpochMillis time of a recent statement, which older reports must not undo; or 0
  * @param silenceMillis the silence that the next owner goes on counting, or 0. For a job, the
  *     silence before which the next owner gives no verdict.
+ * @param neverAnswered true if only failed checks have listed the client so far
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -29,46 +30,13 @@ public record ClientRecord(
     int sequence,
     List<PastVerdict> history,
     long statedEpochMillis,
-    long silenceMillis) {
+    long silenceMillis,
+    boolean neverAnswered) {
 
-  /** Creates a record without a recent statement or a silence. */
-  public ClientRecord(
-      ClientSpec spec,
-      String home,
-      Verdict verdict,
-      long lastSeenEpochMillis,
-      byte[] estimator,
-      long quietUntilEpochMillis,
-      int sequence,
-      List<PastVerdict> history) {
-    this(
-        spec,
-        home,
-        verdict,
-        lastSeenEpochMillis,
-        estimator,
-        quietUntilEpochMillis,
-        sequence,
-        history,
-        0,
-        0);
-  }
-
-  /** Creates a record without a sequence number or history. */
-  public ClientRecord(
-      ClientSpec spec,
-      String home,
-      Verdict verdict,
-      long lastSeenEpochMillis,
-      byte[] estimator,
-      long quietUntilEpochMillis) {
-    this(spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, 0, List.of());
-  }
-
-  /** Creates a record without an announced silence. */
+  /** Creates a record without any of the optional parts. */
   public ClientRecord(
       ClientSpec spec, String home, Verdict verdict, long lastSeenEpochMillis, byte[] estimator) {
-    this(spec, home, verdict, lastSeenEpochMillis, estimator, 0);
+    this(spec, home, verdict, lastSeenEpochMillis, estimator, 0, 0, List.of(), 0, 0, false);
   }
 
   /** Returns a copy with the given history. */
@@ -88,7 +56,8 @@ public record ClientRecord(
         sequence,
         past,
         stated,
-        silence);
+        silence,
+        neverAnswered && to != Verdict.ALIVE);
   }
 
   /** Returns the time of the last beat, statement or verdict that this record knows of. */

@@ -31,6 +31,7 @@ public final class ClientRecordCodec {
   private static final int HISTORY = 4;
   private static final int STATED = 5;
   private static final int SILENCE = 6;
+  private static final int NEVER_ANSWERED = 7;
 
   private ClientRecordCodec() {}
 
@@ -53,6 +54,7 @@ public final class ClientRecordCodec {
     OptionalFields.write(HISTORY, history, out);
     OptionalFields.write(STATED, record.statedEpochMillis(), out);
     OptionalFields.write(SILENCE, record.silenceMillis(), out);
+    OptionalFields.write(NEVER_ANSWERED, record.neverAnswered() ? 1 : 0, out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -102,7 +104,8 @@ public final class ClientRecordCodec {
         (int) fields.number(SEQUENCE, 0xFFFF),
         HistoryCodec.read(fields.bytes(HISTORY)),
         fields.number(STATED, Long.MAX_VALUE),
-        fields.number(SILENCE, ClientIds.JOB_MILLIS_MAX));
+        fields.number(SILENCE, ClientIds.JOB_MILLIS_MAX),
+        fields.number(NEVER_ANSWERED, 1) == 1);
   }
 
   private static MalformedRecordException malformed(String what) {

@@ -7,6 +7,8 @@ import java.util.Objects;
 /** Adds clients to a shard, on registration or on takeover from a dead node. */
 final class RegistrationHandler {
   private static final int NONE = ClientTable.NONE;
+  private static final FailedCheck RESTORED_CHECK =
+      new FailedCheck(FailedCheck.State.STARTING, 0, "no check has succeeded yet");
 
   private final ShardOptions options;
   private final PauseAwareClock clock;
@@ -107,12 +109,7 @@ final class RegistrationHandler {
       judge.model(row).shift(records.page(row), records.at(row), waitNanos);
       judge.arm(row);
     }
-    // A record does not say that its client is still starting, so a new owner learns it here.
-    boolean isStillStarting =
-        check.state() == FailedCheck.State.STARTING
-            && judge.verdict(row) == Verdict.UNKNOWN
-            && spec.incarnation() >= clients.incarnation(row);
-    judge.probes().put(row, check, known == NONE || isNextRun || isStillStarting);
+    judge.probes().put(row, check, known == NONE || isNextRun || judge.hasNeverCome(row));
     if (isNextRun) {
       change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));
     }
@@ -211,6 +208,9 @@ final class RegistrationHandler {
       long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
       long laterNanos = PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos;
       restoreEstimate(row, record, laterNanos - (spec.isJob() ? 0 : carriedNanos(row, record)));
+      if (record.neverAnswered()) {
+        judge.probes().put(row, RESTORED_CHECK, true);
+      }
       // The record's number stops replays, but the client may have sent higher ones since. Without
       // a number, assume that it has used its session.
       records.sequence(row, record.sequence());

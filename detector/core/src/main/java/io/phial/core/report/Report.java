@@ -133,7 +133,14 @@ public sealed interface Report {
   }
 
   /** The client stops on purpose. The reason may be empty. */
-  record Goodbye(Sender from, String reason) implements Report {}
+  record Goodbye(Sender from, String reason) implements Report {
+    private static final String RETIRED = "an operator retired it";
+
+    /** Returns an operator's goodbye for a client. It counts only while the client is DEAD. */
+    public static Goodbye retire(String id) {
+      return new Goodbye(new Sender.Named(id), RETIRED);
+    }
+  }
 
   /** The client or its agent says that the program has failed. The reason may be empty. */
   record Failure(Sender from, String reason) implements Report {}

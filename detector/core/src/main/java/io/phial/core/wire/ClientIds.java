@@ -73,8 +73,15 @@ public final class ClientIds {
     if (prefix.endsWith("*")) {
       return id.regionMatches(0, prefix, 0, end - 1);
     }
-    boolean openEnded = end == 0 || "/-_.:".indexOf(prefix.charAt(end - 1)) >= 0;
-    return id.startsWith(prefix) && (openEnded || id.length() == end || id.charAt(end) == '/');
+    return id.startsWith(prefix) && isPrefixEnd(id, end);
+  }
+
+  /** True if the first {@code end} characters of an id, taken as a prefix, select that id. */
+  public static boolean isPrefixEnd(String id, int end) {
+    return end == 0
+        || end == id.length()
+        || id.charAt(end) == '/'
+        || "/-_.:".indexOf(id.charAt(end - 1)) >= 0;
   }
 
   /** Makes any text safe to quote in a message. Shortens it and replaces what is not printable. */

@@ -8,6 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -66,5 +70,25 @@ class ExpectedClientsTest {
     f.n1.owner.restore(
         new ClientRecord(job, "n3", ALIVE, beforeMillis, new byte[0]), null, 0, f.now);
     assertThat(f.verdicts()).containsExactly(DEAD, ALIVE);
+  }
+
+  @Test
+  void shouldPublishTheFailureOfAClientThatNeverCame() {
+    expectFor(8, f.n1);
+    f.n3.request(new Report.Failure(new Sender.Named(ID), "no database"));
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().reason()).isEqualTo("reported a failure: no database");
+  }
+
+  @Test
+  void shouldRetireAClientOnlyWhileItIsDead() {
+    Report retire = Report.Goodbye.retire(ID);
+    expectFor(8, f.n1);
+    f.n3.request(ClusterFixture.http(ClusterFixture.udp(1)));
+    assertThat(f.n3.request(retire)).containsExactly(Reply.Status.OUTDATED);
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    f.pass(30_000);
+    assertThat(f.n3.request(retire)).containsExactly(Reply.APPLIED);
+    assertThat(f.verdict()).isEqualTo(Verdict.LEFT);
   }
 }

@@ -117,4 +117,28 @@ class FailedChecksTest {
     down(5, FAILED);
     assertThat(f.verdicts()).containsExactly(ALIVE, LEFT, UNKNOWN, LEFT, UNKNOWN, DEAD);
   }
+
+  @Test
+  void shouldRememberAcrossATakeoverThatAProgramNeverAnswered() {
+    down(1, STARTING);
+    f.kill(f.n1);
+    f.pass(3_000);
+    Shard shard = f.n2.owner.shard();
+    assertThat(shard.isLive(shard.rowOf(ClusterFixture.ID))).isFalse();
+    f.pass(90_000);
+    assertThat(f.lastEvent().change().reason()).startsWith("never came up");
+  }
+
+  @Test
+  void shouldBelieveTheEventThatAProgramHasAnswered() {
+    down(1, STARTING);
+    f.store = ClusterFixture.Store.SLOW;
+    f.n3.request(ClusterFixture.http(ClusterFixture.udp(2)));
+    f.n1.unwritten.clear();
+    f.store = ClusterFixture.Store.UP;
+    f.kill(f.n1);
+    f.pass(120_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().reason()).doesNotContain("never came up");
+  }
 }

@@ -49,7 +49,10 @@ class ClientRecordCodecTest {
           new byte[0],
           0,
           9,
-          List.of(new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x")));
+          List.of(new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x")),
+          0,
+          0,
+          false);
 
   private static ClientRecord decode(String hex) throws MalformedRecordException {
     return ClientRecordCodec.decode(HexFormat.of().parseHex(hex));
@@ -98,13 +101,15 @@ class ClientRecordCodecTest {
       @ForAll Verdict verdict,
       @ForAll @LongRange(max = ArrivalModel.INTERVAL_NANOS_MAX) long interval,
       @ForAll boolean anonymous,
+      @ForAll boolean neverAnswered,
       @ForAll long lastSeen,
       @ForAll @IntRange(max = 0xFFFF) int sequence,
       @ForAll @Size(max = 40) byte[] estimator)
       throws MalformedRecordException {
     ClientSpec spec = new ClientSpec(id, session, incarnation, transport, interval, anonymous);
     ClientRecord record =
-        new ClientRecord(spec, home, verdict, lastSeen, estimator, 0, sequence, List.of());
+        new ClientRecord(
+            spec, home, verdict, lastSeen, estimator, 0, sequence, List.of(), 0, 0, neverAnswered);
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);

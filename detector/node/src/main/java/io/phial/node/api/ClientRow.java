@@ -2,9 +2,9 @@ package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +80,9 @@ public record ClientRow(
   public static ClientRow of(
       ClientSnapshot client, String home, int slot, List<PastVerdict> history, String warning) {
     PastVerdict last = history.isEmpty() ? null : history.get(history.size() - 1);
-    boolean over = client.verdict() == Verdict.DEAD || client.verdict() == Verdict.LEFT;
+    boolean over = client.verdict().isOver();
+    // About an expected client that never came, a failed check may have said more since.
+    last = last != null && last.evidence() == Evidence.REGISTERED ? null : last;
     return new ClientRow(
         client.spec().id(),
         client.verdict().name(),

@@ -1,9 +1,7 @@
 package io.phial.node.api;
 
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
-import io.phial.core.report.Sender;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
 import io.phial.node.ingress.BeatUrlParameters;
@@ -12,10 +10,8 @@ import io.phial.node.owner.Expectations;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Serves {@code /v1/expectations} on the API's event loop, and logs who changed what. */
 public final class ExpectationsApi {
@@ -25,18 +21,13 @@ public final class ExpectationsApi {
 
   private final Expectations table;
   private final Supplier<Future<ExpectationsAnswer>> counts;
-  private final NodeQueries queries;
   private final ReportSink reports;
 
   /** Creates the endpoints. The counts must not fail. */
   public ExpectationsApi(
-      Expectations table,
-      Supplier<Future<ExpectationsAnswer>> counts,
-      NodeQueries queries,
-      ReportSink reports) {
+      Expectations table, Supplier<Future<ExpectationsAnswer>> counts, ReportSink reports) {
     this.table = table;
     this.counts = counts;
-    this.queries = queries;
     this.reports = reports;
   }
 
@@ -54,21 +45,15 @@ public final class ExpectationsApi {
         (request, parameters, rights) -> {
           String id = BeatUrlParameters.id(parameters.get("id"));
           // Another node may have stored the expectation a moment ago.
-          answer(answers, request, table.sync().compose(current -> forget(request, id, rights)));
+          answer(
+              answers,
+              request,
+              table.sync(rights.expect()).compose(current -> forget(request, id, rights)));
         });
   }
 
   Future<ExpectationsAnswer> readableBy(Rights rights) {
-    return counts
-        .get()
-        .map(
-            all -> {
-              List<ExpectationsAnswer.Row> rows =
-                  all.expectations().stream()
-                      .filter(row -> rights.mayRead(new Expectation(row.id(), row.min()).scope()))
-                      .toList();
-              return new ExpectationsAnswer(all.partial(), rows);
-            });
+    return counts.get().map(all -> all.within(rights));
   }
 
   private Future<Outcome> expect(
@@ -77,9 +62,12 @@ public final class ExpectationsApi {
     if (length != null && !length.equals("0")) {
       throw new Unreadable("give the minimum in the URL, as ?min=2, and send no body");
     }
-    var wanted =
-        new Expectation(
-            BeatUrlParameters.id(parameters.get("id")), Integer.parseInt(parameters.get("min")));
+    Expectation wanted;
+    try {
+      wanted = new Expectation(parameters.get("id"), Integer.parseInt(parameters.get("min")));
+    } catch (IllegalArgumentException e) {
+      throw new Unreadable(String.valueOf(e.getMessage()));
+    }
     if (!rights.mayExpect(wanted.scope())
         || !rights.mayExpect(table.all().getOrDefault(wanted.id(), wanted).scope())) {
       return forbidden(wanted.id());
@@ -91,38 +79,26 @@ public final class ExpectationsApi {
   }
 
   private Future<Outcome> forget(HttpServerRequest request, String id, Rights rights) {
-    Expectation known = find(id);
+    Expectation group = table.all().get(Expectation.groupOf(id));
+    var known = table.all().getOrDefault(id, group != null && group.isGroup() ? group : null);
     if (!rights.mayExpect(known == null ? id : known.scope())) {
       return forbidden(id);
     }
-    return (known == null ? Future.<Void>succeededFuture() : table.remove(known))
+    return (known == null ? Future.<Void>succeededFuture() : table.remove(known, rights.expect()))
         .compose(removed -> rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
         .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
         .map(retired -> new Outcome(200, Map.of("removed", known != null, "retired", retired)));
   }
 
-  private @Nullable Expectation find(String id) {
-    Expectation group = table.all().get(Expectation.groupOf(id));
-    return table.all().getOrDefault(id, group != null && group.isGroup() ? group : null);
-  }
-
   /** Says goodbye for a DEAD client. That ends its alarms and gives it the usual retention. */
   private Future<Boolean> retire(String id) {
-    return queries
-        .client(id, false)
+    return reports
+        .request(Report.Goodbye.retire(id))
         .compose(
-            row -> {
-              if (row.isEmpty() || !row.get().verdict().equals(Verdict.DEAD.name())) {
-                return Future.succeededFuture(false);
-              }
-              return reports
-                  .request(new Report.Goodbye(new Sender.Named(id), "an operator retired it"))
-                  .compose(
-                      reply ->
-                          reply instanceof Reply.Applied
-                              ? Future.succeededFuture(true)
-                              : Future.failedFuture("the owner did not confirm: " + reply));
-            });
+            reply ->
+                reply instanceof Reply.Refused
+                    ? Future.failedFuture("the owner did not confirm: " + reply)
+                    : Future.succeededFuture(reply instanceof Reply.Applied));
   }
 
   private static Future<Outcome> forbidden(String id) {

@@ -49,7 +49,8 @@ public final class HealthApi {
    *
    * @param bind numeric address to listen on
    * @param port the port, or 0 to disable the server
-   * @param authenticator only decides whether floods are limited; this port needs no credentials
+   * @param authenticator only decides whether floods are limited and names are hidden; this port
+   *     needs no credentials
    */
   public HealthApi(
       Vertx vertx,
@@ -74,7 +75,7 @@ public final class HealthApi {
             new OriginPolicy(bind, List.of(), List::of));
     routes.addMonitoring(
         queries,
-        () -> authenticator.isOpen() ? routes.scrape(metrics) : sharedScrape(metrics),
+        () -> authenticator.isOpen() ? routes.scrape(metrics::scrape) : sharedScrape(metrics),
         () -> live(queries),
         LIVE_TIMEOUT);
   }
@@ -89,7 +90,7 @@ public final class HealthApi {
               .compose(
                   paused -> {
                     isScrapePlanned = false;
-                    return routes.scrape(metrics);
+                    return routes.scrape(metrics::scrapeWithoutNames);
                   });
     }
     return scrape;

@@ -107,7 +107,8 @@ public final class HttpApi {
     routes.add("getTrace", (request, parameters, rights) -> trace(request, parameters));
     routes.add("streamEvents", events::open);
     routes.add("getOpenApi", (request, none, rights) -> document(request));
-    routes.addMonitoring(queries, () -> routes.scrape(metrics), queries::live, http.queryTimeout());
+    routes.addMonitoring(
+        queries, () -> routes.scrape(metrics::scrape), queries::live, http.queryTimeout());
   }
 
   /** Accepts beats and goodbyes too. Call before starting. */

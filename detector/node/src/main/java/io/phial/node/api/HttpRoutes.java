@@ -314,7 +314,7 @@ final class HttpRoutes {
   }
 
   /** Renders the metrics on a worker thread. */
-  Future<Buffer> scrape(Metrics metrics) {
-    return vertx.executeBlocking(() -> Buffer.buffer(metrics.scrape()), false);
+  Future<Buffer> scrape(Supplier<String> metrics) {
+    return vertx.executeBlocking(() -> Buffer.buffer(metrics.get()), false);
   }
 }

@@ -90,7 +90,7 @@ final class CheckCommand implements Callable<Integer> {
     if (wanted.id().isEmpty() || spec.commandLine().getParseResult().hasMatchedOption("--kind")) {
       throw new ParameterException(spec.commandLine(), "--min needs a group as ID, and no --kind");
     }
-    Fields answer = api.groups(wanted.id(), 0);
+    Fields answer = api.groups(Expectation.groupOf(wanted.id()), 0);
     long live = (long) answer.object("total").number("live");
     boolean isPartial = answer.is("partial");
     if (!isQuiet) {

@@ -21,7 +21,8 @@ final class MembersCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Fields answer = api.list("/v1/nodes", "nodes");
-    output.print(answer, terminal -> table(answer, terminal));
+    Fields whole = answer.with("problems", problems(answer));
+    output.print(whole, terminal -> table(whole, terminal));
     return Main.OK;
   }
 
@@ -29,6 +30,7 @@ final class MembersCommand implements Callable<Integer> {
   private List<Object> problems(Fields answer) {
     List<Object> problems = new ArrayList<>(answer.list("problems"));
     try {
+      problems.addAll(ExpectCommand.problems(api));
       Fields summary = api.list("/v1/summary", "nodes");
       for (Fields node : summary.objects("nodes")) {
         if (!node.text("id").equals(answer.text("self"))) {
@@ -43,12 +45,7 @@ final class MembersCommand implements Callable<Integer> {
                 : "these clients keep restarting: " + summary.text("restarting"));
       }
     } catch (IOException e) {
-      problems.add("cannot list the problems of other nodes and of clients: " + e.getMessage());
-    }
-    try {
-      problems.addAll(ExpectCommand.problems(api));
-    } catch (IOException e) {
-      problems.add("cannot list the expectations: " + e.getMessage());
+      problems.add("cannot list all problems: " + e.getMessage());
     }
     return problems;
   }
@@ -77,7 +74,7 @@ final class MembersCommand implements Callable<Integer> {
             + "  view "
             + (answer.is("usable") ? "usable" : "unavailable");
     StringBuilder text = new StringBuilder(Terminal.escape(view)).append('\n');
-    for (Object problem : problems(answer)) {
+    for (Object problem : answer.list("problems")) {
       text.append("! ").append(terminal.wrap(String.valueOf(problem), 2)).append('\n');
     }
     return text + table.render(terminal);

@@ -5,8 +5,8 @@ import io.phial.core.wire.ClientIds;
 /**
  * A client that must exist, or a group that needs a minimum of live members.
  *
- * @param id a client's id, or a group's prefix. The members of {@code shop/web} are that id and all
- *     that begin with {@code shop/web/}. A group loses its final slash.
+ * @param id a client's id, or a group's prefix as in {@link ClientIds#hasPrefix}. A group loses its
+ *     final slash.
  * @param min the group's minimum, or 0 for a single client
  */
 public record Expectation(String id, int min) {
@@ -21,14 +21,17 @@ public record Expectation(String id, int min) {
     id = min > 0 ? groupOf(id) : id;
     if (!ClientIds.isValid(id)) {
       throw new IllegalArgumentException("id " + ClientIds.problem(id));
+    } else if (min > 0 && (id.endsWith("/") || id.endsWith("*"))) {
+      throw new IllegalArgumentException(
+          "a group must be a prefix such as shop/web or web-, was " + id);
     } else if (min < 0) {
       throw new IllegalArgumentException("min must be 0 or more, was " + min);
     }
   }
 
-  /** Returns a prefix without its final slashes. */
+  /** Returns a prefix without its final slashes, unless it would then select other groups. */
   public static String groupOf(String prefix) {
-    return prefix.replaceFirst("(?<=[^/])/+$", "");
+    return prefix.replaceFirst("(?<=[^-/_.:*])/+$", "");
   }
 
   static Expectation parse(String text) {
@@ -51,6 +54,6 @@ public record Expectation(String id, int min) {
 
   /** Returns the text that a right must cover. A right for {@code shop/} covers the group shop. */
   public String scope() {
-    return isGroup() ? id + "/" : id;
+    return isGroup() && !ClientIds.hasPrefix(id + "x", id) ? id + "/" : id;
   }
 }

@@ -18,6 +18,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
 import java.util.Locale;
 import java.util.ResourceBundle;
+import java.util.stream.Collectors;
 
 /**
  * The meters of one node. Thread-safe.
@@ -67,6 +68,22 @@ public final class Metrics implements AutoCloseable {
   /** All meters as Prometheus text of {@link #CONTENT_TYPE}. May take milliseconds. */
   public String scrape() {
     return registry.scrape();
+  }
+
+  /** As {@link #scrape}, with only the worst expected group and without its name. */
+  public String scrapeWithoutNames() {
+    String start = "phial_group_spare_members{";
+    List<String> lines = scrape().lines().toList();
+    double worst =
+        lines.stream()
+            .filter(line -> line.startsWith(start))
+            .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+            .min()
+            .orElse(0);
+    return lines.stream()
+        .map(line -> line.startsWith(start) ? start + "group=\"(hidden)\"} " + worst : line)
+        .distinct()
+        .collect(Collectors.joining("\n", "", "\n"));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.phial.node.owner;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.sockets.FairShares;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -15,10 +16,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -41,6 +43,7 @@ public final class Expectations {
   private static final int TICKS_PER_SYNC = 10;
 
   private static final int WAITING_MAX = 64;
+  private static final int WAITING_PER_RIGHT_MAX = 8;
   private static final int ATTEMPTS_MAX = 8;
 
   /** The limit for a caller whose right does not cover all ids. */
@@ -58,23 +61,31 @@ public final class Expectations {
   /**
    * The last change of an id. A removal stays, so that an old copy cannot undo it.
    *
+   * @param by stands for the right with which the change was made
    * @param json as it was written, with any fields that only a later version knows
    */
-  private record Change(Expectation expectation, long atMillis, boolean isRemoval, String json) {
+  private record Change(
+      Expectation expectation, long atMillis, boolean isRemoval, int by, String json) {
+    static final Comparator<Change> ORDER =
+        Comparator.comparingLong(Change::atMillis).thenComparing(Change::json);
 
     static Change parse(String json) {
       try {
         JsonObject fields = new JsonObject(json);
         var expectation = new Expectation(fields.getString("id"), fields.getInteger("min"));
-        return new Change(expectation, fields.getLong("at"), fields.getBoolean("removed"), json);
+        return new Change(
+            expectation,
+            fields.getLong("at"),
+            fields.getBoolean("removed"),
+            fields.getInteger("by", 0),
+            json);
       } catch (RuntimeException e) {
         throw new IllegalArgumentException("malformed expectation", e);
       }
     }
 
     void addTo(Map<String, Change> table) {
-      var order = Comparator.comparingLong(Change::atMillis).thenComparing(Change::json);
-      table.merge(expectation.id(), this, (a, b) -> order.compare(a, b) >= 0 ? a : b);
+      table.merge(expectation.id(), this, (a, b) -> ORDER.compare(a, b) >= 0 ? a : b);
     }
   }
 
@@ -85,7 +96,7 @@ public final class Expectations {
   private final WarmRestart warm;
   private final @Nullable SnapshotFile file;
   private final Set<String> idsOfSettings;
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final List<List<String>> waiting = new CopyOnWriteArrayList<>();
   private volatile Map<String, Change> changes = Map.of();
   private volatile Map<String, Change> onDisk = Map.of();
   private volatile SortedMap<String, Expectation> all = Collections.emptySortedMap();
@@ -112,7 +123,7 @@ public final class Expectations {
 
   /** Reads the data directory and starts to follow the store. Call it before the store starts. */
   public Future<Void> start() {
-    cluster.bus().listen(NAME, hint -> sync());
+    cluster.bus().listen(NAME, hint -> sync(List.of()));
     return vertx.executeBlocking(
         () -> {
           Map<String, Change> saved = new HashMap<>();
@@ -142,6 +153,11 @@ public final class Expectations {
     return idsOfSettings.contains(id);
   }
 
+  /** Returns a hash of the settings' expectations, which is the same on nodes that agree. */
+  public int settingsHash() {
+    return settings.ids().stream().map(Expectation::text).sorted().toList().hashCode();
+  }
+
   /** Returns whether a single client with this id must exist. */
   public boolean isExpectedClient(String id) {
     Expectation expectation = all.get(id);
@@ -163,44 +179,46 @@ public final class Expectations {
    *     share, for its tenant and the prefix together.
    */
   public Future<Void> put(Expectation wanted, List<String> granted) {
-    String tenant = ClientIds.tenant(wanted.scope());
-    // A prefix such as team- covers any number of tenants.
-    List<String> used =
-        granted.stream().filter(prefix -> ClientIds.hasPrefix(wanted.scope(), prefix)).toList();
-    Predicate<String> sharesLimit =
-        scope ->
-            ClientIds.tenant(scope).equals(tenant)
-                || used.stream().anyMatch(prefix -> ClientIds.hasPrefix(scope, prefix));
     return update(
+        granted,
         table -> {
-          List<String> others =
-              table.values().stream()
-                  .filter(
-                      change ->
-                          !change.isRemoval() && !change.expectation().id().equals(wanted.id()))
-                  .map(change -> change.expectation().scope())
-                  .toList();
           Change before = table.get(wanted.id());
-          boolean isNew = before == null || before.isRemoval();
-          if (isNew && others.size() >= Expectation.COUNT_MAX) {
-            throw new RefusedException(
-                "the cluster stores at most " + Expectation.COUNT_MAX + " expectations");
-          } else if (isNew
-              && !granted.contains("*")
-              && others.stream().filter(sharesLimit).count() >= PER_TENANT_MAX) {
-            throw new RefusedException(
-                "a tenant may have at most " + PER_TENANT_MAX + " expectations");
+          if (before == null || before.isRemoval()) {
+            checkRoom(table, wanted.scope(), granted);
           }
-          record(table, wanted, false);
+          record(table, wanted, false, granted);
         });
   }
 
-  /** Removes an expectation, or fails with {@link RefusedException}. */
-  public Future<Void> remove(Expectation unwanted) {
-    return update(table -> record(table, unwanted, true));
+  private static void checkRoom(Map<String, Change> table, String scope, List<String> granted) {
+    // A prefix such as team- covers any number of tenants.
+    List<String> used =
+        granted.stream().filter(prefix -> ClientIds.hasPrefix(scope, prefix)).toList();
+    Predicate<String> sharesLimit =
+        other ->
+            ClientIds.tenant(other).equals(ClientIds.tenant(scope))
+                || used.stream().anyMatch(prefix -> ClientIds.hasPrefix(other, prefix));
+    List<String> others =
+        table.values().stream()
+            .filter(change -> !change.isRemoval())
+            .map(change -> change.expectation().scope())
+            .toList();
+    if (others.size() >= Expectation.COUNT_MAX) {
+      throw new RefusedException(
+          "the cluster stores at most " + Expectation.COUNT_MAX + " expectations");
+    } else if (!granted.contains("*")
+        && others.stream().filter(sharesLimit).count() >= PER_TENANT_MAX) {
+      throw new RefusedException("a tenant may have at most " + PER_TENANT_MAX + " expectations");
+    }
   }
 
-  private void record(Map<String, Change> table, Expectation expectation, boolean isRemoval) {
+  /** Removes an expectation, or fails with {@link RefusedException}. */
+  public Future<Void> remove(Expectation unwanted, List<String> granted) {
+    return update(granted, table -> record(table, unwanted, true, granted));
+  }
+
+  private void record(
+      Map<String, Change> table, Expectation expectation, boolean isRemoval, List<String> granted) {
     String id = expectation.id();
     if (isFromSettings(id)) {
       throw new RefusedException(id + " is declared in the setting expect.ids; change it there");
@@ -209,49 +227,45 @@ public final class Expectations {
     // The previous change may come from a node whose clock is ahead.
     long at = Math.max(System.currentTimeMillis(), before == null ? 0 : before.atMillis() + 1);
     var json = JsonObject.of("id", id, "min", expectation.min(), "at", at, "removed", isRemoval);
-    table.put(id, Change.parse(json.encode()));
+    table.put(id, Change.parse(json.put("by", granted.hashCode()).encode()));
   }
 
-  /** Merges this node's copy with the store's. */
-  public Future<Void> sync() {
-    return update(table -> {});
+  /** Merges this node's copy with the store's, for a caller's right or for none. */
+  public Future<Void> sync(List<String> granted) {
+    return update(granted, table -> {});
   }
 
-  /** Runs one exchange with the store at a time. */
-  private synchronized Future<Void> update(Consumer<Map<String, Change>> edit) {
-    if (waiting.get() >= WAITING_MAX) {
+  /** Runs one exchange with the store at a time. One tenant cannot fill the queue. */
+  private synchronized Future<Void> update(
+      List<String> granted, Consumer<Map<String, Change>> edit) {
+    if (waiting.size() >= WAITING_MAX
+        || (!granted.contains("*")
+            && Collections.frequency(waiting, granted) >= WAITING_PER_RIGHT_MAX)) {
       return Future.failedFuture("too many changes of expectations are waiting");
     }
-    waiting.incrementAndGet();
+    waiting.add(granted);
     Future<Void> done =
         last.transform(before -> exchange(edit, ATTEMPTS_MAX))
             .andThen(
                 result -> {
                   isCurrent = result.succeeded() || result.cause() instanceof RefusedException;
                   wasRead = wasRead || isCurrent;
-                  waiting.decrementAndGet();
+                  waiting.remove(granted);
                 });
     last = done;
     return done;
   }
 
   private Future<Void> exchange(Consumer<Map<String, Change>> edit, int attempts) {
+    if (attempts == 0) {
+      return Future.failedFuture("other nodes keep changing the expectations");
+    }
     return cluster
         .store()
         .readMark(NAME)
-        .map(
-            mark ->
-                mark.map(bytes -> Buffer.buffer(bytes).toJsonObject()).orElseGet(JsonObject::new))
+        .map(mark -> mark.map(Buffer::buffer).map(Buffer::toJsonObject).orElseGet(JsonObject::new))
         .compose(stored -> merge(stored, edit))
-        .compose(
-            isStored -> {
-              if (isStored) {
-                return save();
-              }
-              return attempts > 1
-                  ? exchange(edit, attempts - 1)
-                  : Future.failedFuture("other nodes keep changing the expectations");
-            });
+        .compose(isStored -> isStored ? save() : exchange(edit, attempts - 1));
   }
 
   /**
@@ -265,12 +279,17 @@ public final class Expectations {
     Map<String, Change> next = new HashMap<>(inStore);
     changes.values().forEach(change -> change.addTo(next));
     edit.accept(next);
+    // Whoever has removed the most loses its oldest removals first.
+    FairShares<String> removals = new FairShares<>();
     next.values().stream()
         .filter(Change::isRemoval)
-        .sorted(Comparator.comparingLong(Change::atMillis).thenComparing(Change::json).reversed())
-        .skip(Expectation.COUNT_MAX)
-        .toList()
-        .forEach(oldest -> next.remove(oldest.expectation().id()));
+        .sorted(Change.ORDER)
+        .forEach(change -> removals.add(change.expectation().id(), Integer.toString(change.by())));
+    while (removals.size() > Expectation.COUNT_MAX) {
+      String oldest = Objects.requireNonNull(removals.oldestOfLargest(0));
+      removals.remove(oldest);
+      next.remove(oldest);
+    }
     if (next.equals(inStore)) {
       adopt(next);
       return Future.succeededFuture(true);
@@ -326,8 +345,8 @@ public final class Expectations {
   }
 
   private void tick() {
-    if ((++ticks % TICKS_PER_SYNC == 0 || !isCurrent) && waiting.get() == 0) {
-      sync();
+    if ((++ticks % TICKS_PER_SYNC == 0 || !isCurrent) && waiting.isEmpty()) {
+      sync(List.of());
     }
     if (!changes.isEmpty() || !all.isEmpty()) {
       tellShards();

@@ -3,7 +3,6 @@ package io.phial.node.owner;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.NetUtil;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.SharedCapacity;
 import io.phial.core.report.Caller;
@@ -128,7 +127,7 @@ final class IdQuotas {
     private final int tenantCohortsMax;
     private int[] tags = new int[0];
 
-    /** The tag for the next client. A client that does not pass {@link #register} is taken over. */
+    /** The tag for the next client. A client that does not pass {@link #list} is taken over. */
     private int nextTag = TAKEN_OVER;
 
     private ShardQuotas(int tenantCohortsMax) {
@@ -136,16 +135,11 @@ final class IdQuotas {
     }
 
     /**
-     * Registers a client, or returns why not. An id that the shard lists is never refused.
+     * Runs a step that adds a client if it is new, or returns why not. An id that the shard lists
+     * is never refused.
      *
      * @param returning true if it may come from another node, which lets it use the reserve
      */
-    @Nullable Refused register(
-        Shard shard, ClientSpec spec, Caller caller, boolean returning, long nowNanos) {
-      return list(shard, spec.id(), caller, returning, () -> shard.register(spec, nowNanos));
-    }
-
-    /** As {@link #register}, for any step that adds the client if it is new. */
     @Nullable Refused list(Shard shard, String id, Caller caller, boolean returning, Runnable add) {
       if (shard.rowOf(id) == Shard.NONE) {
         int tag =

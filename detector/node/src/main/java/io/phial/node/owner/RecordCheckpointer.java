@@ -27,6 +27,10 @@ public final class RecordCheckpointer {
 
   private int slice;
   private double credit;
+  private long lossEpochMillis;
+
+  /** After the store has lost records, one round includes DEAD and LEFT clients. */
+  private int slicesToRepair;
 
   /** Creates the checkpointer without starting it. */
   public RecordCheckpointer(Shards clients, ClusterStore store) {
@@ -64,12 +68,14 @@ public final class RecordCheckpointer {
   void step() {
     slice = (slice + 1) % SLICES;
     if (store.isUsable()) {
-      int number = slice;
-      clients.all().forEach(shard -> writeSlice(shard, number));
+      long loss = store.lossEpochMillis();
+      slicesToRepair = loss == lossEpochMillis ? Math.max(0, slicesToRepair - 1) : SLICES;
+      lossEpochMillis = loss;
+      clients.all().forEach(shard -> writeSlice(shard, slice, slicesToRepair > 0));
     }
   }
 
-  private void writeSlice(ShardLoop shard, int number) {
+  private void writeSlice(ShardLoop shard, int number, boolean isRepair) {
     shard.offer(
         (asked, now) -> {
           List<ClientRecord> records = new ArrayList<>();
@@ -77,7 +83,9 @@ public final class RecordCheckpointer {
               .shard()
               .forEachRow(
                   row -> {
-                    if (row % SLICES == number) {
+                    if (row % SLICES == number && isRepair && asked.shard().verdict(row).isOver()) {
+                      asked.owner().saveAgain(asked.shard().id(row));
+                    } else if (row % SLICES == number) {
                       add(records, asked, row, now);
                     }
                   });

@@ -136,8 +136,8 @@ final class ShardHost implements Owner.Actions {
         crashLoops.onCrash(spec.id(), known, nowNanos);
       }
     }
-    Reply.Refused full = quotas.register(loop.shard(), spec, caller, mayBeKnown, nowNanos);
-    return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);
+    Runnable add = () -> loop.shard().register(spec, nowNanos);
+    return withinQuotas(spec.id(), caller, mayBeKnown, add, nowNanos);
   }
 
   @Override

@@ -67,8 +67,7 @@ final class ClientPages {
       Search search = new Search(shard, query, tally);
       parts.add(run(shard, search).map(done -> tally.answer(search.wasLoading)));
     }
-    return Future.all(parts)
-        .map(done -> GroupsAnswer.sum(done.list(), false, GroupsAnswer.LIMIT_MAX));
+    return Future.all(parts).map(done -> GroupsAnswer.sum(done.list(), false, wanted.limit()));
   }
 
   private Future<ClientsAnswer> rows(ClientsQuery query, List<Search> searches) {
@@ -98,12 +97,12 @@ final class ClientPages {
   }
 
   /** Work that runs in chunks on a shard's thread. */
-  interface Stretches {
+  private interface Stretches {
     /** Runs the next chunk and returns whether more remain. */
     boolean next(long nowNanos);
   }
 
-  static Future<Void> run(ShardLoop shard, Stretches work) {
+  private static Future<Void> run(ShardLoop shard, Stretches work) {
     Promise<Void> end = Promise.promise();
     if (!shard.offer((asked, now) -> step(asked, work, end, now))) {
       end.fail("shard overloaded");

@@ -63,7 +63,7 @@ public final class ClusterQueries implements NodeQueries {
   private final Vertx vertx;
   private final SlotOwners slotOwners;
   private final Shards clients;
-  private final ClientPages pages;
+  final ClientPages pages;
   private final ClusterSummary summary;
   private final TraceQueries traces;
   private final PrefixCounts prefixCounts;
@@ -161,7 +161,7 @@ public final class ClusterQueries implements NodeQueries {
 
   @Override
   public Future<GroupsAnswer> groups(String prefix, int limit, Rights rights) {
-    var query = new GroupTally.Query(prefix, rights.read(), limit == 0 ? Set.of() : null);
+    var query = new GroupTally.Query(prefix, rights.read(), limit == 0 ? Set.of() : null, false);
     boolean partial = !allAsked();
     return prefixCounts
         .groups(query, limit, slotOwners.selfId(), peers())

@@ -5,7 +5,9 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.phial.core.registry.Shard;
 import io.phial.node.api.ExpectationsAnswer;
+import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.Json;
+import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
 import io.phial.node.owner.Expectations;
 import io.phial.node.owner.ShardLoop;
@@ -16,16 +18,16 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the live clients of all expectations on all nodes. One scan serves all groups, and a node
- * reuses its result for twenty times as long as the scan took. Single clients need no scan.
- * Thread-safe.
+ * Counts the live clients of all expectations on all nodes. One {@link GroupScan} serves all
+ * groups. Single clients need no scan. Thread-safe.
  */
 public final class ExpectationCounts {
 
@@ -33,16 +35,15 @@ public final class ExpectationCounts {
   private static final Duration TIMEOUT = Duration.ofMillis(500);
   private static final long METRICS_MILLIS = 5_000;
   private static final long SHARED_NANOS = 300_000_000L;
-  private static final int REUSE_FACTOR = 20;
-  private static final long REUSE_NANOS_MAX = 10_000_000_000L;
-  private static final int ROWS_PER_CHUNK = 2_048;
 
-  /** After this wait, the previous result stands in for a running scan. */
-  private static final long WAIT_MILLIS = 100;
-
-  /** What one node counted, by {@link Expectation#text}. */
-  record Counts(boolean partial, Map<String, Long> live) {
-    static final Counts MISSING = new Counts(true, Map.of());
+  /**
+   * What one node counted.
+   *
+   * @param live by {@link Expectation#text}
+   * @param settings the node's {@link Expectations#settingsHash}
+   */
+  record Counts(boolean partial, Map<String, Long> live, int settings) {
+    static final Counts MISSING = new Counts(true, Map.of(), 0);
 
     Counts {
       live = Map.copyOf(live);
@@ -54,10 +55,8 @@ public final class ExpectationCounts {
   private final ClusterQueries queries;
   private final NodeBus bus;
   private final MultiGauge spare;
-  private Future<Counts> scan = Future.succeededFuture(Counts.MISSING);
-  private Counts previous = Counts.MISSING;
-  private Map<String, Expectation> scanned = Map.of();
-  private volatile long scanValidUntilNanos = System.nanoTime();
+  private final GroupScan scan = new GroupScan();
+  private final Map<String, Integer> settingsOfPeers = new ConcurrentHashMap<>();
   private @Nullable Future<ExpectationsAnswer> round;
   private Map<String, Expectation> asked = Map.of();
   private long roundNanos;
@@ -94,19 +93,30 @@ public final class ExpectationCounts {
       roundNanos = nowNanos;
       asked = all;
       List<Future<Counts>> parts = new ArrayList<>();
+      List<String> peers = all.isEmpty() ? List.of() : queries.peers();
+      settingsOfPeers.keySet().retainAll(peers);
+      peers.forEach(peer -> parts.add(ask(peer)));
       if (!all.isEmpty()) {
         parts.add(
             local().timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).otherwise(Counts.MISSING));
-        queries.peers().forEach(peer -> parts.add(ask(peer)));
       }
       round = Future.all(parts).map(done -> sum(all, done.list()));
     }
     return round;
   }
 
+  /** Returns what is wrong, one sentence each. */
+  public List<String> problems() {
+    return settingsOfPeers.entrySet().stream()
+        .filter(peer -> peer.getValue() != table.settingsHash())
+        .map(peer -> "expect.ids differs between this node and " + peer.getKey())
+        .toList();
+  }
+
   private Future<Counts> ask(String peer) {
     return bus.request(peer, OPERATION, Buffer.buffer(), TIMEOUT)
         .map(body -> Json.decode(body.getBytes(), Counts.class))
+        .onSuccess(counts -> settingsOfPeers.put(peer, counts.settings()))
         .otherwise(Counts.MISSING);
   }
 
@@ -132,76 +142,40 @@ public final class ExpectationCounts {
     return new ExpectationsAnswer(isPartial, rows);
   }
 
-  private synchronized Future<Counts> local() {
+  private Future<Counts> local() {
     Map<String, Expectation> all = table.all();
-    long startNanos = System.nanoTime();
-    if (scan.isComplete() && (startNanos - scanValidUntilNanos > 0 || !all.equals(scanned))) {
-      previous = scan.result();
-      scanned = all;
-      List<Search> searches = shards.all().stream().map(shard -> new Search(shard, all)).toList();
-      scan =
-          Future.all(searches.stream().map(search -> ClientPages.run(search.loop, search)).toList())
-              .map(done -> finish(all, searches, startNanos))
-              .otherwise(Counts.MISSING);
+    Map<String, Long> live = new ConcurrentHashMap<>();
+    List<Future<Boolean>> partial = new ArrayList<>();
+    for (ShardLoop shard : shards.all()) {
+      partial.add(shard.ask((own, now) -> lookUp(own, all, live)));
     }
-    // A shard that hangs must not keep an old count looking current.
-    boolean isStale = startNanos - scanValidUntilNanos > REUSE_NANOS_MAX;
-    return scan.timeout(WAIT_MILLIS, TimeUnit.MILLISECONDS)
-        .otherwise(isStale ? Counts.MISSING : previous);
+    Map<String, String> groups =
+        all.values().stream()
+            .filter(Expectation::isGroup)
+            .collect(Collectors.toMap(Expectation::id, Expectation::text));
+    if (!groups.isEmpty()) {
+      var query = new GroupTally.Query("", Rights.ALL.read(), groups.keySet(), true);
+      partial.add(scan.get(queries.pages, query).map(found -> copy(found, groups, live)));
+    }
+    return Future.all(partial)
+        .map(done -> new Counts(done.list().contains(true), live, table.settingsHash()));
   }
 
-  private Counts finish(Map<String, Expectation> all, List<Search> searches, long startNanos) {
-    long nowNanos = System.nanoTime();
-    scanValidUntilNanos =
-        nowNanos + Math.min(REUSE_NANOS_MAX, REUSE_FACTOR * (nowNanos - startNanos));
-    Map<String, Long> live = new HashMap<>();
-    all.forEach(
-        (id, one) ->
-            live.put(
-                one.text(),
-                searches.stream().mapToLong(search -> search.live.getOrDefault(id, 0L)).sum()));
-    return new Counts(searches.stream().anyMatch(search -> search.isPartial), live);
+  private static boolean copy(GroupsAnswer from, Map<String, String> keys, Map<String, Long> to) {
+    from.groups().stream()
+        .filter(group -> keys.containsKey(group.id()))
+        .forEach(group -> to.put(keys.get(group.id()), group.live()));
+    return from.partial();
   }
 
-  /** Counts in one shard. */
-  private static final class Search implements ClientPages.Stretches {
-    private final ShardLoop loop;
-    private final Map<String, Expectation> all;
-    private final Map<String, Long> live = new HashMap<>();
-    private int bound;
-    private boolean isPartial;
-
-    Search(ShardLoop loop, Map<String, Expectation> all) {
-      this.loop = loop;
-      this.all = new HashMap<>(all);
-      this.bound = all.values().stream().anyMatch(Expectation::isGroup) ? Integer.MAX_VALUE : 0;
-    }
-
-    @Override
-    public boolean next(long nowNanos) {
-      Shard shard = loop.shard();
-      isPartial |= loop.owner().isLoading();
-      bound = shard.forEachRowBelow(bound, ROWS_PER_CHUNK, row -> countInGroups(shard, row));
-      if (bound > 0) {
-        return true;
-      }
-      for (String id : all.keySet()) {
-        int row = shard.rowOf(id);
-        if (row != Shard.NONE && shard.isLive(row)) {
-          live.merge(id, 1L, Long::sum);
-        }
-      }
-      return false;
-    }
-
-    private void countInGroups(Shard shard, int row) {
-      String id = shard.isLive(row) ? shard.id(row) : "";
-      for (int end = id.indexOf('/'); end >= 0; end = id.indexOf('/', end + 1)) {
-        Expectation group = all.get(id.substring(0, end));
-        if (group != null && group.isGroup()) {
-          live.merge(group.id(), 1L, Long::sum);
-        }
+  /** Counts the single clients of one shard, and returns whether some may be missing. */
+  private boolean lookUp(ShardLoop shard, Map<String, Expectation> all, Map<String, Long> live) {
+    for (Expectation one : all.values()) {
+      if (!one.isGroup() && shards.ofId(one.id()) == shard) {
+        int row = shard.shard().rowOf(one.id());
+        live.put(one.text(), row != Shard.NONE && shard.shard().isLive(row) ? 1L : 0L);
       }
     }
+    return shard.owner().isLoading();
   }
 }

@@ -1,6 +1,7 @@
 package io.phial.node.query;
 
 import io.phial.core.registry.Verdict;
+import io.phial.core.wire.ClientIds;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
 import java.util.EnumMap;
@@ -19,13 +20,24 @@ final class GroupTally {
    * @param prefix selects the clients; their next path segment names their group
    * @param readable the clients must also match one of these prefixes
    * @param only the groups to count apart from the rest, or null for the worst
+   * @param nested true if {@code only} holds prefixes of any depth, which may overlap. Only their
+   *     own counts mean anything then.
    */
-  record Query(String prefix, List<String> readable, @Nullable Set<String> only) {}
+  record Query(String prefix, List<String> readable, @Nullable Set<String> only, boolean nested) {
+    int limit() {
+      return only == null ? GroupsAnswer.LIMIT_MAX : only.size();
+    }
+  }
 
   private static final class Count {
     final long[] clients = new long[Verdict.values().length];
     long live;
     boolean hasChildren;
+
+    void add(Verdict verdict, boolean isLive) {
+      clients[verdict.ordinal()]++;
+      live += isLive ? 1 : 0;
+    }
 
     Group named(String id) {
       Map<Verdict, Long> byVerdict = new EnumMap<>(Verdict.class);
@@ -38,28 +50,37 @@ final class GroupTally {
 
   private final Map<String, Count> groups = new HashMap<>();
   private final Count rest = new Count();
-  private final @Nullable Set<String> only;
+  private final Query query;
   private final int segmentStart;
 
   GroupTally(Query query) {
     String prefix = query.prefix();
-    only = query.only();
+    this.query = query;
+    if (query.only() != null) {
+      query.only().forEach(name -> groups.put(name, new Count()));
+    }
     // The level below "shop" is the same as that below "shop/".
     int skipped = prefix.isEmpty() || prefix.endsWith("/") ? 0 : 1;
     segmentStart = prefix.length() + (prefix.endsWith("*") ? -1 : skipped);
   }
 
   void add(String id, Verdict verdict, boolean isLive) {
+    if (query.nested()) {
+      for (int end = 1; end <= id.length(); end++) {
+        if (ClientIds.isPrefixEnd(id, end)) {
+          groups.getOrDefault(id.substring(0, end), rest).add(verdict, isLive);
+        }
+      }
+      return;
+    }
     int slash = id.indexOf('/', segmentStart);
     String name = slash < 0 ? id : id.substring(0, slash);
     Count count = groups.getOrDefault(name, rest);
-    if (count == rest
-        && (only == null ? groups.size() < room(verdict, slash >= 0) : only.contains(name))) {
+    if (count == rest && query.only() == null && groups.size() < room(verdict, slash >= 0)) {
       count = new Count();
       groups.put(name, count);
     }
-    count.clients[verdict.ordinal()]++;
-    count.live += isLive ? 1 : 0;
+    count.add(verdict, isLive);
     count.hasChildren |= slash >= 0;
   }
 
@@ -81,6 +102,6 @@ final class GroupTally {
         groups.entrySet().stream().map(group -> group.getValue().named(group.getKey())).toList();
     Group others = rest.named("");
     return GroupsAnswer.sum(
-        List.of(new GroupsAnswer(partial, others, all, others)), false, GroupsAnswer.LIMIT_MAX);
+        List.of(new GroupsAnswer(partial, others, all, others)), false, query.limit());
   }
 }

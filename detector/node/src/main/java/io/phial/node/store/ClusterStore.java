@@ -92,6 +92,11 @@ public interface ClusterStore extends SharedLog {
     return Set.of();
   }
 
+  /** Returns when the store last lost all copies of some records, in Unix milliseconds, or 0. */
+  default long lossEpochMillis() {
+    return 0;
+  }
+
   /** True while operations succeed; for health and for marking answers as partial. */
   boolean isUsable();
 }

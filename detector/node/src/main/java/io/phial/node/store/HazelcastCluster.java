@@ -478,6 +478,12 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return joined == null || !joined.isRunning() ? Set.of() : joined.memberIds();
   }
 
+  @Override
+  public long lossEpochMillis() {
+    HazelcastSession joined = link;
+    return joined == null ? 0 : joined.lossEpochMillis;
+  }
+
   private @Nullable IMap<String, byte[]> clients() {
     HazelcastSession joined = link;
     return joined == null || !joined.isRunning() ? null : joined.clients();

@@ -46,6 +46,7 @@ final class HazelcastSession {
   private @Nullable HazelcastBus bus;
   private volatile boolean closing;
   private volatile boolean merging;
+  volatile long lossEpochMillis;
 
   private HazelcastSession(HazelcastInstance hazelcast, ClusterSeal seal) {
     this.hazelcast = hazelcast;
@@ -75,6 +76,8 @@ final class HazelcastSession {
     try {
       HazelcastSession link = new HazelcastSession(hazelcast, seal);
       lifecycle.addLifecycleListener(event -> link.onLifecycle(event.getState(), hints, onLost));
+      link.clients.addPartitionLostListener(
+          event -> link.lossEpochMillis = System.currentTimeMillis());
       return link;
     } catch (RuntimeException e) {
       lifecycle.terminate();
@@ -86,6 +89,8 @@ final class HazelcastSession {
       LifecycleState state, ViewChangeNotifier hints, Consumer<HazelcastSession> onLost) {
     merging = state == LifecycleState.MERGING;
     if (state == LifecycleState.MERGED) {
+      // What this side of a partition missed is on the other side.
+      lossEpochMillis = 0;
       hints.hint();
     } else if (state == LifecycleState.SHUTDOWN && !closing) {
       onLost.accept(this);

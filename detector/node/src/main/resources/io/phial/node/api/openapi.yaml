@@ -148,7 +148,7 @@ paths:
       parameters:
         - name: min
           in: query
-          description: Above 0, the id names a group, which needs this many live members.
+          description: Above 0, the id is a prefix such as `shop/web` or `web-`, which needs this many live members.
           schema: {type: integer, minimum: 0, maximum: 100000000, default: 0}
       responses:
         '200':

@@ -36,7 +36,8 @@ import org.yaml.snakeyaml.Yaml;
 class QueryCommandsTest {
   private static final String NODES =
       """
-      {"self":"n1","epoch":7,"usable":true,"nodes":[{"id":"n1","zone":"","state":"ALIVE",
+      {"self":"n1","epoch":7,"usable":true,"problems":[],
+      "nodes":[{"id":"n1","zone":"","state":"ALIVE",
       "incarnation":5,"phi":0.25,"silenceMs":-1,"roundTripMs":-1,"observed":false,"slots":4096,
       "endpoints":{"gossip":"127.0.0.1:7946","tcp":"a","udp":"b","http":"c"},"reason":"self"}]}
       """;
@@ -418,13 +419,15 @@ class QueryCommandsTest {
         """;
     summary = "{}";
     assertThat(phial.run("members", api())).isZero();
-    assertThat(phial.output()).contains("! damaged", "! cannot list the problems of other nodes");
+    assertThat(phial.output()).contains("! damaged", "! cannot list all problems");
     summary =
         """
         {"nodes":[{"id":"n1","problems":["damaged"]},{"id":"n2","problems":["disk full"]}]}
         """;
     assertThat(phial.run("members", api())).isZero();
     assertThat(phial.output()).contains("! damaged\n! n2: disk full\n");
+    assertThat(phial.run("members", api(), "-o=json")).isZero();
+    assertThat(phial.output()).contains("\"problems\":[\"damaged\",\"n2: disk full\"]");
   }
 
   @Test

@@ -12,8 +12,10 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.store.RecordingStore;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -25,7 +27,9 @@ class IdQuotasTest {
   private final Shard shard = new Shard(ShardOptions.defaults(), quotas, (row, change) -> {}, 0);
 
   private String register(String id, String address, String subject) {
-    var refused = quotas.register(shard, udp(id), Caller.of(address, subject), false, 0);
+    var refused =
+        quotas.list(
+            shard, id, Caller.of(address, subject), false, () -> shard.register(udp(id), 0));
     return refused == null ? "" : refused.reason();
   }
 
@@ -96,6 +100,35 @@ class IdQuotasTest {
   @Test
   void shouldLetAClientWhoseRecordIsUnreadReconnectBeyondTheQuota() {
     assertThat(accepted(i -> register("shop/" + i, "", ""))).isEqualTo(89);
-    assertThat(quotas.register(shard, tcp("shop/known"), Caller.UNKNOWN, true, 0)).isNull();
+    Runnable add = () -> shard.register(tcp("shop/known"), 0);
+    assertThat(quotas.list(shard, "shop/known", Caller.UNKNOWN, true, add)).isNull();
+  }
+
+  @Test
+  void shouldKeepExpectedClientsWithinTheQuotaOfTheirTenant() {
+    node.adopt(ShardsFixture.view("n1"));
+    node.pass(Duration.ofSeconds(1));
+    for (int i = 0; i < 100; i++) {
+      String id = "evil/" + i;
+      node.shards.ofId(id).owner().expect(Set.of(id), 0, node.nowNanos);
+    }
+    assertThat(node.shards.all().stream().mapToInt(loop -> loop.shard().size()).sum())
+        .isEqualTo(89);
+  }
+
+  @Test
+  void shouldShowThatATakeoverHadNoRoomForADeadJob() {
+    RecordingStore store = new RecordingStore();
+    var small = new ShardsFixture("n1", store, Map.of("clients.max", "1", "node.event-loops", "1"));
+    for (int i = 0; i < 100; i++) {
+      store.putRecords(
+          List.of(new ClientRecord(udp("a" + i), "n2", Verdict.ALIVE, 1, new byte[0])));
+    }
+    store.putRecords(
+        List.of(
+            new ClientRecord(
+                udp("job").withGrace(1_000_000_000), "n2", Verdict.DEAD, 1, new byte[0])));
+    small.adopt(ShardsFixture.view("n1"));
+    assertThat(small.shards.hasEvictedJob()).isTrue();
   }
 }

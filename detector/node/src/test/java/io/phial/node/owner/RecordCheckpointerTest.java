@@ -135,4 +135,17 @@ class RecordCheckpointerTest {
     round();
     assertThat(store.records).containsOnlyKeys("backup", "sleeper");
   }
+
+  @Test
+  void shouldWriteDeadJobsAgainOnceAfterTheStoreLostRecords() {
+    Sender job = parts.connect(tcp("backup").withGrace(Duration.ofHours(1).toNanos()), "").from();
+    parts.report(new Report.Failure(job, ""));
+    store.lossEpochMillis = 1;
+    for (int expected : new int[] {1, 0}) {
+      store.records.clear();
+      round();
+      parts.pass(Duration.ofSeconds(1));
+      assertThat(store.records).hasSize(expected);
+    }
+  }
 }

@@ -30,7 +30,18 @@ import net.jqwik.api.Property;
  */
 class StoredBytesFuzzTest {
   private static final ClientRecord RECORD =
-      new ClientRecord(ShardsFixture.udp("sensor-1"), "n1", Verdict.ALIVE, 5, new byte[25], 9);
+      new ClientRecord(
+          ShardsFixture.udp("sensor-1"),
+          "n1",
+          Verdict.ALIVE,
+          5,
+          new byte[25],
+          9,
+          0,
+          List.of(),
+          0,
+          0,
+          true);
   private static final VerdictEvent EVENT =
       new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "a", "ALIVE", "DEAD", "silent", 8.5, 3);
 

@@ -23,7 +23,9 @@ import io.phial.node.store.RecordingStore;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,7 +83,7 @@ class GroupsTest {
   /** Takes a client over, which leaves it UNKNOWN unless it is DEAD or LEFT. */
   private void restore(String id, Verdict verdict) {
     long now = System.currentTimeMillis();
-    var record = new ClientRecord(spec(id), "n3", verdict, now, new byte[0], 0, 0, List.of());
+    var record = new ClientRecord(spec(id), "n3", verdict, now, new byte[0]);
     shard(id).restore(record, 0, System.nanoTime(), now);
   }
 
@@ -167,5 +169,17 @@ class GroupsTest {
     store.holding = true;
     second.adopt(ShardsFixture.after(view, "n2"));
     assertThat(groups("", 9, "*").partial()).isTrue();
+  }
+
+  @Test
+  void shouldKeepFewListsAndNotLetThemDisplaceTotals() throws Exception {
+    groups("", 0, "*");
+    var counts = new PrefixCounts(queries.pages, first.bus);
+    for (int i = 0; i < 300; i++) {
+      var query = new GroupTally.Query("p" + i, List.of("*"), i % 2 == 0 ? null : Set.of(), false);
+      NodeFixture.await(counts.groups(query, 9, "n1", List.of()));
+    }
+    assertThat(counts).extracting("lists", InstanceOfAssertFactories.MAP).hasSize(128);
+    assertThat(counts).extracting("totals", InstanceOfAssertFactories.MAP).hasSize(150);
   }
 }

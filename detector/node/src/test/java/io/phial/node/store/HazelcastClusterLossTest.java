@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Kills two of four members simultaneously, with two backups configured. */
+/** Kills several members simultaneously, with two backups configured. */
 @Timeout(180)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGKILL")
 final class HazelcastClusterLossTest {
@@ -58,10 +58,41 @@ final class HazelcastClusterLossTest {
         until("usable", 30, node::isUsable);
         assertThat(await(node.readRecords(allSlots()))).hasSize(RECORDS);
         assertThat(await(node.readView()).map(View::epoch)).contains(1L);
+        assertThat(node.lossEpochMillis()).isZero();
       }
     } finally {
       await(first.stop());
       await(second.stop());
+      await(vertx.close());
+    }
+  }
+
+  @Test
+  void shouldNoticeTheLossWhenThreeOfFourAreKilledAtOnce() throws Exception {
+    ClusterFixture.quiet();
+    Vertx vertx = Vertx.vertx();
+    List<Integer> ports = freePorts(4);
+    String name = "loss-" + ports.get(0);
+    HazelcastCluster first = ClusterFixture.hazelcast("n1", name, ports.get(0), ports, vertx);
+    await(first.start());
+    try (var second = new ClusterChild.Handle("n2", name, ports.get(1), ports);
+        var third = new ClusterChild.Handle("n3", name, ports.get(2), ports);
+        var fourth = new ClusterChild.Handle("n4", name, ports.get(3), ports)) {
+      for (ClusterChild.Handle child : List.of(second, third, fourth)) {
+        assertThat(child.answer()).startsWith("ok");
+      }
+      settled(first, 4);
+      assertThat(await(first.writeView(0, view(1)))).isTrue();
+      settled(first, 4);
+      assertThat(first.lossEpochMillis()).isZero();
+
+      for (ClusterChild.Handle child : List.of(second, third, fourth)) {
+        child.signal("KILL");
+      }
+      List.of("n2", "n3", "n4").forEach(id -> first.memberDead(id, ClusterFixture.INCARNATION));
+      until("the loss", 60, () -> first.lossEpochMillis() > 0);
+    } finally {
+      await(first.stop());
       await(vertx.close());
     }
   }

@@ -42,6 +42,7 @@ public final class RecordingStore implements ClusterStore {
   public boolean beaten;
 
   public int viewReads;
+  public long lossEpochMillis;
 
   /** How many nodes share the store. */
   public int members = 1;
@@ -212,5 +213,10 @@ public final class RecordingStore implements ClusterStore {
   @Override
   public boolean isUsable() {
     return !away;
+  }
+
+  @Override
+  public long lossEpochMillis() {
+    return lossEpochMillis;
   }
 }
