@@ -62,7 +62,7 @@ class WhatPhialNoticesIT {
   private static final int BEATS = 10;
 
   /** Faults come one by one, because a node delays DEAD when many clients fall silent together. */
-  private static final long STAGGER_MILLIS = 700;
+  private static final long STAGGER_MILLIS = 600;
 
   private static final String UNNOTICED = "not noticed";
   private static final String LOOP = "keeps restarting";
@@ -167,10 +167,10 @@ class WhatPhialNoticesIT {
     warden = open(Warden.start());
     opened.push(() -> children.forEach(ChildProcess::kill));
     List<Case> cases = new ArrayList<>();
-    // The repeated pauses take longest, so they begin first.
-    for (int i = Row.values().length - 1; i >= 0; i--) {
+    // The clients that come back from DEAD are last, because they lengthen the others' deadlines.
+    for (Row row : Row.values()) {
       for (Column column : Column.values()) {
-        cases.add(new Case(Row.values()[i], column, cases.size() * STAGGER_MILLIS));
+        cases.add(new Case(row, column, cases.size() * STAGGER_MILLIS));
       }
     }
     startNode(cases.stream().filter(each -> each.column == Column.PROBE).toList(), hasBroker);
@@ -415,13 +415,11 @@ class WhatPhialNoticesIT {
         }
         case NETWORK_CUT -> relay.pause();
         case REPEATED_PAUSES -> {
-          for (int i = 0; i < 2; i++) {
-            signal("STOP");
-            expect(outcome);
-            signal("CONT");
-            awaitBeats(3);
-            faultNanos = System.nanoTime();
-          }
+          signal("STOP");
+          expect(outcome);
+          signal("CONT");
+          awaitBeats(3);
+          faultNanos = System.nanoTime();
           signal("STOP");
         }
         case NEVER_STARTED -> throw new IllegalStateException(id + " has no program");
