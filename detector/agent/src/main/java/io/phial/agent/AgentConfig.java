@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,8 @@ record AgentConfig(
   private static final Pattern HTTP = Pattern.compile("(\\d{1,5})(/[!-~]{0,200})?");
 
   private static final Duration TIMEOUT_MAX_UNSAID = Duration.ofSeconds(1);
+
+  private static final Pattern ADDRESS = Pattern.compile("[0-9.]{7,15}|[0-9A-Fa-f:.]{2,45}");
 
   /** Lists all invalid settings. */
   static final class Refused extends Exception {
@@ -162,8 +165,8 @@ record AgentConfig(
               List.of()),
           group,
           name,
-          of(AgentOption.PROFILE, "1 to 16 of a-z, 0-9 and -", Reader::profile, ""),
-          of(AgentOption.ZONE, "1 to 64 of A-Z, a-z, 0-9 and . _ -", Reader::zone, ""),
+          optional(AgentOption.PROFILE, "1 to 16 of a-z, 0-9 and -", ClientTraits::isProfile),
+          optional(AgentOption.ZONE, "1 to 64 of A-Z, a-z, 0-9 and . _ -", ClientTraits::isZone),
           interval,
           isHttp ? number(AgentOption.HTTP, http.group(1), 1, 65535) : 0,
           isHttp && http.group(2) != null ? http.group(2) : "/",
@@ -175,13 +178,12 @@ record AgentConfig(
           of(AgentOption.REFUSED, "gone or silent", Reader::gone, true),
           startLimit(interval),
           exitWait(environment),
-          of(
+          optional(
               AgentOption.PAYLOAD,
               "at most 64 printable characters without spaces",
-              Reader::payload,
-              ""),
+              BeatLine::isPayload),
           number(AgentOption.PORT, text(AgentOption.PORT), 0, 65535),
-          of(AgentOption.HEALTH_BIND, "a numeric address", Reader::address, ""),
+          valid(AgentOption.HEALTH_BIND, "a numeric address", ADDRESS.asMatchPredicate()),
           number(AgentOption.HEALTH_PORT, text(AgentOption.HEALTH_PORT), 0, 65535),
           duration(AgentOption.POLL, "100ms", "1m"),
           credentials(environment));
@@ -232,29 +234,21 @@ record AgentConfig(
       return texts.getOrDefault(option, "");
     }
 
+    private String optional(AgentOption option, String bound, Predicate<String> isValid) {
+      return valid(option, bound, isValid.or(String::isEmpty));
+    }
+
+    private String valid(AgentOption option, String bound, Predicate<String> isValid) {
+      if (isValid.test(text(option))) {
+        return text(option);
+      }
+      refuse(option, bound);
+      return "";
+    }
+
     private static boolean gone(String text) {
       require(text.equals("gone") || text.equals("silent"));
       return text.equals("gone");
-    }
-
-    private static String profile(String text) {
-      require(text.isEmpty() || ClientTraits.isProfile(text));
-      return text;
-    }
-
-    private static String zone(String text) {
-      require(text.isEmpty() || ClientTraits.isZone(text));
-      return text;
-    }
-
-    private static String payload(String text) {
-      require(BeatLine.isPayload(text));
-      return text;
-    }
-
-    private static String address(String text) {
-      require(text.matches("[0-9.]{7,15}|[0-9A-Fa-f:.]{2,45}"));
-      return text;
     }
 
     private int number(AgentOption option, @Nullable String text, int min, int max) {

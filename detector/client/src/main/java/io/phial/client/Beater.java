@@ -1,47 +1,78 @@
 package io.phial.client;
 
+import java.util.random.RandomGenerator;
+
 /**
  * The client side of a protocol, as a state machine. Its inputs are received data, wake-ups and the
  * time. Its outputs go to its actions and listener. Not thread-safe.
  */
-sealed interface Beater permits UdpBeater, TcpBeater {
+abstract sealed class Beater permits UdpBeater, TcpBeater {
+  final BeaterOptions options;
+  final RandomGenerator random;
+  final ConnectionStatusTracker tally;
+  final Statements statements;
+  final BeatSchedule schedule;
+  String payload;
+
+  Beater(BeaterOptions options, ConnectionStatusListener listener, RandomGenerator random) {
+    this.options = options;
+    this.random = random;
+    payload = options.payload();
+    tally = new ConnectionStatusTracker(options.nodes(), listener);
+    statements = new Statements(options, tally, this::onStatement);
+    schedule = new BeatSchedule(options.intervalNanos());
+  }
+
+  /** Sends the pending statement, or the beat that follows the end of one. */
+  abstract void onStatement(long nowNanos);
+
   /** Starts registration. */
-  void start(long nowNanos);
+  abstract void start(long nowNanos);
 
   /** Runs any work that is due. Early calls are harmless. */
-  void onWake(long nowNanos);
+  abstract void onWake(long nowNanos);
 
   /** Switches between foreground and background, and adjusts the interval. */
-  void background(boolean value, long nowNanos);
+  abstract void background(boolean value, long nowNanos);
 
   /** Repeats a statement until the cluster confirms it, or {@link Statements} gives up. */
-  void state(Statement statement, long nowNanos);
+  final void state(Statement statement, long nowNanos) {
+    statements.add(statement, nowNanos);
+  }
 
   /** Takes a result of the health check. The first one may come before {@link #start}. */
-  void onHealth(Health health, long nowNanos);
+  void onHealth(Health health, long nowNanos) {
+    statements.onHealth(health, nowNanos);
+  }
 
   /** Sets the payload of later beats. Empty sends none, so the cluster keeps the last one. */
-  void payload(String text);
+  final void payload(String text) {
+    payload = text;
+  }
 
   /** Returns when {@link #onWake} is next due. */
-  long wakeAtNanos();
+  abstract long wakeAtNanos();
 
   /**
    * Sends a manual beat as soon as there is a connection.
    *
    * @param payload the new payload; empty to keep the previous one
    */
-  default void beat(String payload, long nowNanos) {
+  void beat(String payload, long nowNanos) {
     throw new IllegalStateException("manual beats require TCP");
   }
 
   /** Tries to send a goodbye. {@link #isDone} becomes true within 10 s. */
-  default void goodbye(long nowNanos) {
+  final void goodbye(long nowNanos) {
     state(Statement.of(Statement.Kind.GOODBYE, ""), nowNanos);
   }
 
   /** True when the client has stopped. */
-  boolean isDone();
+  final boolean isDone() {
+    return statements.isDone();
+  }
 
-  ConnectionStatus status();
+  final ConnectionStatus status() {
+    return tally.status(schedule.intervalNanos());
+  }
 }

@@ -1,6 +1,7 @@
 package io.phial.client;
 
 import static io.phial.core.Bounds.check;
+import static io.phial.core.Nanos.MILLI;
 
 import io.phial.core.DurationText;
 import io.phial.core.registry.Transport;
@@ -45,17 +46,10 @@ record BeaterOptions(
   /** Caps the retry delay that a node can request. */
   static final long RETRY_AFTER_NANOS_MAX = 3_600_000_000_000L;
 
-  private static final long MILLI = 1_000_000L;
-
   BeaterOptions {
     nodes = List.copyOf(nodes);
-    if (!ClientIds.isAsciiWord(id)) {
-      throw new IllegalArgumentException(
-          "id must be 1 to 128 printable characters without spaces and must not start"
-              + " with tcp:, was '"
-              + id
-              + "'");
-    }
+    String idBound = "1 to 128 printable characters without spaces and must not start with tcp:";
+    check(ClientIds.isAsciiWord(id), "id", idBound, "'" + id + "'");
     if (transport == Transport.TCP && id.indexOf('=') >= 0) {
       throw new IllegalArgumentException("id must not contain = over TCP, was '" + id + "'");
     }
@@ -70,10 +64,8 @@ record BeaterOptions(
     } else {
       checkInterval("interval", intervalNanos);
     }
-    if (incarnation < 0 || incarnation > 999_999_999_999_999_999L) {
-      throw new IllegalArgumentException(
-          "incarnation must be 0 to 999999999999999999, was " + incarnation);
-    }
+    boolean fits = incarnation >= 0 && incarnation <= 999_999_999_999_999_999L;
+    check(fits, "incarnation", "0 to 999999999999999999", incarnation);
     checkInterval("backgroundInterval", backgroundNanosMax);
     check(
         answerEvery >= 1 && answerEvery <= ANSWER_EVERY_MAX,
@@ -85,69 +77,6 @@ record BeaterOptions(
   static void checkInterval(String name, long nanos) {
     boolean valid = nanos >= MILLI && ClientIds.isInterval(nanos / MILLI);
     check(valid, name, "10ms to 24h", DurationText.exact(nanos));
-  }
-
-  /** Options with the defaults for everything else. */
-  static BeaterOptions of(
-      String id, List<Endpoint> nodes, Transport transport, long intervalNanos, long incarnation) {
-    return of(id, nodes, transport, intervalNanos, incarnation, ClientTraits.NONE);
-  }
-
-  static BeaterOptions of(
-      String id,
-      List<Endpoint> nodes,
-      Transport transport,
-      long intervalNanos,
-      long incarnation,
-      ClientTraits usage) {
-    return new BeaterOptions(
-        id,
-        nodes,
-        transport,
-        intervalNanos,
-        false,
-        incarnation,
-        false,
-        usage,
-        240_000 * MILLI,
-        1,
-        "");
-  }
-
-  /** Returns a copy with the less common options set. */
-  BeaterOptions with(boolean manual, ClientTraits usage, long backgroundNanosMax, int answerEvery) {
-    return copy(leavesInterval, manual, usage, backgroundNanosMax, answerEvery, payload);
-  }
-
-  /** Returns a copy with this payload. */
-  BeaterOptions saying(String words) {
-    return copy(leavesInterval, manual, usage, backgroundNanosMax, answerEvery, words);
-  }
-
-  /** Returns a copy that uses its interval only until a node chooses another. */
-  BeaterOptions leavingInterval() {
-    return copy(true, manual, usage, backgroundNanosMax, answerEvery, payload);
-  }
-
-  private BeaterOptions copy(
-      boolean leavesInterval,
-      boolean manual,
-      ClientTraits usage,
-      long backgroundNanosMax,
-      int answerEvery,
-      String payload) {
-    return new BeaterOptions(
-        id,
-        nodes,
-        transport,
-        intervalNanos,
-        leavesInterval,
-        incarnation,
-        manual,
-        usage,
-        backgroundNanosMax,
-        answerEvery,
-        payload);
   }
 
   /** Returns the interval to declare at registration, or 0 to let the node choose. */

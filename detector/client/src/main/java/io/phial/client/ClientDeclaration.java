@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import static io.phial.core.Nanos.MILLI;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.core.wire.BeatLine;
@@ -10,7 +11,6 @@ import io.phial.core.wire.ClientTraits;
  * thread-safe.
  */
 final class ClientDeclaration {
-  private static final long MILLI = 1_000_000L;
 
   private final BeaterOptions options;
   private final IntervalPolicy pace;

@@ -47,6 +47,11 @@ public final class DrivenClient {
     /** A new attempt with this node begins. If its name has several addresses, use the next. */
     default void refresh(int node) {}
 
+    /** Returns false while the node's name does not resolve. The status then says so. */
+    default boolean isKnown(int node) {
+      return true;
+    }
+
     /** Return true for nodes with access control, and implement {@link #requestSession}. */
     default boolean requestsSessions() {
       return false;
@@ -66,35 +71,7 @@ public final class DrivenClient {
       ConnectionStatusListener listener,
       RandomGenerator random,
       Network network) {
-    this.beater = new UdpBeater(options, listener, random, new Outbox(network));
-  }
-
-  /** The caller resolves addresses, so every node counts as known. */
-  private record Outbox(Network network) implements UdpBeaterActions {
-    @Override
-    public void datagram(int node, byte[] data) {
-      network.send(node, data);
-    }
-
-    @Override
-    public boolean isKnown(int node) {
-      return true;
-    }
-
-    @Override
-    public void refresh(int node) {
-      network.refresh(node);
-    }
-
-    @Override
-    public boolean requestsSessions() {
-      return network.requestsSessions();
-    }
-
-    @Override
-    public void requestSession(String target) {
-      network.requestSession(target);
-    }
+    this.beater = new UdpBeater(options, listener, random, network);
   }
 
   /** Starts registration. Call once, before any other method. */

@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import static io.phial.core.Nanos.SECOND;
+
 import io.phial.core.wire.ClientTraits;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -13,7 +15,6 @@ final class NatTimeoutProbe {
   /** The cache size. The least recently used network is evicted. */
   static final int NETWORKS_MAX = 20;
 
-  private static final long SECOND = 1_000_000_000L;
   private static final int STEPS = 8;
   private static final int ANSWERED_TO_GROW = 3;
   // Middleboxes change, so retest a limit after this many acks.

@@ -7,12 +7,12 @@ import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
 import io.phial.core.DurationText;
 import io.phial.core.registry.Transport;
-import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.FailedCheck;
+import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -194,9 +194,7 @@ public final class Phial implements AutoCloseable {
       throw new IllegalStateException("quietUntil() does not work with manual beats, id=" + id);
     }
     Duration left = Duration.between(Instant.now(), until);
-    if (left.compareTo(Duration.ofMillis(BeatCodec.SILENCE_MILLIS_MAX)) > 0) {
-      throw new IllegalArgumentException("until must be at most 24 h from now, was " + until);
-    }
+    check(left.compareTo(Duration.ofDays(1)) <= 0, "until", "at most 24 h from now", until);
     // Use the wall clock, because the monotonic clock stops while a device sleeps.
     long end = left.isNegative() ? 0 : until.toEpochMilli();
     return state(Statement.silence(Kind.QUIET, () -> end - System.currentTimeMillis()));
@@ -291,18 +289,15 @@ public final class Phial implements AutoCloseable {
    */
   public boolean handOver(Duration limit) {
     requireManual();
-    if (limit.compareTo(Duration.ofMillis(10)) < 0 || limit.compareTo(Duration.ofDays(1)) > 0) {
-      throw new IllegalArgumentException(
-          "limit must be 10ms to 24h, was " + DurationText.exact(limit));
-    }
+    boolean fits =
+        limit.compareTo(Duration.ofMillis(10)) >= 0 && limit.compareTo(Duration.ofDays(1)) <= 0;
+    check(fits, "limit", "10ms to 24h", DurationText.exact(limit));
     return state(Statement.silence(Kind.HANDOVER, limit::toMillis));
   }
 
   private static void requirePayload(String payload) {
-    if (!BeatLine.isPayload(payload)) {
-      throw new IllegalArgumentException(
-          "payload must be at most 64 printable characters without spaces, was " + payload);
-    }
+    String bound = "at most 64 printable characters without spaces";
+    check(BeatLine.isPayload(payload), "payload", bound, payload);
   }
 
   private void requireManual() {
@@ -464,10 +459,7 @@ public final class Phial implements AutoCloseable {
      */
     public Builder grace(Duration value) {
       long millis = nanos(value) / 1_000_000;
-      if (!ClientIds.isJobTime(millis)) {
-        throw new IllegalArgumentException(
-            "grace must be 10ms to 31d, was " + DurationText.exact(value));
-      }
+      check(ClientIds.isJobTime(millis), "grace", "10ms to 31d", DurationText.exact(value));
       graceMillis = millis;
       return this;
     }
@@ -565,12 +557,14 @@ public final class Phial implements AutoCloseable {
     public Phial connect() {
       boolean isLong = interval != null && interval.compareTo(Duration.ofDays(1)) > 0;
       boolean wantsTcp = manual || backgroundInterval != null || isLong;
-      BeaterOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP);
+      BeaterOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP, payload);
       ConnectionStatusListener guarded = new GuardedListener(listener, id, credentials()::warn);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
           switch (options.transport()) {
-            case UDP -> new UdpChannel(loop, options, guarded, random, security().sessions());
+            case UDP ->
+                new UdpChannel(
+                    loop, options, guarded, random, security().sessions(), DatagramChannel::open);
             case TCP -> new TcpChannel(loop, options, guarded, random, security());
           };
       if (healthCheck != null) {
@@ -604,7 +598,7 @@ public final class Phial implements AutoCloseable {
       check(!security().needsHandshake(), "token and TLS", "unset for a driven client", "set");
       check(healthCheck == null, "healthyWhen", "unset for a driven client", "set");
       return new DrivenClient(
-          options(Transport.UDP).saying(payload),
+          options(Transport.UDP, payload),
           new GuardedListener(listener, id, warning -> {}),
           random,
           network);
@@ -614,7 +608,7 @@ public final class Phial implements AutoCloseable {
       return new ClientSecurity(credentials(), nodes.tls(), sessionApis);
     }
 
-    private BeaterOptions options(Transport preferred) {
+    private BeaterOptions options(Transport preferred, String words) {
       Transport used = security().transport(transport, preferred);
       Duration background = backgroundInterval == null ? Duration.ofMinutes(4) : backgroundInterval;
       ClientTraits usage =
@@ -622,13 +616,19 @@ public final class Phial implements AutoCloseable {
               profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, graceMillis);
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
-      BeaterOptions options =
-          BeaterOptions.of(id, nodes.endpoints(), used, nanos(promised), life, usage)
-              .with(manual, usage, nanos(background), answerEvery)
-              .saying(payload);
-      return interval == null && !profile.isEmpty() && graceMillis == 0
-          ? options.leavingInterval()
-          : options;
+      boolean leavesInterval = interval == null && !profile.isEmpty() && graceMillis == 0;
+      return new BeaterOptions(
+          id,
+          nodes.endpoints(),
+          used,
+          nanos(promised),
+          leavesInterval,
+          life,
+          manual,
+          usage,
+          nanos(background),
+          answerEvery,
+          words);
     }
 
     private static long nanos(Duration interval) {

@@ -1,6 +1,7 @@
 package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
+import static io.phial.core.Nanos.MILLI;
 
 import io.phial.client.Statement.Kind;
 import io.phial.client.access.AccessProblems;
@@ -18,24 +19,18 @@ import org.jspecify.annotations.Nullable;
  * <p>With manual beats, the client connects only to deliver a recent beat, because the first line
  * counts as one. It drops a beat older than one interval: the program may have died since.
  */
-final class TcpBeater implements Beater {
+final class TcpBeater extends Beater {
   private enum State {
     PAUSING,
     CONNECTING,
     OPEN
   }
 
-  private static final long MILLI = 1_000_000L;
   private static final long NEVER_NANOS = 365L * 24 * 3_600_000 * MILLI;
   private static final int LINE_BYTES_MAX = 512;
 
-  private final BeaterOptions options;
-  private final RandomGenerator random;
   private final TcpBeaterActions out;
-  private final ConnectionStatusTracker tally;
-  private final Statements statements;
   private final Backoff backoff;
-  private final BeatSchedule schedule;
   private final UnacknowledgedBeats waiting = new UnacknowledgedBeats();
   private final ConnectionTimeouts patience = new ConnectionTimeouts();
   private final RedirectPolicy hints = new RedirectPolicy();
@@ -48,7 +43,6 @@ final class TcpBeater implements Beater {
   // A new connection resends the last manual beat, because the next may be a long way off.
   private boolean wanted;
   private long wantedNanos;
-  private String payload;
   private final IntervalPolicy pace;
   private final ClientDeclaration declaration;
   private long writtenNanos;
@@ -66,20 +60,15 @@ final class TcpBeater implements Beater {
       ConnectionStatusListener listener,
       RandomGenerator random,
       TcpBeaterActions out) {
-    this.options = options;
-    this.payload = options.payload();
-    this.random = random;
+    super(options, listener, random);
     this.out = out;
-    this.tally = new ConnectionStatusTracker(options.nodes(), listener);
-    this.statements = new Statements(options, tally, this::onStatement);
     this.backoff = new Backoff(random);
-    this.schedule = new BeatSchedule(options.intervalNanos());
     this.pace = new IntervalPolicy(options);
     this.declaration = new ClientDeclaration(options, pace);
   }
 
   @Override
-  public void background(boolean value, long nowNanos) {
+  void background(boolean value, long nowNanos) {
     boolean wasSlower = pace.isSlower();
     pace.background(value);
     if (wasSlower && !value) {
@@ -108,21 +97,7 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public void state(Statement statement, long nowNanos) {
-    statements.add(statement, nowNanos);
-  }
-
-  @Override
-  public void onHealth(Health health, long nowNanos) {
-    statements.onHealth(health, nowNanos);
-  }
-
-  @Override
-  public void payload(String text) {
-    payload = text;
-  }
-
-  private void onStatement(long nowNanos) {
+  void onStatement(long nowNanos) {
     if (!mayConnect(nowNanos)) {
       return;
     }
@@ -192,7 +167,7 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public void start(long nowNanos) {
+  void start(long nowNanos) {
     if (!mayConnect(nowNanos)) {
       dueNanos = nowNanos;
     } else {
@@ -206,7 +181,7 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public void beat(String text, long nowNanos) {
+  void beat(String text, long nowNanos) {
     if (statements.forbidsBeats()) {
       return;
     }
@@ -408,7 +383,7 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public void onWake(long nowNanos) {
+  void onWake(long nowNanos) {
     statements.onWake(nowNanos);
     if (isDone() || (state != State.OPEN && nowNanos - dueNanos < 0)) {
       return;
@@ -470,7 +445,7 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public long wakeAtNanos() {
+  long wakeAtNanos() {
     if (state == State.PAUSING && options.manual() && !wanted && !statements.isPending()) {
       // The next beat wakes it.
       return dueNanos + NEVER_NANOS;
@@ -482,15 +457,5 @@ final class TcpBeater implements Beater {
     long next = broken - schedule.nextNanos() < 0 ? broken : schedule.nextNanos();
     long ackDue = waiting.dueNanos(ackTimeoutNanos(), next);
     return statements.wakeAtNanos(ackDue - next < 0 ? ackDue : next);
-  }
-
-  @Override
-  public boolean isDone() {
-    return statements.isDone();
-  }
-
-  @Override
-  public ConnectionStatus status() {
-    return tally.status(schedule.intervalNanos());
   }
 }

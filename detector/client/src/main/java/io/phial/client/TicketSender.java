@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends a session's datagrams, with its ticket wherever a node may lack it. Not thread-safe. */
 final class TicketSender {
-  private final UdpBeaterActions out;
+  private final DrivenClient.Network out;
   private long ticket = Tickets.NONE;
   // One bit for each node that has acknowledged a beat of this session.
   private long informed;
@@ -14,7 +14,7 @@ final class TicketSender {
   private byte @Nullable [] bare;
   private int bareNode;
 
-  TicketSender(UdpBeaterActions out) {
+  TicketSender(DrivenClient.Network out) {
     this.out = out;
   }
 
@@ -36,14 +36,14 @@ final class TicketSender {
     } else {
       bare = datagram.clone();
       bareNode = node;
-      out.datagram(node, datagram);
+      out.send(node, datagram);
     }
   }
 
   /** Sends a datagram that must count at the first attempt. */
   void sendWithTicket(int node, byte[] datagram) {
     bare = null;
-    out.datagram(node, Tickets.attach(ticket, datagram));
+    out.send(node, Tickets.attach(ticket, datagram));
   }
 
   void onAck(int node) {

@@ -1,6 +1,7 @@
 package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
+import static io.phial.core.Nanos.MILLI;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.client.Statement.Kind;
@@ -21,8 +22,7 @@ import java.util.random.RandomGenerator;
  * counter, so the cluster counts it once. It repeats a statement in the same way, at one node after
  * another.
  */
-final class UdpBeater implements Beater {
-  private static final long MILLI = 1_000_000L;
+final class UdpBeater extends Beater {
   private static final long NEVER = Long.MAX_VALUE / 4;
   private static final long REPEAT_NANOS = 250 * MILLI;
   private static final long LOST_NANOS_MIN = 10_000 * MILLI;
@@ -31,17 +31,11 @@ final class UdpBeater implements Beater {
   // Ignoring it is safe: nodes repeat a new interval until the client adopts it.
   private static final int BEATS_OF_OLD_INTERVALS = 4;
 
-  private final BeaterOptions options;
-  private final RandomGenerator random;
-  private final UdpBeaterActions out;
+  private final DrivenClient.Network out;
   private final TicketSender tickets;
-  private final ConnectionStatusTracker tally;
   private final UdpRegistration registration;
-  private final Statements statements;
-  private final BeatSchedule schedule;
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
 
-  private String payload;
   private boolean started;
   private int session;
   private SessionKey key = new SessionKey(0, 0);
@@ -78,22 +72,17 @@ final class UdpBeater implements Beater {
       BeaterOptions options,
       ConnectionStatusListener listener,
       RandomGenerator random,
-      UdpBeaterActions out) {
-    this.options = options;
-    this.payload = options.payload();
-    this.random = random;
+      DrivenClient.Network out) {
+    super(options, listener, random);
     this.out = out;
     this.tickets = new TicketSender(out);
-    this.tally = new ConnectionStatusTracker(options.nodes(), listener);
-    this.statements = new Statements(options, tally, this::onStatement);
-    this.schedule = new BeatSchedule(options.intervalNanos());
     this.registration = new UdpRegistration(options, tally, schedule, random, out);
     this.foregroundNanos = options.intervalNanos();
     this.inBackground = options.usage().mode() == ClientTraits.Mode.BACKGROUND;
   }
 
   @Override
-  public void start(long nowNanos) {
+  void start(long nowNanos) {
     answeredNanos = nowNanos;
     // A registration counts as a beat, so it waits for the health check.
     if (!statements.isIdle()) {
@@ -103,14 +92,9 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public void onHealth(Health health, long nowNanos) {
+  void onHealth(Health health, long nowNanos) {
     resting |= !health.isPassing();
-    statements.onHealth(health, nowNanos);
-  }
-
-  @Override
-  public void payload(String text) {
-    payload = text;
+    super.onHealth(health, nowNanos);
   }
 
   /** Returns the index of the current node. */
@@ -253,11 +237,7 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public void state(Statement statement, long nowNanos) {
-    statements.add(statement, nowNanos);
-  }
-
-  private void onStatement(long nowNanos) {
+  void onStatement(long nowNanos) {
     carriers = 0;
     pending = false;
     if (registration.refuseIfTooLong(statements, nowNanos)) {
@@ -305,7 +285,7 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public void onWake(long nowNanos) {
+  void onWake(long nowNanos) {
     statements.onWake(nowNanos);
     if (!isClosing()) {
       registration.onWake(resting && session != 0, nowNanos);
@@ -436,7 +416,7 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public void background(boolean value, long nowNanos) {
+  void background(boolean value, long nowNanos) {
     ClientTraits.Mode mode = value ? ClientTraits.Mode.BACKGROUND : ClientTraits.Mode.FOREGROUND;
     if (isClosing()) {
       return;
@@ -461,7 +441,7 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public long wakeAtNanos() {
+  long wakeAtNanos() {
     if (isClosing()) {
       return statements.wakeAtNanos(pending ? ackDueNanos : answeredNanos + NEVER);
     }
@@ -474,15 +454,5 @@ final class UdpBeater implements Beater {
       in = Math.min(in, ackDueNanos - answeredNanos);
     }
     return statements.wakeAtNanos(answeredNanos + in);
-  }
-
-  @Override
-  public boolean isDone() {
-    return statements.isDone();
-  }
-
-  @Override
-  public ConnectionStatus status() {
-    return tally.status(schedule.intervalNanos());
   }
 }

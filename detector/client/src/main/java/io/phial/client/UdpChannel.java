@@ -13,7 +13,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** A client's UDP socket. */
-final class UdpChannel extends ClientChannel implements UdpBeaterActions {
+final class UdpChannel extends ClientChannel implements DrivenClient.Network {
   private static final int READS_MAX = 16;
 
   /** A socket factory. */
@@ -30,15 +30,6 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
   private final byte[] @Nullable [] waiting;
   private final ByteBuffer buffer = ByteBuffer.allocate(2 * RegistrationMessage.HELLO_BYTES_MIN);
   private @Nullable DatagramChannel socket;
-
-  UdpChannel(
-      BeatLoop loop,
-      BeaterOptions options,
-      ConnectionStatusListener listener,
-      RandomGenerator random,
-      SessionApi sessions) {
-    this(loop, options, listener, random, sessions, DatagramChannel::open);
-  }
 
   /** Uses the given socket factory. */
   UdpChannel(
@@ -111,7 +102,7 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
   }
 
   @Override
-  public void datagram(int node, byte[] data) {
+  public void send(int node, byte[] data) {
     InetSocketAddress to = addresses.of(node);
     if (to != null) {
       send(to, data);

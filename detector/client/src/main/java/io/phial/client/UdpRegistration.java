@@ -38,7 +38,7 @@ final class UdpRegistration {
   private final BeaterOptions options;
   private final ConnectionStatusTracker tally;
   private final RandomGenerator random;
-  private final UdpBeaterActions out;
+  private final DrivenClient.Network out;
   private final Backoff backoff;
   private final BeatSchedule schedule;
   // Null if the client does not use HTTP.
@@ -69,7 +69,7 @@ final class UdpRegistration {
       ConnectionStatusTracker tally,
       BeatSchedule schedule,
       RandomGenerator random,
-      UdpBeaterActions out) {
+      DrivenClient.Network out) {
     this.options = options;
     this.tally = tally;
     this.random = random;
@@ -143,7 +143,7 @@ final class UdpRegistration {
     sentNanos = nowNanos;
     dueNanos = nowNanos + ACK_TIMEOUT_NANOS_MAX;
     out.refresh(node);
-    out.datagram(node, encodedHello());
+    out.send(node, encodedHello());
   }
 
   private byte[] encodedHello() {
@@ -217,7 +217,7 @@ final class UdpRegistration {
     if (!pausing && cookiesLeft > 0) {
       cookiesLeft--;
       dueNanos = nowNanos + cookieNanos;
-      out.datagram(node, encodedHello());
+      out.send(node, encodedHello());
       return;
     }
     if (!pausing) {
@@ -261,7 +261,7 @@ final class UdpRegistration {
       }
       // The cookie of an open node is also valid at others that see the same address.
       hello = hello.withCookie(challenge.cookie());
-      out.datagram(answerer, encodedHello());
+      out.send(answerer, encodedHello());
     } else if (requests != null && isTokenRequired(answer)) {
       // This may be forged, so keep the key, ignore the delay and go on with the next node.
       requests.plan(nowNanos);

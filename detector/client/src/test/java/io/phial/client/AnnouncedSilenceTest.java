@@ -33,12 +33,12 @@ class AnnouncedSilenceTest {
 
   private final UdpBeater udp =
       new UdpBeater(
-          BeaterOptions.of("a", NODES, Transport.UDP, SECOND, 5),
+          TestOptions.of("a", NODES, Transport.UDP, SECOND, 5),
           recorder,
           new SplittableRandom(1),
-          new UdpBeaterActions() {
+          new DrivenClient.Network() {
             @Override
-            public void datagram(int node, byte[] data) {
+            public void send(int node, byte[] data) {
               datagrams.add(data);
             }
 
@@ -52,7 +52,7 @@ class AnnouncedSilenceTest {
           });
   private final TcpBeater tcp =
       new TcpBeater(
-          BeaterOptions.of("a", NODES, Transport.TCP, SECOND, 5),
+          TestOptions.of("a", NODES, Transport.TCP, SECOND, 5),
           recorder,
           new SplittableRandom(1),
           new TcpBeaterActions() {

@@ -44,10 +44,10 @@ class AnswersFuzzTest {
   @Property(tries = 300)
   void shouldBearAnyAnswerToDatagrams(@ForAll long seed) {
     List<byte[]> sent = new ArrayList<>();
-    UdpBeaterActions outbox =
-        new UdpBeaterActions() {
+    DrivenClient.Network outbox =
+        new DrivenClient.Network() {
           @Override
-          public void datagram(int node, byte[] data) {
+          public void send(int node, byte[] data) {
             sent.add(data);
           }
 
@@ -61,7 +61,7 @@ class AnswersFuzzTest {
         };
     UdpBeater beater =
         new UdpBeater(
-            BeaterOptions.of("a", NODES, Transport.UDP, SECOND, 5),
+            TestOptions.of("a", NODES, Transport.UDP, SECOND, 5),
             new Recorder(),
             new SplittableRandom(seed),
             outbox);
@@ -102,7 +102,7 @@ class AnswersFuzzTest {
         };
     TcpBeater beater =
         new TcpBeater(
-            BeaterOptions.of("a", NODES, Transport.TCP, SECOND, 5),
+            TestOptions.of("a", NODES, Transport.TCP, SECOND, 5),
             new Recorder(),
             new SplittableRandom(seed),
             outbox);

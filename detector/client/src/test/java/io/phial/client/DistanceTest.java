@@ -131,7 +131,7 @@ class DistanceTest {
             }
           }
         };
-    BeaterOptions options = BeaterOptions.of("a", nodes(nodes), Transport.TCP, intervalNanos, 5);
+    BeaterOptions options = TestOptions.of("a", nodes(nodes), Transport.TCP, intervalNanos, 5);
     made[0] = new TcpBeater(options, recorder, new SplittableRandom(seed), out);
     made[0].start(now);
     return made[0];
@@ -139,10 +139,10 @@ class DistanceTest {
 
   private UdpBeater udp(long seed, long intervalNanos) {
     UdpBeater[] made = new UdpBeater[1];
-    UdpBeaterActions out =
-        new UdpBeaterActions() {
+    DrivenClient.Network out =
+        new DrivenClient.Network() {
           @Override
-          public void datagram(int node, byte[] data) {
+          public void send(int node, byte[] data) {
             asked.add(node);
             byte[] answer = gone[node] ? null : answer(data, intervalNanos);
             if (answer != null) {
@@ -158,7 +158,7 @@ class DistanceTest {
           @Override
           public void refresh(int node) {}
         };
-    BeaterOptions options = BeaterOptions.of("a", nodes(3), Transport.UDP, intervalNanos, 5);
+    BeaterOptions options = TestOptions.of("a", nodes(3), Transport.UDP, intervalNanos, 5);
     made[0] = new UdpBeater(options, recorder, new SplittableRandom(seed), out);
     made[0].start(now);
     return made[0];

@@ -51,7 +51,7 @@ class LateAckTest {
     List<Endpoint> nodes = List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
     TcpBeater beater =
         new TcpBeater(
-            BeaterOptions.of("a", nodes, Transport.TCP, intervalMillis * MILLI, 5),
+            TestOptions.of("a", nodes, Transport.TCP, intervalMillis * MILLI, 5),
             new Recorder(),
             new SplittableRandom(seed),
             new Outbox());

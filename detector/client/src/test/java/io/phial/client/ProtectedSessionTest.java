@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A UDP client under access control, on a simulated clock. */
-class ProtectedSessionTest implements UdpBeaterActions {
+class ProtectedSessionTest implements DrivenClient.Network {
   private static final long SECOND = 1_000_000_000L;
   private static final int SESSION = 77;
   private static final SessionKey KEY = new SessionKey(1, 2);
@@ -30,14 +30,14 @@ class ProtectedSessionTest implements UdpBeaterActions {
   private final List<byte[]> sent = new ArrayList<>();
   private final UdpBeater beater =
       new UdpBeater(
-          BeaterOptions.of("a", List.of(new Endpoint("h", 1)), Transport.UDP, SECOND, 5),
+          TestOptions.of("a", List.of(new Endpoint("h", 1)), Transport.UDP, SECOND, 5),
           new Recorder(),
           new SplittableRandom(1),
           this);
   private long now;
 
   @Override
-  public void datagram(int node, byte[] data) {
+  public void send(int node, byte[] data) {
     sent.add(data);
   }
 

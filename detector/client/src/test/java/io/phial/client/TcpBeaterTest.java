@@ -70,9 +70,10 @@ class TcpBeaterTest {
             done.add("disconnect");
           }
         };
-    BeaterOptions usual = BeaterOptions.of("a", nodes, Transport.TCP, SECOND, 5);
+    BeaterOptions usual = TestOptions.of("a", nodes, Transport.TCP, SECOND, 5);
     return new TcpBeater(
-        usual.with(manual, usual.usage().withGrace(graceMillis), usual.backgroundNanosMax(), 1),
+        TestOptions.with(
+            usual, manual, usual.usage().withGrace(graceMillis), usual.backgroundNanosMax(), 1),
         recorder,
         new SplittableRandom(seed),
         outbox);

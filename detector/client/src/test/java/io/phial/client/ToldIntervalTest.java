@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ToldIntervalTest {
   private static final long SECOND = 1_000_000_000L;
   private static final BeaterOptions DECLARED =
-      BeaterOptions.of("a", List.of(new Endpoint("127.0.0.1", 1)), Transport.TCP, SECOND, 5);
+      TestOptions.of("a", List.of(new Endpoint("127.0.0.1", 1)), Transport.TCP, SECOND, 5);
 
   private static final AtomicInteger NETWORKS = new AtomicInteger();
 
@@ -108,7 +108,7 @@ class ToldIntervalTest {
   @Test
   void shouldLeaveTheFirstOneToTheClusterAndDeclareItFromThenOn() {
     done.clear();
-    connected(DECLARED.leavingInterval(), 1);
+    connected(TestOptions.leavingInterval(DECLARED), 1);
     assertThat(done).containsExactly("HEARTBEAT a incarnation=5 can=moved,interval");
     assertThat(keptMillis()).isEqualTo(1_000);
     hear("ACK\nINTERVAL 48s\n");
@@ -177,8 +177,12 @@ class ToldIntervalTest {
   void shouldSayThatItIsBackInTheForegroundAlsoWhenItsIntervalStays() {
     long wish = 30 * SECOND;
     BeaterOptions options =
-        BeaterOptions.of("a", DECLARED.nodes(), Transport.TCP, wish, 5)
-            .with(false, DECLARED.usage(), wish, 1);
+        TestOptions.with(
+            TestOptions.of("a", DECLARED.nodes(), Transport.TCP, wish, 5),
+            false,
+            DECLARED.usage(),
+            wish,
+            1);
     connected(options, 7);
     hear("ACK\nINTERVAL 10s\n");
     beater.background(true, now);
@@ -228,7 +232,8 @@ class ToldIntervalTest {
 
   @Test
   void shouldNotFollowWhenTheProgramBeats() {
-    connected(DECLARED.with(true, DECLARED.usage(), DECLARED.backgroundNanosMax(), 1), 1);
+    connected(
+        TestOptions.with(DECLARED, true, DECLARED.usage(), DECLARED.backgroundNanosMax(), 1), 1);
     beater.beat("", now);
     beater.onConnected(now);
     hear("ACK\nINTERVAL 20s\n");

@@ -25,11 +25,11 @@ class UdpBeaterTest {
 
   private record Sent(int node, byte[] data) {}
 
-  private static final class Outbox implements UdpBeaterActions {
+  private static final class Outbox implements DrivenClient.Network {
     final ArrayDeque<Sent> sent = new ArrayDeque<>();
 
     @Override
-    public void datagram(int node, byte[] data) {
+    public void send(int node, byte[] data) {
       sent.add(new Sent(node, data));
     }
 
@@ -65,8 +65,12 @@ class UdpBeaterTest {
             new Endpoint("127.0.0.1", 2),
             new Endpoint("127.0.0.1", 3));
     return new UdpBeater(
-        BeaterOptions.of("a", nodes, Transport.UDP, SECOND, 5)
-            .with(false, ClientTraits.NONE, SECOND, answerEvery),
+        TestOptions.with(
+            TestOptions.of("a", nodes, Transport.UDP, SECOND, 5),
+            false,
+            ClientTraits.NONE,
+            SECOND,
+            answerEvery),
         recorder,
         new SplittableRandom(seed),
         outbox);
@@ -329,8 +333,8 @@ class UdpBeaterTest {
   @Test
   void shouldBeatAsBeforeFromTheMomentItIsBackInTheForeground() {
     BeaterOptions leaving =
-        BeaterOptions.of("a", List.of(new Endpoint("127.0.0.1", 1)), Transport.UDP, SECOND, 5)
-            .leavingInterval();
+        TestOptions.leavingInterval(
+            TestOptions.of("a", List.of(new Endpoint("127.0.0.1", 1)), Transport.UDP, SECOND, 5));
     outbox.sent.clear();
     beater = new UdpBeater(leaving, recorder, new SplittableRandom(1), outbox);
     beater.start(now);

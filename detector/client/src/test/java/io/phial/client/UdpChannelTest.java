@@ -53,7 +53,7 @@ class UdpChannelTest {
     UdpChannel channel =
         new UdpChannel(
             loop,
-            BeaterOptions.of("late", nodes(), Transport.UDP, 1_000_000_000L, 5),
+            TestOptions.of("late", nodes(), Transport.UDP, 1_000_000_000L, 5),
             new Recorder(),
             new SplittableRandom(1),
             SessionApi.NONE,

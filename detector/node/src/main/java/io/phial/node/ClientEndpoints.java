@@ -1,5 +1,7 @@
 package io.phial.node;
 
+import static io.phial.core.Bounds.check;
+
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -21,9 +23,7 @@ public record ClientEndpoints(
 
   public static ClientEndpoints decode(Buffer text) {
     String[] words = text.toString(StandardCharsets.UTF_8).split(" ", -1);
-    if (words.length <= PORTS) {
-      throw new IllegalArgumentException("ports must be 7 words or more, was " + words.length);
-    }
+    check(words.length > PORTS, "ports", "7 words or more", words.length);
     int[] port = new int[PORTS];
     Arrays.setAll(port, i -> Integer.parseInt(words[i + 1]));
     return new ClientEndpoints(words[0], port[0], port[1], port[2], port[3], port[4], port[5]);

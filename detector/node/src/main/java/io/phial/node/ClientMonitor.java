@@ -7,6 +7,7 @@ import io.phial.core.report.Message;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.ViewStoreKind;
 import io.phial.node.events.EventLogService;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.VerdictEvent;
@@ -176,6 +177,14 @@ final class ClientMonitor {
         .compose(deployed -> startRecording());
   }
 
+  /**
+   * Whether no other node can ever take over. The store then keeps no copy of the clients: a change
+   * only removes the record that a warm restart may have left there.
+   */
+  private boolean isSingleNode() {
+    return config.cluster().view() == ViewStoreKind.EMBEDDED;
+  }
+
   private Future<Void> startRecording() {
     if (config.recordFile().isEmpty()) {
       return Future.succeededFuture();
@@ -210,14 +219,16 @@ final class ClientMonitor {
 
     expectations.sync(List.of());
     secrets().watch(vertx, config.gossip().keysReload(), meters);
-    checkpoint.start(vertx, config.cluster().checkpoint());
+    if (!isSingleNode()) {
+      checkpoint.start(vertx, config.cluster().checkpoint());
+    }
     warm.start(config.cluster().checkpoint().toMillis());
   }
 
   /** Writes all records to the disk and the store, for the nodes that take over. */
   Future<Void> save() {
     return warm.saveAll()
-        .compose(saved -> checkpoint.writeAll())
+        .compose(saved -> isSingleNode() ? Future.<Void>succeededFuture() : checkpoint.writeAll())
         .compose(written -> vertx.timer(RECORDS_SETTLE_MILLIS));
   }
 
@@ -272,7 +283,8 @@ final class ClientMonitor {
 
     @Override
     public Future<Void> save(ClientRecord record, boolean isStatement) {
-      if (record.isOver() && !expectations.isExpectedClient(record.spec().id())) {
+      if (isSingleNode()
+          || (record.isOver() && !expectations.isExpectedClient(record.spec().id()))) {
         store.retireRecords(List.of(record));
       } else {
         store.putRecords(List.of(record));

@@ -1,5 +1,7 @@
 package io.phial.node;
 
+import static io.phial.core.Nanos.SECOND;
+
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.SessionMasterSecret;
@@ -7,6 +9,7 @@ import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.ClientProtocolSettings;
+import io.phial.node.config.ClientProtocolSettings.Ports;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.events.StatusFeed;
@@ -56,6 +59,17 @@ final class Ingresses {
   private static final int OTHERS_MAX = 8;
   private static final Duration TCP_IDLE = Duration.ofHours(25);
   private static final int TCP_ERRORS_MAX = 8;
+
+  /** A TCP connection without a heartbeat is closed after this time. */
+  private static final long TCP_FIRST_BEAT_MILLIS = 60_000;
+
+  /** Time between pings to WebSocket clients that declare no interval. */
+  private static final long PING_NANOS = 15 * SECOND;
+
+  /** Longest keep-alive of an MQTT 5 client. */
+  private static final int KEEP_ALIVE_SECONDS_MAX = 300;
+
+  private static final int MQTT_PACKET_BYTES_MAX = 8192;
   private static final int UDP_RETRY_MILLIS = 2_000;
   private static final int UDP_UNSENT_BYTES_MAX = 1 << 20;
 
@@ -115,15 +129,20 @@ final class Ingresses {
             sink,
             profiles);
     udp = new UdpIngress(udpOptions(), sessions, sink, meters);
-    http = new HttpIngress(vertx, sink, profiles, payloadBytesMax(), meters);
+    int payloadBytesMax = protocols.payloads().bytesMax();
+    http = new HttpIngress(vertx, sink, profiles, payloadBytesMax, meters);
     var origins = new OriginPolicy(bind, config.http().corsOrigins(), nodeUrls);
-    ClientProtocolSettings.WebSocket ws = protocols.webSocket();
+    int connectionsMax = config.clients().connectionsMax();
+    Ports ws = protocols.webSocket();
+    var wsOptions =
+        new WebSocketIngressOptions(
+            bind, ws.port(), connectionsMax, PING_NANOS, payloadBytesMax, BEAT_GAP_NANOS);
     webSocket =
-        isOff(ws.port(), ws.tlsPort())
+        ws.isOff()
             ? null
             : new WebSocketIngress(
                 vertx,
-                options(ws),
+                wsOptions,
                 sockets,
                 ws.tlsPort(),
                 authenticator,
@@ -131,12 +150,21 @@ final class Ingresses {
                 sink,
                 profiles,
                 meters);
-    ClientProtocolSettings.Mqtt m = protocols.mqtt();
+    Ports m = protocols.mqtt();
+    var mqttOptions =
+        new MqttIngressOptions(
+            bind,
+            m.port(),
+            connectionsMax,
+            KEEP_ALIVE_SECONDS_MAX,
+            MQTT_PACKET_BYTES_MAX,
+            payloadBytesMax,
+            BEAT_GAP_NANOS);
     mqtt =
-        isOff(m.port(), m.tlsPort())
+        m.isOff()
             ? null
             : new MqttIngress(
-                vertx, options(m), sockets, m.tlsPort(), authenticator, sink, profiles, meters);
+                vertx, mqttOptions, sockets, m.tlsPort(), authenticator, sink, profiles, meters);
     ClientProtocolSettings.Probes probes = protocols.probes();
     prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sink, meters);
     broker =
@@ -151,8 +179,8 @@ final class Ingresses {
   static int loops(ClientProtocolSettings config) {
     int loops = config.probes().targets().isEmpty() ? 0 : 1;
     loops += config.broker() == null ? 0 : 1;
-    loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
-    return loops + (isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1);
+    loops += config.webSocket().isOff() ? 0 : 1;
+    return loops + (config.mqtt().isOff() ? 0 : 1);
   }
 
   /** Beats over HTTP share the port of the API. */
@@ -290,21 +318,13 @@ final class Ingresses {
         .toList();
   }
 
-  private static boolean isOff(int port, int tlsPort) {
-    return port == ClientProtocolSettings.OFF && tlsPort == ClientProtocolSettings.OFF;
-  }
-
-  private int payloadBytesMax() {
-    return protocols.payloads().bytesMax();
-  }
-
   private TcpIngressOptions tcpOptions() {
     return new TcpIngressOptions(
         bind,
         config.tcp().port(),
         config.clients().connectionsMax(),
         TCP_IDLE.toMillis(),
-        config.tcp().firstBeatTimeout().toMillis(),
+        TCP_FIRST_BEAT_MILLIS,
         TCP_ERRORS_MAX,
         BEAT_GAP_NANOS,
         config.clients().redirect());
@@ -320,26 +340,5 @@ final class Ingresses {
         UDP_RETRY_MILLIS,
         config.udp().receiveBufferBytes(),
         UDP_UNSENT_BYTES_MAX);
-  }
-
-  private WebSocketIngressOptions options(ClientProtocolSettings.WebSocket ws) {
-    return new WebSocketIngressOptions(
-        bind,
-        ws.port(),
-        config.clients().connectionsMax(),
-        ws.interval().toNanos(),
-        payloadBytesMax(),
-        BEAT_GAP_NANOS);
-  }
-
-  private MqttIngressOptions options(ClientProtocolSettings.Mqtt m) {
-    return new MqttIngressOptions(
-        bind,
-        m.port(),
-        config.clients().connectionsMax(),
-        (int) m.keepAliveMax().toSeconds(),
-        m.messageBytesMax(),
-        payloadBytesMax(),
-        BEAT_GAP_NANOS);
   }
 }

@@ -1,5 +1,7 @@
 package io.phial.client.watch;
 
+import static io.phial.core.Bounds.check;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -50,8 +52,6 @@ public record GroupState(
   }
 
   static void checkCount(int count) {
-    if (count < 1) {
-      throw new IllegalArgumentException("count must be at least 1, was " + count);
-    }
+    check(count >= 1, "count", "at least 1", count);
   }
 }

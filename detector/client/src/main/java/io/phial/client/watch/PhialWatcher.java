@@ -1,5 +1,7 @@
 package io.phial.client.watch;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
 import io.phial.core.registry.Verdict;
@@ -163,9 +165,8 @@ public final class PhialWatcher implements AutoCloseable {
 
     /** How long a list is reused: 100 ms to 1 h, by default 1 s. Longer spares the nodes. */
     public Builder ageMax(Duration value) {
-      if (value.toMillis() < 100 || value.compareTo(Duration.ofHours(1)) > 0) {
-        throw new IllegalArgumentException("ageMax must be 100 ms to 1 h, was " + value);
-      }
+      boolean fits = value.toMillis() >= 100 && value.compareTo(Duration.ofHours(1)) <= 0;
+      check(fits, "ageMax", "100 ms to 1 h", value);
       ageMax = value;
       return this;
     }
@@ -186,9 +187,7 @@ public final class PhialWatcher implements AutoCloseable {
     }
 
     private static int checked(String name, int value) {
-      if (value < 1 || value > LIMIT_MAX) {
-        throw new IllegalArgumentException(name + " must be 1 to " + LIMIT_MAX + ", was " + value);
-      }
+      check(value >= 1 && value <= LIMIT_MAX, name, "1 to " + LIMIT_MAX, value);
       return value;
     }
 

@@ -1,5 +1,7 @@
 package io.phial.core.placement;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.Xxh64;
 import java.util.Arrays;
@@ -72,7 +74,7 @@ public final class Placement {
    */
   public static View compute(List<NodeInfo> nodes, @Nullable View previous) {
     List<NodeInfo> sorted = nodes.stream().sorted(Comparator.comparing(NodeInfo::id)).toList();
-    check(sorted);
+    checkNodes(sorted);
     Placement placement = new Placement(sorted);
     placement.place(previous);
     placement.shed();
@@ -123,9 +125,7 @@ public final class Placement {
       bounds[n] = 0;
       capacity += isHeir(n, giver, heirs) ? nodes.get(n).capacity() : 0;
     }
-    if (capacity == 0) {
-      throw new IllegalArgumentException("heirs must be nodes of the view, was " + heirs);
-    }
+    check(capacity > 0, "heirs", "nodes of the view", heirs);
     for (int n = 0; n < bounds.length; n++) {
       if (isHeir(n, giver, heirs)) {
         bounds[n] = bound(nodes.get(n), capacity);
@@ -142,15 +142,12 @@ public final class Placement {
     return (int) Math.ceil(LOAD_MAX * Slots.COUNT * node.capacity() / capacity);
   }
 
-  private static void check(List<NodeInfo> sorted) {
-    if (sorted.isEmpty() || sorted.size() > NODES_MAX) {
-      throw new IllegalArgumentException("nodes must be 1 to 1024, was " + sorted.size());
-    }
+  private static void checkNodes(List<NodeInfo> sorted) {
+    check(!sorted.isEmpty() && sorted.size() <= NODES_MAX, "nodes", "1 to 1024", sorted.size());
     for (int n = 0; n < sorted.size(); n++) {
       NodeInfo node = sorted.get(n);
-      if (node.capacity() < 1 || node.capacity() > 1000) {
-        throw new IllegalArgumentException("capacity must be 1 to 1000, was " + node.capacity());
-      }
+      int capacity = node.capacity();
+      check(capacity >= 1 && capacity <= 1000, "capacity", "1 to 1000", capacity);
       if (n > 0 && sorted.get(n - 1).id().equals(node.id())) {
         throw new IllegalArgumentException("duplicate node id " + node.id());
       }

@@ -1,5 +1,7 @@
 package io.phial.core.placement;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.NodeInfoCodec;
@@ -34,13 +36,8 @@ public final class ViewCodec {
    */
   public static byte[] encode(View view) {
     int count = view.nodes().size();
-    if (count < 1 || count > Placement.NODES_MAX || view.owners().length != Slots.COUNT) {
-      throw new IllegalArgumentException(
-          "view must have 1 to 1024 nodes and 4096 owners, was nodes="
-              + count
-              + " owners="
-              + view.owners().length);
-    }
+    check(count >= 1 && count <= Placement.NODES_MAX, "nodes", "1 to 1024", count);
+    check(view.owners().length == Slots.COUNT, "owners", "4096", view.owners().length);
     ByteBuffer out =
         ByteBuffer.allocate(HEADER_BYTES + count * NodeInfoCodec.BYTES_MAX + 2 * Slots.COUNT);
     out.put(VERSION).putLong(view.epoch()).put((byte) view.formatLevel()).putShort((short) count);

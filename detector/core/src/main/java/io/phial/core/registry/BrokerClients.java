@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.MILLI;
+
 import java.util.function.IntConsumer;
 
 /**
@@ -21,7 +23,6 @@ public final class BrokerClients {
   /** How long the next message may take if the interval is unknown or was learned wrongly. */
   static final long AWAITED_NANOS = LEARNED_NANOS_MAX + 3_600_000_000_000L;
 
-  private static final long MILLI = 1_000_000L;
   private static final long RECHECK_NANOS = 100 * MILLI;
 
   /** A pause within this share of the interval is regular. */

@@ -32,13 +32,6 @@ final class ClientReader {
         : judge.model(row).phi(page, at, localNanos);
   }
 
-  long deadlineNanos(int row, double threshold, long nowNanos) {
-    records.check(row);
-    clock.input(nowNanos);
-    long local = judge.model(row).deadlineNanos(records.page(row), records.at(row), threshold);
-    return local - clock.localNanos() + nowNanos;
-  }
-
   ClientSnapshot snapshot(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);

@@ -41,8 +41,8 @@ public final class ClientRecordCodec {
    * @throws IllegalArgumentException when a part is out of bounds
    */
   public static byte[] encode(ClientRecord record) {
-    bound("home", record.home().length(), HOME_CHARS_MAX);
-    bound("estimator", record.estimator().length, ArrivalModel.EXPORT_BYTES_MAX);
+    HistoryCodec.atMost("home", record.home().length(), HOME_CHARS_MAX);
+    HistoryCodec.atMost("estimator", record.estimator().length, ArrivalModel.EXPORT_BYTES_MAX);
     byte[] history = HistoryCodec.encode(record.history());
     ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES_MAX + history.length).put(VERSION);
     ClientSpecCodec.write(record.spec(), out);
@@ -56,12 +56,6 @@ public final class ClientRecordCodec {
     OptionalFields.write(SILENCE, record.silenceMillis(), out);
     OptionalFields.write(NEVER_ANSWERED, record.neverAnswered() ? 1 : 0, out);
     return Arrays.copyOf(out.array(), out.position());
-  }
-
-  private static void bound(String part, int value, int max) {
-    if (value > max) {
-      throw new IllegalArgumentException(part + " must be at most " + max + ", was " + value);
-    }
   }
 
   /**
@@ -86,13 +80,13 @@ public final class ClientRecordCodec {
     }
     ClientSpec spec = ClientSpecCodec.read(in);
     String home = WirePrimitives.readString(in);
-    bound("home", home.getBytes(StandardCharsets.UTF_8).length, HOME_CHARS_MAX);
+    HistoryCodec.atMost("home", home.getBytes(StandardCharsets.UTF_8).length, HOME_CHARS_MAX);
     int verdict = WirePrimitives.readByte(in);
-    bound("verdict code", verdict, EnumCodes.VERDICT_COUNT - 1);
+    HistoryCodec.atMost("verdict code", verdict, EnumCodes.VERDICT_COUNT - 1);
     long lastSeenEpochMillis = in.getLong();
     OptionalFields fields = OptionalFields.read(in);
     byte[] estimator = new byte[fields.bytes(ESTIMATOR).remaining()];
-    bound("estimator", estimator.length, ArrivalModel.EXPORT_BYTES_MAX);
+    HistoryCodec.atMost("estimator", estimator.length, ArrivalModel.EXPORT_BYTES_MAX);
     fields.bytes(ESTIMATOR).get(estimator);
     return new ClientRecord(
         spec,

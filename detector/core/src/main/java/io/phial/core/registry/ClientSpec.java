@@ -45,20 +45,6 @@ public record ClientSpec(
     return new ClientSpec(id, 0, 0, Transport.UDP, 0, false);
   }
 
-  /** A client that is not a job. */
-  public ClientSpec(
-      String id,
-      int session,
-      long incarnation,
-      Transport transport,
-      long intervalNanos,
-      boolean anonymous,
-      String profile,
-      String zone,
-      IntervalPreferences terms) {
-    this(id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, terms, 0);
-  }
-
   /** A client of the default profile without a zone. */
   public ClientSpec(
       String id,
@@ -89,78 +75,49 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
-        IntervalPreferences.NONE);
+        IntervalPreferences.NONE,
+        0);
   }
 
   /** Returns a copy with the given interval preferences. */
   public ClientSpec withTerms(IntervalPreferences value) {
-    return new ClientSpec(
-        id,
-        session,
-        incarnation,
-        transport,
-        intervalNanos,
-        anonymous,
-        profile,
-        zone,
-        value,
-        graceNanos);
+    return with(session, incarnation, intervalNanos, profile, zone, value, graceNanos);
   }
 
   /** Returns a copy with the given zone. */
   public ClientSpec withZone(String value) {
-    return new ClientSpec(
-        id,
-        session,
-        incarnation,
-        transport,
-        intervalNanos,
-        anonymous,
-        profile,
-        value,
-        terms,
-        graceNanos);
+    return with(session, incarnation, intervalNanos, profile, value, terms, graceNanos);
   }
 
   ClientSpec withIncarnation(long value) {
-    return new ClientSpec(
-        id, session, value, transport, intervalNanos, anonymous, profile, zone, terms, graceNanos);
+    return with(session, value, intervalNanos, profile, zone, terms, graceNanos);
   }
 
   /** Returns a copy with the given profile and interval. */
   public ClientSpec withProfile(String newProfile, long newIntervalNanos) {
-    return new ClientSpec(
-        id,
-        session,
-        incarnation,
-        transport,
-        newIntervalNanos,
-        anonymous,
-        newProfile,
-        zone,
-        terms,
-        graceNanos);
+    return with(session, incarnation, newIntervalNanos, newProfile, zone, terms, graceNanos);
   }
 
   /** Returns a copy with the given session and interval. */
   public ClientSpec withSession(int newSession, long newIntervalNanos) {
-    return new ClientSpec(
-        id,
-        newSession,
-        incarnation,
-        transport,
-        newIntervalNanos,
-        anonymous,
-        profile,
-        zone,
-        terms,
-        graceNanos);
+    return with(newSession, incarnation, newIntervalNanos, profile, zone, terms, graceNanos);
   }
 
   /** Returns a copy with the given grace, 0 to {@link #JOB_NANOS_MAX}. */
   public ClientSpec withGrace(long nanos) {
+    return with(session, incarnation, intervalNanos, profile, zone, terms, nanos);
+  }
+
+  private ClientSpec with(
+      int session,
+      long life,
+      long interval,
+      String profile,
+      String zone,
+      IntervalPreferences terms,
+      long grace) {
     return new ClientSpec(
-        id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, terms, nanos);
+        id, session, life, transport, interval, anonymous, profile, zone, terms, grace);
   }
 
   /** Returns whether a grace replaces phi for this client. */

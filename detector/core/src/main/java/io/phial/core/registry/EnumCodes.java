@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import java.util.Arrays;
+
 /**
  * Stable codes for enums in records and on the wire, independent of declaration order. Never reuse
  * or change a code.
@@ -41,16 +43,7 @@ final class EnumCodes {
   }
 
   static int of(Evidence evidence) {
-    return switch (evidence) {
-      case REGISTERED -> 0;
-      case BEAT -> 1;
-      case SILENCE -> 2;
-      case CONNECTION_CLOSED -> 3;
-      case GOODBYE -> 4;
-      case TAKEOVER -> 5;
-      case REPORTED -> 6;
-      case BROKER_AWAY -> 7;
-    };
+    return Arrays.asList(EVIDENCE).indexOf(evidence);
   }
 
   /** An unknown code reads as SILENCE, so that new evidence needs no new format level. */

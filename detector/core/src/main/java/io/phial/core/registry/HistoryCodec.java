@@ -64,7 +64,7 @@ final class HistoryCodec {
     return List.of(history);
   }
 
-  private static int atMost(String name, int value, int max) {
+  static int atMost(String name, int value, int max) {
     if (value > max) {
       throw new IllegalArgumentException(name + " must be at most " + max + ", was " + value);
     }

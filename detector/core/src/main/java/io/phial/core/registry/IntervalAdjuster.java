@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.MILLI;
+
 import io.phial.core.DurationText;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.IntervalCode;
@@ -25,7 +27,6 @@ public final class IntervalAdjuster {
   private static final int TOLD = 1;
   private static final int FOLLOWED = 3;
   private static final double FOLLOWED_SHARE = 0.9;
-  private static final long MILLI = 1_000_000L;
   private static final long UNIT_NANOS = 100_000L;
 
   private final ClientTable clients;

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Bounds.check;
+
 /**
  * The client's inputs to {@link IntervalRule}.
  *
@@ -41,13 +43,9 @@ public record IntervalPreferences(
 
   /** Validates the values. */
   public IntervalPreferences {
-    if (declaredMillis < 0) {
-      throw new IllegalArgumentException("declaredMillis must be 0 or more, was " + declaredMillis);
-    }
-    if (natLimitSeconds < 0 || natLimitSeconds > NAT_SECONDS_MAX) {
-      throw new IllegalArgumentException(
-          "natLimitSeconds must be 0 to " + NAT_SECONDS_MAX + ", was " + natLimitSeconds);
-    }
+    check(declaredMillis >= 0, "declaredMillis", "0 or more", declaredMillis);
+    boolean isNat = natLimitSeconds >= 0 && natLimitSeconds <= NAT_SECONDS_MAX;
+    check(isNat, "natLimitSeconds", "0 to " + NAT_SECONDS_MAX, natLimitSeconds);
   }
 
   /** The preferences of a client that beats directly to a node. */

@@ -1,12 +1,13 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.SECOND;
+
 /**
  * The schedule of a client that declared a grace. It is SUSPECT when half of the grace has passed
  * and DEAD when all of it has. Times use the real monotonic clock, not the {@link PauseAwareClock},
  * because a day of short stalls would add up.
  */
 final class Job {
-  private static final long SECOND = 1_000_000_000L;
 
   /** A shorter interval is likely to lose beats during any takeover. */
   private static final long FREQUENT_NANOS = 10 * SECOND;

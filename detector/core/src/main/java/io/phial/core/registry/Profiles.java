@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.wire.ClientIds;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,13 +19,8 @@ public final class Profiles {
     List<Profile> all = new ArrayList<>();
     all.add(first);
     all.addAll(others);
-    if (all.size() > ClientSpec.PROFILE_MAX + 1) {
-      throw new IllegalArgumentException(
-          "number of profiles must be at most "
-              + ClientSpec.PROFILE_MAX
-              + ", was "
-              + others.size());
-    }
+    int max = ClientSpec.PROFILE_MAX;
+    check(others.size() <= max, "number of profiles", "at most " + max, others.size());
     long names = all.stream().map(Profile::name).distinct().count();
     if (names < all.size()) {
       throw new IllegalArgumentException("profile names must be unique");
@@ -44,11 +41,6 @@ public final class Profiles {
   /** Returns the name that a {@link ClientSpec} has for this number. */
   String name(int number) {
     return number == 0 ? "" : of(number).name();
-  }
-
-  /** Returns the number of profiles, including the default. */
-  public int size() {
-    return profiles.size();
   }
 
   /** Returns the number of the named profile, or 0. */

@@ -1,5 +1,8 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
 import io.phial.core.wire.ClientIds;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -17,9 +20,6 @@ import java.util.Map;
 public final class RegistrationRateLimit {
   /** Other tenants can still register while fewer than this many flood the node. */
   private static final int SHARES = 10;
-
-  private static final long SECOND = 1_000_000_000L;
-  private static final long MILLI = 1_000_000L;
 
   private final Bucket all;
   // Only schedules retries, so that light tenants do not wait behind a burst.

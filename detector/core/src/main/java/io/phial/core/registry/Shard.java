@@ -419,11 +419,6 @@ public final class Shard {
     return reader.phi(row, nowNanos);
   }
 
-  /** Returns when a silent client's phi will reach a threshold above 0. Does not allocate. */
-  public long deadlineNanos(int row, double threshold, long nowNanos) {
-    return reader.deadlineNanos(row, threshold, nowNanos);
-  }
-
   /** Returns a client's current state. */
   public ClientSnapshot snapshot(int row, long nowNanos) {
     return reader.snapshot(row, nowNanos);

@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import static io.phial.core.Bounds.check;
+import static io.phial.core.Nanos.SECOND;
 
 import io.phial.core.phi.ArrivalModel;
 import java.util.List;
@@ -36,7 +37,6 @@ public record ShardOptions(
     long deadRetentionNanos,
     List<Profile> profiles,
     long silenceNanosMax) {
-  private static final long SECOND = 1_000_000_000L;
   private static final int CLIENTS_MAX = 50_000_000;
   private static final double PHI_MAX = 16;
 

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.MILLI;
+
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,7 +13,6 @@ final class TraceBuffer {
   static final long WINDOW_NANOS = 300_000_000_000L;
   static final int POINTS_MAX = 2048;
 
-  private static final long MILLI = 1_000_000L;
   private static final int TIME_SHIFT = 23;
   private static final long PHI_MASK = (1 << 22) - 1;
 

@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.util.Arrays;
@@ -160,15 +161,11 @@ public final class BeatCodec {
    *     silence
    */
   public static byte[] announcement(SessionKey key, int session, int counter, int silenceMillis) {
-    if (silenceMillis < 0 || silenceMillis > SILENCE_MILLIS_MAX) {
-      throw new IllegalArgumentException(
-          "silenceMillis must be 0 to " + SILENCE_MILLIS_MAX + ", was " + silenceMillis);
-    }
+    boolean fits = silenceMillis >= 0 && silenceMillis <= SILENCE_MILLIS_MAX;
+    check(fits, "silenceMillis", "0 to " + SILENCE_MILLIS_MAX, silenceMillis);
     byte[] data = head(session, counter, ANNOUNCEMENT_BYTES);
     ByteArrayNumbers.put(data, GOODBYE_BYTES, silenceMillis, 4);
-    ByteArrayNumbers.putLittleEndian(
-        data, 6, longMac(key, DOMAIN_ANNOUNCEMENT, data, data.length), 8);
-    return data;
+    return signed(key, DOMAIN_ANNOUNCEMENT, data);
   }
 
   /** Encodes a beat; only the lowest 16 bits of the counter count. */
@@ -189,21 +186,16 @@ public final class BeatCodec {
 
   /** Encodes a beat with a payload of 1 to {@value #PAYLOAD_BYTES_MAX} bytes. */
   public static byte[] beat(SessionKey key, int session, int counter, byte[] payload) {
-    if (payload.length < 1 || payload.length > PAYLOAD_BYTES_MAX) {
-      throw new IllegalArgumentException(
-          "payload must be 1 to " + PAYLOAD_BYTES_MAX + " bytes, was " + payload.length);
-    }
+    boolean fits = payload.length >= 1 && payload.length <= PAYLOAD_BYTES_MAX;
+    check(fits, "payload", "1 to " + PAYLOAD_BYTES_MAX + " bytes", payload.length);
     byte[] data = head(session, counter, GOODBYE_BYTES + payload.length);
     System.arraycopy(payload, 0, data, GOODBYE_BYTES, payload.length);
-    ByteArrayNumbers.putLittleEndian(data, 6, longMac(key, DOMAIN_PAYLOAD, data, data.length), 8);
-    return data;
+    return signed(key, DOMAIN_PAYLOAD, data);
   }
 
   /** Encodes a goodbye; its counter is the next one, as if it were a beat. */
   public static byte[] goodbye(SessionKey key, int session, int counter) {
-    byte[] data = head(session, counter, GOODBYE_BYTES);
-    ByteArrayNumbers.putLittleEndian(data, 6, mac(key, DOMAIN_GOODBYE, session, counter), 8);
-    return data;
+    return signed(key, DOMAIN_GOODBYE, head(session, counter, GOODBYE_BYTES));
   }
 
   /** Encodes a failure, which is counted like a goodbye. The reason may be any text. */
@@ -212,8 +204,7 @@ public final class BeatCodec {
     byte[] text = LineParser.reason(reason).getBytes(US_ASCII);
     Arrays.fill(data, GOODBYE_BYTES, FAILURE_BYTES, (byte) ' ');
     System.arraycopy(text, 0, data, GOODBYE_BYTES, text.length);
-    ByteArrayNumbers.putLittleEndian(data, 6, longMac(key, DOMAIN_FAILURE, data, data.length), 8);
-    return data;
+    return signed(key, DOMAIN_FAILURE, data);
   }
 
   /** Returns the printable reason of a failure. */
@@ -310,5 +301,10 @@ public final class BeatCodec {
     ByteArrayNumbers.put(input, 5, counter, 2);
     ByteArrayNumbers.put(input, 7, info, 2);
     return SipHash.hash(key.k0(), key.k1(), input, 0, input.length);
+  }
+
+  private static byte[] signed(SessionKey key, int domain, byte[] data) {
+    ByteArrayNumbers.putLittleEndian(data, 6, longMac(key, domain, data, data.length), 8);
+    return data;
   }
 }

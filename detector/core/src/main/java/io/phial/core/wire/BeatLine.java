@@ -3,7 +3,6 @@ package io.phial.core.wire;
 import static io.phial.core.wire.ClientTraits.Mode.BACKGROUND;
 
 import java.util.List;
-import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -67,9 +66,9 @@ public record BeatLine(
       line.append(" payload=").append(payload);
     }
     if (canPing || canMove || canFollow) {
-      StringJoiner can = new StringJoiner(",", " can=", "");
-      words(can);
-      line.append(can);
+      String can =
+          (canPing ? ",ping" : "") + (canMove ? ",moved" : "") + (canFollow ? ",interval" : "");
+      line.append(" can=").append(can.substring(1));
     }
     if (!usage.profile().isEmpty()) {
       line.append(" profile=").append(usage.profile());
@@ -92,18 +91,6 @@ public record BeatLine(
     return line.toString();
   }
 
-  private void words(StringJoiner can) {
-    if (canPing) {
-      can.add("ping");
-    }
-    if (canMove) {
-      can.add("moved");
-    }
-    if (canFollow) {
-      can.add("interval");
-    }
-  }
-
   /** The parsed arguments or an error message. */
   record Parsed(@Nullable BeatLine line, String error) {}
 
@@ -116,6 +103,7 @@ public record BeatLine(
   private static final int DURATION_PARTS_MAX = 5;
 
   private static final Pattern BLANKS = Pattern.compile(" +");
+  private static final Pattern INCARNATION = Pattern.compile("incarnation=[0-9]{1,18}");
   private static final Parsed BAD_INTERVAL =
       bad("interval must be 10ms to 31d, as in 500ms, 30s, 5m or 1h");
 
@@ -154,10 +142,10 @@ public record BeatLine(
           return BAD_SILENCE;
         }
       } else if (word.startsWith("incarnation=")) {
-        incarnation = digits(word.substring(equals + 1), 18);
-        if (incarnation < 0) {
+        if (!INCARNATION.matcher(word).matches()) {
           return bad("incarnation must be 0 to 999999999999999999");
         }
+        incarnation = Long.parseLong(word.substring(equals + 1));
       } else if (word.startsWith("payload=")) {
         payload = word.substring(equals + 1);
         if (payload.isEmpty() || !isPayload(payload)) {
@@ -224,24 +212,5 @@ public record BeatLine(
       case "d" -> 86_400_000;
       default -> 1;
     };
-  }
-
-  /** A decimal number of 1 to {@code digitsMax} digits, or -1. */
-  private static long digits(String text, int digitsMax) {
-    if (text.isEmpty() || text.length() > digitsMax) {
-      return -1;
-    }
-    long value = 0;
-    for (int i = 0; i < text.length(); i++) {
-      if (!isDigit(text.charAt(i))) {
-        return -1;
-      }
-      value = value * 10 + (text.charAt(i) - '0');
-    }
-    return value;
-  }
-
-  private static boolean isDigit(char c) {
-    return c >= '0' && c <= '9';
   }
 }

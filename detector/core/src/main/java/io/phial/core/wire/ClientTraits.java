@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.DurationText;
 import java.time.Duration;
 
@@ -49,18 +51,11 @@ public record ClientTraits(
       throw new IllegalArgumentException(
           "grace must be 10ms to 31d, was " + DurationText.exact(Duration.ofMillis(graceMillis)));
     }
-    if (!profile.isEmpty() && !isProfile(profile)) {
-      throw new IllegalArgumentException(
-          "profile must be up to 16 of a-z, 0-9 and -, was " + profile);
-    }
-    if (natLimitSeconds < UNSAID || natLimitSeconds > NAT_SECONDS_MAX) {
-      throw new IllegalArgumentException(
-          "natLimitSeconds must be 0 to " + NAT_SECONDS_MAX + ", was " + natLimitSeconds);
-    }
-    if (!zone.isEmpty() && !isZone(zone)) {
-      throw new IllegalArgumentException(
-          "zone must be up to 64 of A-Z, a-z, 0-9 and . _ -, was " + zone);
-    }
+    check(
+        profile.isEmpty() || isProfile(profile), "profile", "up to 16 of a-z, 0-9 and -", profile);
+    boolean isNat = natLimitSeconds >= UNSAID && natLimitSeconds <= NAT_SECONDS_MAX;
+    check(isNat, "natLimitSeconds", "0 to " + NAT_SECONDS_MAX, natLimitSeconds);
+    check(zone.isEmpty() || isZone(zone), "zone", "up to 64 of A-Z, a-z, 0-9 and . _ -", zone);
   }
 
   /** Creates traits without a grace. */

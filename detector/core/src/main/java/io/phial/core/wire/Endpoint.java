@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
+
 /**
  * A numeric network address with a port. Immutable; never resolved, so creating one cannot block.
  *
@@ -12,9 +14,7 @@ public record Endpoint(String host, int port) {
     if (host.isEmpty()) {
       throw new IllegalArgumentException("host must not be empty");
     }
-    if (port < 1 || port > 65535) {
-      throw new IllegalArgumentException("port must be 1 to 65535, was " + port);
-    }
+    check(port >= 1 && port <= 65535, "port", "1 to 65535", port);
   }
 
   /**
@@ -25,9 +25,7 @@ public record Endpoint(String host, int port) {
   public static Endpoint parse(String text) {
     AddressCharacterException.checkHost(text);
     int colon = text.lastIndexOf(':');
-    if (colon < 1) {
-      throw new IllegalArgumentException("endpoint must be host:port, was " + text);
-    }
+    check(colon >= 1, "endpoint", "host:port", text);
     String host = text.substring(0, colon);
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);

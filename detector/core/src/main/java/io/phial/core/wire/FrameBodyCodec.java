@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
 import static io.phial.core.wire.WirePrimitives.readByte;
 
 import io.phial.core.wire.Frame.Beat;
@@ -246,9 +247,7 @@ final class FrameBodyCodec {
   }
 
   private static void writeRumours(List<Rumour> rumours, ByteBuffer out) {
-    if (rumours.size() > Frame.RUMOURS_MAX) {
-      throw new IllegalArgumentException("rumours must be at most 64, was " + rumours.size());
-    }
+    check(rumours.size() <= Frame.RUMOURS_MAX, "rumours", "at most 64", rumours.size());
     out.put((byte) rumours.size());
     for (Rumour rumour : rumours) {
       RumourCodec.write(rumour, out);
@@ -268,9 +267,7 @@ final class FrameBodyCodec {
   }
 
   private static void writeStates(List<RosterSyncEntry> states, ByteBuffer out) {
-    if (states.size() > Frame.STATES_MAX) {
-      throw new IllegalArgumentException("states must be at most 1024, was " + states.size());
-    }
+    check(states.size() <= Frame.STATES_MAX, "states", "at most 1024", states.size());
     WirePrimitives.writeNumber(states.size(), out);
     for (RosterSyncEntry state : states) {
       NodeInfoCodec.write(state.node(), out);
@@ -295,9 +292,7 @@ final class FrameBodyCodec {
   }
 
   private static int health(int health) {
-    if (health < 0 || health > HEALTH_MAX) {
-      throw new IllegalArgumentException("health must be 0 to 15, was " + health);
-    }
+    check(health >= 0 && health <= HEALTH_MAX, "health", "0 to 15", health);
     return health;
   }
 }

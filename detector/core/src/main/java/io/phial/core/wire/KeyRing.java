@@ -3,7 +3,6 @@ package io.phial.core.wire;
 import static io.phial.core.Bounds.check;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -175,16 +174,7 @@ public final class KeyRing {
 
   @Override
   public boolean equals(Object other) {
-    return this == other || (other instanceof KeyRing that && isSame(that));
-  }
-
-  private boolean isSame(KeyRing that) {
-    boolean same = clusterId.equals(that.clusterId) && keys.size() == that.keys.size();
-    for (int i = 0; same && i < keys.size(); i++) {
-      Key other = that.keys.get(i);
-      same = keys.get(i).id() == other.id() && Arrays.equals(keys.get(i).bytes(), other.bytes());
-    }
-    return same;
+    return this == other || (other instanceof KeyRing that && text().equals(that.text()));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -35,6 +37,9 @@ public final class LineParser {
   /** The one-byte beat, valid after a full beat. */
   private static final byte SHORT_BEAT = '.';
 
+  // The look-behind keeps the search linear in a line full of blanks.
+  private static final Pattern OUTER_BLANKS = Pattern.compile("^ +|(?<! ) ++\\z");
+
   private static final int LINE_BYTES_MIN = 16;
   private static final byte[] NOTHING = {};
 
@@ -56,9 +61,7 @@ public final class LineParser {
    * @param errorsMax the number of errors that ends the stream, at least 1
    */
   public LineParser(int errorsMax) {
-    if (errorsMax < 1) {
-      throw new IllegalArgumentException("errorsMax must be 1 or more, was " + errorsMax);
-    }
+    check(errorsMax >= 1, "errorsMax", "1 or more", errorsMax);
     this.errorsMax = errorsMax;
   }
 
@@ -176,7 +179,7 @@ public final class LineParser {
     boolean wasAcked = acked;
     startMessage();
     if (text.startsWith("HEARTBEAT ")) {
-      beatLine(withoutBlanks(text), wasAcked, sink);
+      beatLine(OUTER_BLANKS.matcher(text.substring(BEAT.length)).replaceAll(""), wasAcked, sink);
     } else if (text.equals("PING")) {
       sink.onPing();
     } else if (text.equals("PONG") && greeted) {
@@ -260,18 +263,6 @@ public final class LineParser {
       ended = true;
       end.accept(how);
     }
-  }
-
-  private static String withoutBlanks(String text) {
-    int from = BEAT.length;
-    int to = text.length();
-    while (from < to && text.charAt(from) == ' ') {
-      from++;
-    }
-    while (to > from && text.charAt(to - 1) == ' ') {
-      to--;
-    }
-    return text.substring(from, to);
   }
 
   private void fail(String reason, boolean oversized, LineParserListener sink) {

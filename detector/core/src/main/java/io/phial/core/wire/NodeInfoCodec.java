@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
+
 import java.nio.ByteBuffer;
 
 /**
@@ -40,7 +42,11 @@ public final class NodeInfoCodec {
    *     have moved
    */
   public static void write(NodeInfo node, ByteBuffer out) {
-    check(node);
+    int capacity = node.capacity();
+    String zone = node.zone();
+    check(capacity >= 1 && capacity <= CAPACITY_MAX, "capacity", "1 to 1000", capacity);
+    boolean isZone = zone.length() <= ZONE_CHARS_MAX && isPrintable(zone);
+    check(isZone, "zone", "at most 64 printable ASCII characters", zone);
     WirePrimitives.writeId(node.id(), out);
     WirePrimitives.writeText(node.zone(), out);
     out.putShort((short) node.capacity());
@@ -86,27 +92,16 @@ public final class NodeInfoCodec {
     return new NodeInfo(id, zone, gossip, tcp, udp, http, capacity, formats);
   }
 
-  private static void check(NodeInfo node) {
-    if (node.capacity() < 1 || node.capacity() > CAPACITY_MAX) {
-      throw new IllegalArgumentException("capacity must be 1 to 1000, was " + node.capacity());
-    }
-    if (node.zone().length() > ZONE_CHARS_MAX || !isPrintable(node.zone())) {
-      throw new IllegalArgumentException(
-          "zone must be at most 64 printable ASCII characters, was " + node.zone());
-    }
-  }
-
   static boolean isPrintable(String text) {
     return text.chars().allMatch(c -> c >= 0x20 && c < 0x7F);
   }
 
   private static void writeEndpoint(Endpoint endpoint, String hostBefore, ByteBuffer out) {
     String host = endpoint.host();
-    if (host.length() > HOST_CHARS_MAX || !isPrintable(host)) {
-      throw new IllegalArgumentException("host must be a numeric address, was " + host);
-    }
-    long ipv4 = ipv4(host);
-    if (host.equals(hostBefore)) {
+    check(host.length() <= HOST_CHARS_MAX && isPrintable(host), "host", "a numeric address", host);
+    boolean isSame = host.equals(hostBefore);
+    long ipv4 = isSame ? -1 : ipv4(host);
+    if (isSame) {
       out.put((byte) SAME_HOST);
     } else if (ipv4 >= 0) {
       out.put((byte) IPV4_HOST).putInt((int) ipv4);
@@ -140,47 +135,23 @@ public final class NodeInfoCodec {
 
   private static String readIpv4(ByteBuffer in) throws MalformedFrameException {
     WirePrimitives.need(in, 4);
-    int address = in.getInt();
-    return (address >>> 24)
-        + "."
-        + (address >>> 16 & 0xFF)
-        + "."
-        + (address >>> 8 & 0xFF)
-        + "."
-        + (address & 0xFF);
+    return dotted(in.getInt());
+  }
+
+  private static String dotted(int ip) {
+    return (ip >>> 24) + "." + (ip >>> 16 & 0xFF) + "." + (ip >>> 8 & 0xFF) + "." + (ip & 0xFF);
   }
 
   /** The 32 bits of a dotted quad in its only canonical form, or -1 for any other text. */
   private static long ipv4(String host) {
-    long address = 0;
-    int parts = 0;
-    int start = 0;
-    while (parts < 4) {
-      int end = parts == 3 ? host.length() : host.indexOf('.', start);
-      int octet = end < 0 ? -1 : octet(host, start, end);
-      if (octet < 0) {
-        return -1;
-      }
-      address = address << 8 | octet;
-      start = end + 1;
-      parts++;
-    }
-    return address;
-  }
-
-  private static int octet(String host, int start, int end) {
-    int length = end - start;
-    if (length < 1 || length > 3 || (length > 1 && host.charAt(start) == '0')) {
-      return -1;
-    }
+    int address = 0;
     int octet = 0;
-    for (int i = start; i < end; i++) {
-      int digit = host.charAt(i) - '0';
-      if (digit < 0 || digit > 9) {
-        return -1;
-      }
-      octet = octet * 10 + digit;
+    for (int i = 0; i < host.length(); i++) {
+      boolean isDot = host.charAt(i) == '.';
+      address = isDot ? (address | octet) << 8 : address;
+      octet = isDot ? 0 : octet * 10 + host.charAt(i) - '0';
     }
-    return octet <= 255 ? octet : -1;
+    // Any other text yields a number too, but not one that is spelled like it.
+    return dotted(address | octet).equals(host) ? Integer.toUnsignedLong(address | octet) : -1;
   }
 }

@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
 import static io.phial.core.wire.WirePrimitives.readByte;
 
 import io.phial.core.wire.MalformedFrameException.Kind;
@@ -141,9 +142,7 @@ final class RumourCodec {
   }
 
   private static void writePhi(double phi, ByteBuffer out) {
-    if (!(phi >= 0)) {
-      throw new IllegalArgumentException("phi must be 0 or more, was " + phi);
-    }
+    check(phi >= 0, "phi", "0 or more", phi);
     WirePrimitives.writeNumber(Math.min(Math.round(phi * 100), CENTIPHI_MAX), out);
   }
 

@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -30,10 +32,7 @@ public final class WirePrimitives {
   }
 
   static void writeId(String id, ByteBuffer out) {
-    if (!isId(id)) {
-      throw new IllegalArgumentException(
-          "id must be 1 to 64 characters of [A-Za-z0-9._-], was " + id);
-    }
+    check(isId(id), "id", "1 to 64 characters of [A-Za-z0-9._-]", id);
     writeText(id, out);
   }
 

@@ -67,11 +67,6 @@ public record ClientRow(
     Objects.requireNonNull(verdict, "verdict");
   }
 
-  /** Creates a detailed row from a snapshot. */
-  public static ClientRow of(ClientSnapshot client, String home, int slot) {
-    return of(client, home, slot, List.of(), "");
-  }
-
   /**
    * Creates a detailed row. A DEAD or LEFT client keeps the reason that decided its verdict.
    *

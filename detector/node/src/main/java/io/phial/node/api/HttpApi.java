@@ -20,12 +20,12 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -146,11 +146,6 @@ public final class HttpApi {
     sockets = value;
   }
 
-  /** Returns the TLS port, or 0 if it is not bound. */
-  public int tlsPort() {
-    return tlsPort;
-  }
-
   /** Opens the ports and completes with the plain port. Call once. */
   public Future<Integer> start() {
     context = vertx.getOrCreateContext();
@@ -160,21 +155,18 @@ public final class HttpApi {
   private Future<Integer> open() {
     return routes
         .load()
-        .compose(loaded -> listen(options(), http.port()))
+        .compose(loaded -> routes.listen(options(), http.port(), bind))
         .onSuccess(plain -> port = plain.actualPort())
         .onSuccess(plain -> events.start())
         .compose(plain -> secure().map(plain.actualPort()));
-  }
-
-  private Future<HttpServer> listen(HttpServerOptions options, int wanted) {
-    return routes.listen(options, wanted, bind);
   }
 
   private Future<Void> secure() {
     if (http.tlsPort() == ClientProtocolSettings.OFF) {
       return Future.succeededFuture();
     }
-    return listen(sockets.secure(options()), http.tlsPort())
+    return routes
+        .listen(sockets.secure(options()), http.tlsPort(), bind)
         .map(
             listening -> {
               tlsPort = listening.actualPort();
@@ -259,14 +251,7 @@ public final class HttpApi {
 
   private void client(HttpServerRequest request, Map<String, String> parameters) {
     String id = parameters.get("id");
-    boolean isLocal = Boolean.parseBoolean(parameters.get("local"));
-    answers.later(
-        request,
-        queries.client(id, isLocal),
-        found ->
-            found.ifPresentOrElse(
-                row -> answers.json(request, 200, row),
-                () -> answers.error(request, 404, "no client " + id)));
+    ofClient(request, id, queries.client(id, Boolean.parseBoolean(parameters.get("local"))));
   }
 
   private void summary(HttpServerRequest request, Rights rights) {
@@ -279,13 +264,16 @@ public final class HttpApi {
   }
 
   private void trace(HttpServerRequest request, Map<String, String> parameters) {
-    String id = parameters.get("id");
+    ofClient(request, parameters.get("id"), queries.trace(parameters.get("id")));
+  }
+
+  private <T> void ofClient(HttpServerRequest request, String id, Future<Optional<T>> answer) {
     answers.later(
         request,
-        queries.trace(id),
+        answer,
         found ->
             found.ifPresentOrElse(
-                trace -> answers.json(request, 200, trace),
+                value -> answers.json(request, 200, value),
                 () -> answers.error(request, 404, "no client " + id)));
   }
 

@@ -1,20 +1,20 @@
 package io.phial.node.api;
 
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.ingress.IngressCounters;
+import io.phial.node.metrics.Counters;
 import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.http.HttpConnection;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The metrics of one HTTP port. Thread-safe. */
-final class HttpMeters {
-  private final MeterRegistry registry;
-  private final String prefix;
+final class HttpMeters extends Counters {
   private final AtomicInteger connections = new AtomicInteger();
-  private final Counter invalid;
-  private final Counter refused;
+  final Counter invalid = counter(".invalid");
+
+  /** Connections that were closed to make room, or for their backlog. */
+  final Counter refused = counter(".connections.refused");
 
   /**
    * Registers the counters.
@@ -22,11 +22,8 @@ final class HttpMeters {
    * @param prefix the metric name prefix
    */
   HttpMeters(MeterRegistry registry, String prefix) {
-    this.registry = registry;
-    this.prefix = prefix;
-    this.invalid = Counter.builder(prefix + ".invalid").register(registry);
-    this.refused = Counter.builder(prefix + ".connections.refused").register(registry);
-    Gauge.builder(prefix + ".connections", connections, AtomicInteger::get).register(registry);
+    super(registry, prefix);
+    gauge(".connections", connections::get);
   }
 
   /** Counts a new connection and evicts another one if the limit is exceeded. */
@@ -42,11 +39,6 @@ final class HttpMeters {
     }
   }
 
-  /** Returns the counter of connections that were closed to make room. */
-  Counter evicted() {
-    return refused;
-  }
-
   /** Returns the counter of pauses for callers that send too fast. Both ports share it. */
   Counter throttled() {
     return IngressCounters.throttled(registry, "http");
@@ -54,19 +46,11 @@ final class HttpMeters {
 
   /** Counts a request for a known route. */
   void asked(String route) {
-    Counter.builder(prefix + ".requests").tag("route", route).register(registry).increment();
+    counter(".requests", "route", route).increment();
   }
 
   /** Counts a response by status code. */
   void answered(int status) {
-    Counter.builder(prefix + ".answers")
-        .tag("status", Integer.toString(status))
-        .register(registry)
-        .increment();
-  }
-
-  /** Counts input that is not a valid request. */
-  void broken() {
-    invalid.increment();
+    counter(".answers", "status", Integer.toString(status)).increment();
   }
 }

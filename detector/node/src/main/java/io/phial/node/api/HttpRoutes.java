@@ -93,7 +93,7 @@ final class HttpRoutes {
     // The guard allows a quarter of this. HTTP connections are short, so all may be untrusted.
     this.connections =
         new ConnectionGuard(
-            vertx, authenticator, 4 * room.connectionsMax(), meters.evicted(), meters.throttled());
+            vertx, authenticator, 4 * room.connectionsMax(), meters.refused, meters.throttled());
     this.origins = origins;
   }
 
@@ -152,7 +152,7 @@ final class HttpRoutes {
   Future<HttpServer> listen(HttpServerOptions options, int port, String bind) {
     HttpServer server = vertx.createHttpServer(options);
     servers.add(server);
-    HttpBacklogLimit backlog = new HttpBacklogLimit(meters.evicted()::increment);
+    HttpBacklogLimit backlog = new HttpBacklogLimit(meters.refused::increment);
     return server
         .requestHandler(this::handle)
         .invalidRequestHandler(request -> malformed(request, options))
@@ -161,7 +161,7 @@ final class HttpRoutes {
               meters.connected(connection, room);
               backlog.watch(connection);
             })
-        .exceptionHandler(cause -> meters.broken())
+        .exceptionHandler(cause -> meters.invalid.increment())
         .listen(port, bind)
         .onSuccess(bound -> connections.limitPort(bound.actualPort(), options.isSsl()));
   }
@@ -297,7 +297,7 @@ final class HttpRoutes {
   }
 
   private void malformed(HttpServerRequest request, HttpServerOptions limits) {
-    meters.broken();
+    meters.invalid.increment();
     Throwable cause = request.decoderResult().cause();
     if (cause instanceof TooLongHttpLineException) {
       answers.error(

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record ClientProtocolSettings(
     Payloads payloads,
     Sockets sockets,
-    WebSocket webSocket,
-    Mqtt mqtt,
+    Ports webSocket,
+    Ports mqtt,
     Probes probes,
     @Nullable BrokerSettings broker) {
   /** The value that disables a port. */
@@ -47,33 +47,15 @@ public record ClientProtocolSettings(
   public record Sockets(String tlsCert, String tlsKey, String clientCa, Duration tlsReload) {}
 
   /**
-   * WebSocket settings.
+   * The ports of one protocol.
    *
    * @param port 0 for any free one, {@link #OFF} for none
    * @param tlsPort like {@code port}, for TLS
    */
-  public record WebSocket(int port, int tlsPort) {
-    /** Time between pings to clients that declare no interval. */
-    public Duration interval() {
-      return Duration.ofSeconds(15);
-    }
-  }
-
-  /**
-   * MQTT settings.
-   *
-   * @param port 0 for any free one, {@link #OFF} for none
-   * @param tlsPort like {@code port}, for TLS
-   */
-  public record Mqtt(int port, int tlsPort) {
-    /** Longest keep alive of an MQTT 5 client. */
-    public Duration keepAliveMax() {
-      return Duration.ofMinutes(5);
-    }
-
-    /** Maximum packet size. */
-    public int messageBytesMax() {
-      return 8192;
+  public record Ports(int port, int tlsPort) {
+    /** Whether the protocol has no port at all. */
+    public boolean isOff() {
+      return port == OFF && tlsPort == OFF;
     }
   }
 

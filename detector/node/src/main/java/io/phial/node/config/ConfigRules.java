@@ -3,6 +3,7 @@ package io.phial.node.config;
 import io.phial.core.registry.Profile;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
+import io.phial.node.config.ClientProtocolSettings.Ports;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -213,7 +214,7 @@ final class ConfigRules {
             of(Settings.CLUSTER_CHECKPOINT)),
         gossip,
         new NodeConfig.Hazelcast(of(Settings.HAZELCAST_PORT), of(Settings.HAZELCAST_BUS_PORT)),
-        new NodeConfig.Tcp(of(Settings.TCP_PORT), of(Settings.TCP_TLS_PORT)),
+        new Ports(of(Settings.TCP_PORT), of(Settings.TCP_TLS_PORT)),
         new NodeConfig.Udp(
             of(Settings.UDP_PORT),
             DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX))),
@@ -362,9 +363,8 @@ final class ConfigRules {
             of(Settings.TLS_KEY),
             of(Settings.TLS_CLIENT_CA),
             DerivedLimits.TLS_RELOAD),
-        new ClientProtocolSettings.WebSocket(
-            of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
-        new ClientProtocolSettings.Mqtt(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
+        new Ports(of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
+        new Ports(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
         new ClientProtocolSettings.Probes(
             of(Settings.PROBE_TARGETS),
             DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())),
@@ -442,15 +442,9 @@ final class ConfigRules {
     if (!found.isEmpty()) {
       return found;
     }
-    refuseSecretFile(option, file);
+    String bound = "a readable file with " + Settings.CLIENTS_SECRET.bound();
+    problems.add(new Violation(option.name(), bound, file).message());
     return List.of(new Secret(new byte[0]));
-  }
-
-  private void refuseSecretFile(Setting<String> option, String file) {
-    problems.add(
-        new Violation(
-                option.name(), "a readable file with " + Settings.CLIENTS_SECRET.bound(), file)
-            .message());
   }
 
   // The cast is safe because the setting's own ValueType parsed the value.

@@ -17,7 +17,7 @@ public record NodeConfig(
     Cluster cluster,
     Gossip gossip,
     Hazelcast hazelcast,
-    Tcp tcp,
+    ClientProtocolSettings.Ports tcp,
     Udp udp,
     Http http,
     Health health,
@@ -84,11 +84,6 @@ public record NodeConfig(
     public Duration startTimeout() {
       return Duration.ofSeconds(60);
     }
-
-    /** Deadlines of clients that were taken over are spread over this time. */
-    public Duration takeoverSpread() {
-      return Duration.ofSeconds(1);
-    }
   }
 
   /**
@@ -110,10 +105,6 @@ public record NodeConfig(
       String keysFile,
       Duration keysReload,
       Duration idleTimeout) {
-    /** Budget of membership traffic; heartbeats are never held back. */
-    public int bytesPerSecondMax() {
-      return 262_144;
-    }
 
     /** Maximum number of connections from other nodes. */
     public int connectionsMax() {
@@ -128,19 +119,6 @@ public record NodeConfig(
    * @param busPort TCP port of the event bus; 0 for any free one
    */
   public record Hazelcast(int port, int busPort) {}
-
-  /**
-   * Settings for TCP clients.
-   *
-   * @param port 0 for any free one
-   * @param tlsPort TLS port; 0 for any free one, {@link ClientProtocolSettings#OFF} for none
-   */
-  public record Tcp(int port, int tlsPort) {
-    /** A connection without a heartbeat is closed after this time. */
-    public Duration firstBeatTimeout() {
-      return Duration.ofSeconds(60);
-    }
-  }
 
   /**
    * Settings for UDP clients.
@@ -263,11 +241,6 @@ public record NodeConfig(
     /** Maximum number of tenants that admission control tracks. */
     public int tenantsMax() {
       return DerivedLimits.byHeap(1024);
-    }
-
-    /** Longest retry delay sent to a client. */
-    public Duration retryAfterMax() {
-      return Duration.ofSeconds(60);
     }
 
     /** Tasks that may wait for one event loop. */

@@ -46,12 +46,18 @@ final class ValueTypes {
     return checked(bound, text -> text, valid, text -> text);
   }
 
-  private static ValueType<List<String>> list(int max, String what, Predicate<List<String>> valid) {
+  /** A list that is written with commas. Its bound starts with the maximum number of items. */
+  private static <T> ValueType<List<T>> list(
+      int max, String what, Function<String, List<T>> reader, Predicate<List<T>> valid) {
     return checked(
         "at most " + max + " " + what,
-        text -> words(text, max),
+        reader,
         valid,
-        all -> String.join(",", all));
+        all -> all.stream().map(String::valueOf).collect(Collectors.joining(",")));
+  }
+
+  private static ValueType<List<String>> list(int max, String what, Predicate<List<String>> valid) {
+    return list(max, what, text -> words(text, max), valid);
   }
 
   static ValueType<Integer> integer(int min, int max) {
@@ -71,17 +77,12 @@ final class ValueTypes {
 
   /** Probe targets with unique ids. */
   static ValueType<List<ProbeTarget>> targets(int max) {
-    return new ValueType<>(
-        "at most "
-            + max
-            + " of id tcp://, http:// or grpc://host:port[/path]"
+    return list(
+        max,
+        "of id tcp://, http:// or grpc://host:port[/path]"
             + " [interval=5s] [timeout=1s] [expect=200], separated by commas",
-        text -> {
-          List<ProbeTarget> found = itemsWithUrls(text, max, ProbeTarget::parse);
-          require(found.stream().map(ProbeTarget::id).distinct().count() == found.size());
-          return List.copyOf(found);
-        },
-        value -> value.stream().map(ProbeTarget::toString).collect(Collectors.joining(",")));
+        text -> itemsWithUrls(text, max, ProbeTarget::parse),
+        all -> all.stream().map(ProbeTarget::id).distinct().count() == all.size());
   }
 
   /** Expectations with unique ids. */
@@ -117,22 +118,28 @@ final class ValueTypes {
 
   /** Topic patterns of beats or of last wills. */
   static ValueType<List<TopicPattern>> topics(boolean wills) {
-    return new ValueType<>(
-        "at most 64 topic filters with one level {id}, each with "
-            + (wills
-                ? "[payload=offline]"
-                : "[interval=10s [grace=1h]] of 100ms to 24h (31d with a grace)")
-            + ", separated by commas",
-        text -> words(text, 64).stream().map(word -> topic(word, wills)).toList(),
-        value -> value.stream().map(TopicPattern::toString).collect(Collectors.joining(",")));
+    String options =
+        wills
+            ? "[payload=offline]"
+            : "[interval=10s [grace=1h]] of 100ms to 24h (31d with a grace)";
+    return list(
+        64,
+        "topic filters with one level {id}, each with " + options + ", separated by commas",
+        text -> each(words(text, 64), word -> TopicPattern.parse(word, wills)),
+        all -> true);
   }
 
-  private static TopicPattern topic(String text, boolean will) {
-    try {
-      return TopicPattern.parse(text, will);
-    } catch (IllegalArgumentException e) {
-      throw new InvalidListItemException(text, e);
+  /** Reads each item of a list. A failure names the item. */
+  private static <T> List<T> each(List<String> items, Function<String, T> reader) {
+    List<T> found = new ArrayList<>();
+    for (String item : items) {
+      try {
+        found.add(reader.apply(item.strip()));
+      } catch (IllegalArgumentException e) {
+        throw new InvalidListItemException(item.strip(), e);
+      }
     }
+    return List.copyOf(found);
   }
 
   static ValueType<Double> decimal(double min, double max) {
@@ -143,14 +150,9 @@ final class ValueTypes {
   static ValueType<Duration> duration(String min, String max) {
     Duration least = Durations.parse(min);
     Duration most = Durations.parse(max);
-    return new ValueType<>(
-        "a duration of " + min + " to " + max + UNITS,
-        text -> {
-          Duration value = Durations.parse(text);
-          require(value.compareTo(least) >= 0 && value.compareTo(most) <= 0);
-          return value;
-        },
-        Durations::format);
+    Predicate<Duration> valid = value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0;
+    return checked(
+        "a duration of " + min + " to " + max + UNITS, Durations::parse, valid, Durations::format);
   }
 
   static ValueType<Boolean> truth() {
@@ -208,28 +210,19 @@ final class ValueTypes {
 
   /** Node addresses in the syntax of {@link #endpoint}. */
   static ValueType<List<String>> hosts(int max) {
-    return new ValueType<>(
-        "at most " + max + " of host or host:port, separated by commas",
-        text -> {
-          List<String> found = words(text, max);
-          for (String host : found) {
-            try {
-              endpoint(host, 1);
-            } catch (IllegalArgumentException e) {
-              throw new InvalidListItemException(host, e);
-            }
-          }
-          return found;
-        },
-        value -> String.join(",", value));
+    return list(
+        max,
+        "of host or host:port, separated by commas",
+        all -> each(all, host -> endpoint(host, 1)).size() == all.size());
   }
 
   /** HTTP or HTTPS URLs. */
   static ValueType<List<String>> urls(int max) {
-    return new ValueType<>(
-        "at most " + max + " http or https addresses, separated by commas",
+    return list(
+        max,
+        "http or https addresses, separated by commas",
         text -> itemsWithUrls(text, max, ValueTypes::httpUrl),
-        all -> String.join(",", all));
+        all -> true);
   }
 
   /** A place to read public keys from. Over plain HTTP, others could replace them. */
@@ -259,11 +252,11 @@ final class ValueTypes {
 
   /** Web origins, converted to the spelling that browsers send. */
   static ValueType<List<String>> origins(int max) {
-    return checked(
-        "at most " + max + " of * or scheme://host[:port], separated by commas",
-        text -> words(text, max).stream().map(ValueTypes::origin).toList(),
-        all -> all.stream().allMatch(one -> one.matches("\\*|[a-z-]+://[\\w.:\\[\\]-]+")),
-        all -> String.join(",", all));
+    return list(
+        max,
+        "of * or scheme://host[:port], separated by commas",
+        text -> each(words(text, max), ValueTypes::origin),
+        all -> all.stream().allMatch(one -> one.matches("\\*|[a-z-]+://[\\w.:\\[\\]-]+")));
   }
 
   private static String origin(String text) {
@@ -313,15 +306,7 @@ final class ValueTypes {
     }
     items.removeIf(String::isBlank);
     require(items.size() <= max);
-    List<T> found = new ArrayList<>();
-    for (String item : items) {
-      try {
-        found.add(reader.apply(item.strip()));
-      } catch (IllegalArgumentException e) {
-        throw new InvalidListItemException(item.strip(), e);
-      }
-    }
-    return List.copyOf(found);
+    return each(items, reader);
   }
 
   private static String httpUrl(String text) {
@@ -331,29 +316,22 @@ final class ValueTypes {
 
   /** Hexadecimal digits; empty when not given. */
   static ValueType<byte[]> hex() {
-    return new ValueType<>(
-        String.format(
-            Locale.ROOT, "%d to %d hexadecimal digits", 2 * SECRET_BYTES_MIN, 2 * SECRET_BYTES_MAX),
-        text -> {
-          byte[] value = HexFormat.of().parseHex(text);
-          require(
-              value.length == 0
-                  || (value.length >= SECRET_BYTES_MIN && value.length <= SECRET_BYTES_MAX));
-          return value;
-        },
-        value -> HexFormat.of().formatHex(value));
+    return checked(
+        2 * SECRET_BYTES_MIN + " to " + 2 * SECRET_BYTES_MAX + " hexadecimal digits",
+        HexFormat.of()::parseHex,
+        key ->
+            key.length == 0 || (key.length >= SECRET_BYTES_MIN && key.length <= SECRET_BYTES_MAX),
+        HexFormat.of()::formatHex);
   }
 
   /** Gossip encryption keys as text; empty if unset. */
   static ValueType<String> keys() {
-    return new ValueType<>(
+    return checked(
         "1 to 16 of id:base64 (ids 1 to 255, keys of 16 or 32 bytes) and one cluster:ID, separated"
             + " by commas",
-        text -> {
-          require(text.isBlank() || !KeyRing.parse(text).ids().isEmpty());
-          return text.strip();
-        },
-        value -> value);
+        String::strip,
+        text -> text.isEmpty() || !KeyRing.parse(text).ids().isEmpty(),
+        text -> text);
   }
 
   /** Takes an address in its canonical spelling. */

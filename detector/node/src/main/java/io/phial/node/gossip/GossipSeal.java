@@ -1,6 +1,5 @@
 package io.phial.node.gossip;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.AesGcmSeal;
@@ -11,9 +10,9 @@ import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.ReplayGuard;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.SealKind;
+import io.phial.node.sockets.Reloader;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -41,10 +40,8 @@ public final class GossipSeal {
   private final List<AesGcmSeal> seals;
   private final FrameCodec datagrams;
   private final FrameCodec streams;
-  private final Counter changed;
-  private final Counter failed;
+  private final Reloader reloader;
   private final @Nullable CurrentKeyRing keys;
-  private String trouble = "";
 
   GossipSeal(
       String cluster,
@@ -64,8 +61,9 @@ public final class GossipSeal {
       datagrams = codec(cluster, config.seal(), first);
       streams = codec(cluster, config.seal(), second);
     }
-    changed = reloads(meters, "changed");
-    failed = reloads(meters, "failed");
+    String warning =
+        "gossip keys file=" + config.keysFile() + " cannot be used; keeping the current keys";
+    reloader = new Reloader(meters, "phial.gossip.key.reloads", warning);
     Gauge.builder("phial.gossip.key.used", this::usedId).register(meters);
     Gauge.builder("phial.gossip.keys", () -> keys == null ? 0 : keys.ring().ids().size())
         .register(meters);
@@ -74,10 +72,6 @@ public final class GossipSeal {
 
   private int usedId() {
     return keys == null || config.seal() == SealKind.PLAIN ? 0 : keys.ring().usedId();
-  }
-
-  private static Counter reloads(MeterRegistry meters, String result) {
-    return Counter.builder("phial.gossip.key.reloads").tag("result", result).register(meters);
   }
 
   private AesGcmSeal seal(String cluster, CurrentKeyRing sealing) {
@@ -125,30 +119,17 @@ public final class GossipSeal {
   void watch(Vertx vertx) {
     CurrentKeyRing changing = keys;
     if (!config.keysFile().isEmpty() && changing != null) {
-      vertx.setTimer(
-          config.keysReload().toMillis(),
-          id ->
-              read(vertx)
-                  .onSuccess(next -> take(changing, next))
-                  .onFailure(this::keep)
-                  .onComplete(done -> watch(vertx)));
+      reloader.start(
+          vertx, config.keysReload(), () -> read(vertx).map(next -> take(changing, next)));
     }
   }
 
   private Future<KeyRing> read(Vertx vertx) {
-    return vertx
-        .fileSystem()
-        .props(config.keysFile())
-        .compose(
-            props ->
-                props.size() > KeyRing.TEXT_CHARS_MAX
-                    ? Future.<Buffer>failedFuture("the file is larger than 8192 bytes")
-                    : vertx.fileSystem().readFile(config.keysFile()))
+    return Reloader.read(vertx, config.keysFile(), KeyRing.TEXT_CHARS_MAX)
         .map(text -> KeyRing.parse(text.toString(StandardCharsets.US_ASCII)));
   }
 
-  private void take(CurrentKeyRing changing, KeyRing next) {
-    trouble = "";
+  private boolean take(CurrentKeyRing changing, KeyRing next) {
     KeyRing before = changing.ring();
     if (!next.equals(before)) {
       if (!before.clusterId().isEmpty() && !next.clusterId().equals(before.clusterId())) {
@@ -159,20 +140,9 @@ public final class GossipSeal {
       }
       seals.forEach(seal -> seal.ring(next));
       changing.ring(next);
-      changed.increment();
+
       LOG.info("gossip keys changed used={} accepted={}", next.usedId(), next.ids());
     }
-  }
-
-  private void keep(Throwable cause) {
-    failed.increment();
-    String now = String.valueOf(cause.getMessage());
-    if (!now.equals(trouble)) {
-      trouble = now;
-      LOG.warn(
-          "gossip keys file={} cannot be used; keeping the current keys: {}",
-          config.keysFile(),
-          now);
-    }
+    return !next.equals(before);
   }
 }

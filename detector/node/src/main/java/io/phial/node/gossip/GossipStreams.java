@@ -98,7 +98,7 @@ final class GossipStreams {
                 .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
                 .setTcpNoDelay(true)
                 .setReconnectAttempts(0));
-    meters.connections(() -> inbound);
+    meters.gauge("connections", () -> inbound);
   }
 
   Future<NetServer> start(Endpoint bind) {
@@ -202,7 +202,7 @@ final class GossipStreams {
 
   private void onConnect(NetSocket connection) {
     if (inbound >= connectionsMax && !closeEldestStranger()) {
-      meters.refused();
+      meters.refused.increment();
       connection.close().otherwiseEmpty();
       return;
     }
@@ -224,7 +224,7 @@ final class GossipStreams {
     if (eldest == null) {
       return false;
     }
-    meters.refused();
+    meters.refused.increment();
     eldest.close();
     return true;
   }
@@ -281,7 +281,7 @@ final class GossipStreams {
       if (closed) {
         return;
       }
-      meters.streamIn(chunk.length());
+      meters.tcpIn.increment(chunk.length());
       pending.appendBuffer(chunk);
       if (unauthenticated.contains(this)) {
         unproven += chunk.length();
@@ -298,7 +298,7 @@ final class GossipStreams {
         } else if (length > SMALL_FRAME_BYTES
             && unauthenticated.contains(this)
             && wastedBytes.getOrDefault(source, 0L) > WASTED_BYTES_MAX) {
-          meters.refused();
+          meters.refused.increment();
           close();
         } else if (pending.length() < LENGTH_BYTES + length) {
           return;

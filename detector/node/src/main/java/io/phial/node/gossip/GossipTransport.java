@@ -41,6 +41,9 @@ final class GossipTransport {
   /** Size of the socket's send and receive buffers. */
   private static final int BUFFER_BYTES = 1 << 20;
 
+  /** Budget of membership traffic; heartbeats are never held back. */
+  private static final int BYTES_PER_SECOND_MAX = 262_144;
+
   /** Minimum time between refusal replies, to limit the cost of a flood. */
   private static final long REFUSAL_NANOS = 20_000_000L;
 
@@ -86,7 +89,7 @@ final class GossipTransport {
     this.codec = seal.datagrams();
     this.listener = listener;
     this.meters = meters;
-    this.budget = new GossipBandwidthLimit(config.bytesPerSecondMax());
+    this.budget = new GossipBandwidthLimit(BYTES_PER_SECOND_MAX);
 
     this.streams =
         new GossipStreams(
@@ -227,7 +230,7 @@ final class GossipTransport {
   }
 
   private void deliver(Endpoint from, Frame frame) {
-    meters.taken();
+    meters.framesIn.increment();
     try {
       listener.onFrame(from, frame);
     } catch (RuntimeException e) {

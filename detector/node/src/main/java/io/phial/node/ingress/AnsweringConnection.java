@@ -11,7 +11,7 @@ public abstract class AnsweringConnection extends ClientConnection {
 
   private int answersWaiting;
 
-  /** Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading. */
+  /** Wraps a channel from a {@link ConnectionIngress}. Call {@link #takeOver} to start reading. */
   protected AnsweringConnection(Channel channel) {
     super(channel);
   }

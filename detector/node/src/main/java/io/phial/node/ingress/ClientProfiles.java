@@ -1,5 +1,7 @@
 package io.phial.node.ingress;
 
+import static io.phial.core.Nanos.MILLI;
+
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.DurationText;
@@ -22,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * owner applies {@code silence-max} to deadlines too, which covers learned intervals. Thread-safe.
  */
 public final class ClientProfiles {
-  private static final long MILLI = 1_000_000L;
   private static final int INTERVAL_MILLIS_DEFAULT = 1000;
   private static final int RETRY_MILLIS = 60_000;
   // How much of each second of a NAT timeout IntervalRule uses.

@@ -55,28 +55,11 @@ public final class ConnectionGuard {
   }
 
   /**
-   * Creates the guard of a protocol with one client per connection. Untrusted connections get 1/32
-   * of the heap and an eighth of the files, or as many files as are still free.
+   * Creates the guard of one protocol.
    *
-   * @param connectionsMax the protocol's limit; untrusted connections get a quarter on top of it
-   * @param tlsWeight how much of the limit an admitted TLS connection takes
+   * @param tlsWeight how much of the connection limit one TLS connection takes
    */
-  public ConnectionGuard(
-      Vertx vertx,
-      Authenticator authenticator,
-      int connectionsMax,
-      int tlsWeight,
-      IngressCounters counters) {
-    this(
-        vertx,
-        authenticator,
-        connectionsMax,
-        tlsWeight,
-        counters.connectionsExpelled,
-        SubjectAllowances.ofClients(counters.throttled));
-  }
-
-  private ConnectionGuard(
+  ConnectionGuard(
       Vertx vertx,
       Authenticator authenticator,
       int connectionsMax,

@@ -4,112 +4,91 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.logging.RateLimitedLog;
+import io.phial.node.metrics.Counters;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Traffic counters for one transport. Thread-safe. */
-public final class IngressCounters {
+public final class IngressCounters extends Counters {
   private static final Logger LOG = LoggerFactory.getLogger(IngressCounters.class);
 
   /** Keeps an attacker who can trigger an exception from filling the disk. */
   private static final int DEFECTS_LOGGED_MAX = 10;
 
   /** Valid beats. */
-  public final Counter beats;
+  public final Counter beats = counter("beats");
 
   /** Beats that were acknowledged but skipped because they closely followed the previous one. */
-  public final Counter coalesced;
+  public final Counter coalesced = counter("coalesced");
 
   /** Datagrams dropped, and connections paused or reset, because their sender was too fast. */
-  public final Counter throttled;
+  public final Counter throttled = counter("throttled");
 
   /** Valid goodbyes. */
-  public final Counter goodbyes;
+  public final Counter goodbyes = counter("goodbyes");
 
   /** Accepted registrations. */
-  public final Counter registrations;
+  public final Counter registrations = counter("registrations");
 
   /** Registrations that were rejected, and statements that were not confirmed. */
-  public final Counter refused;
+  public final Counter refused = counter("refused");
 
   /** Hellos and statements dropped because too many were waiting. Their clients retry. */
-  public final Counter dropped;
+  public final Counter dropped = counter("dropped");
 
   /** Hellos answered by a challenge. */
-  public final Counter challenges;
+  public final Counter challenges = counter("challenges");
 
   /** Datagrams or lines that could not be parsed. */
-  public final Counter malformed;
+  public final Counter malformed = counter("malformed");
 
   /** Datagrams or lines that are too long. */
-  public final Counter oversized;
+  public final Counter oversized = counter("oversized");
 
   /** Datagrams with an invalid MAC. They are never acknowledged. */
-  public final Counter badMac;
+  public final Counter badMac = counter("bad_mac");
 
   /** Datagrams that no cached ticket verified. The node asked for the ticket. */
-  public final Counter ticketRequests;
+  public final Counter ticketRequests = counter("ticket_requests");
 
   /** Beats under a key that is not from the first secret. */
-  public final Counter oldKey;
+  public final Counter oldKey = counter("old_key");
 
   /** Authenticated beats for unknown sessions. */
-  public final Counter unknownSession;
+  public final Counter unknownSession = counter("unknown_session");
 
   /** Replies that failed to send or were dropped because the send buffer was full. */
-  public final Counter unsent;
+  public final Counter unsent = counter("unsent");
 
   /** Datagrams left unacknowledged because this node did not know their owner. */
-  public final Counter unroutable;
+  public final Counter unroutable = counter("unroutable");
 
   private final String transport;
-  private final Counter denied;
-  private final Counter errors;
+  private final Counter denied = counter("denied");
+  private final Counter errors = counter("errors");
   private final RateLimitedLog refusals = new RateLimitedLog(LOG);
   private final AtomicInteger defects = new AtomicInteger();
 
   /** Connections accepted. */
-  public final Counter connectionsOpened;
+  public final Counter connectionsOpened = counter("connections_opened");
 
   /** Connections ended, for whatever reason. */
-  public final Counter connectionsClosed;
+  public final Counter connectionsClosed = counter("connections_closed");
 
   /** Connections rejected because of the connection limit. */
-  public final Counter connectionsRefused;
+  public final Counter connectionsRefused = counter("connections_refused");
 
   /** Connections that the ingress closed for too many errors, silence or unread replies. */
-  public final Counter connectionsExpelled;
+  public final Counter connectionsExpelled = counter("connections_expelled");
 
   /** Failures that clients or their agents reported. */
-  public final Counter gone;
+  public final Counter gone = counter("gone");
 
   /** Registers the counters. The transport becomes a label, so it must have few distinct values. */
   public IngressCounters(MeterRegistry meters, String transport) {
+    super(meters, "phial_ingress_", "transport", transport);
     this.transport = transport;
-    beats = counter(meters, "beats", transport);
-    coalesced = counter(meters, "coalesced", transport);
-    throttled = throttled(meters, transport);
-    goodbyes = counter(meters, "goodbyes", transport);
-    gone = counter(meters, "gone", transport);
-    registrations = counter(meters, "registrations", transport);
-    refused = counter(meters, "refused", transport);
-    denied = counter(meters, "denied", transport);
-    dropped = counter(meters, "dropped", transport);
-    challenges = counter(meters, "challenges", transport);
-    malformed = counter(meters, "malformed", transport);
-    oversized = counter(meters, "oversized", transport);
-    badMac = counter(meters, "bad_mac", transport);
-    ticketRequests = counter(meters, "ticket_requests", transport);
-    oldKey = counter(meters, "old_key", transport);
-    unknownSession = counter(meters, "unknown_session", transport);
-    unsent = counter(meters, "unsent", transport);
-    unroutable = counter(meters, "unroutable", transport);
-    errors = counter(meters, "errors", transport);
-    connectionsOpened = counter(meters, "connections_opened", transport);
-    connectionsClosed = counter(meters, "connections_closed", transport);
-    connectionsRefused = counter(meters, "connections_refused", transport);
-    connectionsExpelled = counter(meters, "connections_expelled", transport);
   }
 
   /**
@@ -140,10 +119,6 @@ public final class IngressCounters {
 
   /** Returns {@link #throttled} for a port that needs no other counter of this class. */
   public static Counter throttled(MeterRegistry meters, String transport) {
-    return counter(meters, "throttled", transport);
-  }
-
-  private static Counter counter(MeterRegistry meters, String name, String transport) {
-    return meters.counter("phial_ingress_" + name, "transport", transport);
+    return meters.counter("phial_ingress_throttled", "transport", transport);
   }
 }

@@ -41,7 +41,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   // Index in the ConnectionGroup, or -1.
   int place = -1;
 
-  /** Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading. */
+  /** Wraps a channel from a {@link ConnectionIngress}. Call {@link #takeOver} to start reading. */
   protected NettyConnection(Channel channel) {
     this.context = ContextInternal.current().unwrap();
     this.channel = channel;

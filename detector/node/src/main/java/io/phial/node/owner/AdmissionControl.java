@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * store. Connections have their own bucket, since they cannot beat while they wait. Thread-safe.
  */
 public final class AdmissionControl {
+  /** Longest retry delay sent to a client. */
+  private static final int RETRY_MILLIS_MAX = 60_000;
+
   private final RegistrationRateLimit datagrams;
   private final RegistrationRateLimit connections;
   private final LongAdder refused = new LongAdder();
@@ -25,10 +28,7 @@ public final class AdmissionControl {
   private static RegistrationRateLimit admission(int perSecondMax, NodeConfig.Clients limits) {
     return new RegistrationRateLimit(
         new RegistrationRateLimit.Limits(
-            perSecondMax,
-            limits.tenantPerSecondMax(),
-            limits.tenantsMax(),
-            (int) limits.retryAfterMax().toMillis()),
+            perSecondMax, limits.tenantPerSecondMax(), limits.tenantsMax(), RETRY_MILLIS_MAX),
         System.nanoTime());
   }
 

@@ -20,15 +20,16 @@ final class ShardGauges {
   private static final Logger LOG = LoggerFactory.getLogger(ShardGauges.class);
   private static final Verdict[] VERDICTS = Verdict.values();
 
-  private volatile int sizeSeen;
-  private volatile boolean isStoreAwaySeen;
-  private volatile boolean hasJobsSeen;
+  // Any thread may read these. They are updated at each tick.
+  volatile int sizeSeen;
+  volatile boolean isStoreAwaySeen;
+  volatile boolean hasJobsSeen;
 
-  private volatile int loadStepsSeen;
-  private volatile double busySeen;
-
-  private volatile BeatStatistics statisticsSeen = BeatStatistics.NONE;
-  private volatile double beatsPerSecondSeen;
+  // These are updated every second.
+  volatile int loadStepsSeen;
+  volatile double busySeen;
+  volatile BeatStatistics statisticsSeen = BeatStatistics.NONE;
+  volatile double beatsPerSecondSeen;
 
   private final Map<Verdict, AtomicInteger> countsSeen = new EnumMap<>(Verdict.class);
   private final Map<ToLongFunction<Owner>, AtomicLong> copies = new HashMap<>();
@@ -50,31 +51,6 @@ final class ShardGauges {
     return Objects.requireNonNull(countsSeen.get(verdict));
   }
 
-  /** Beats and mistakes, updated every second. Thread-safe. */
-  BeatStatistics statisticsSeen() {
-    return statisticsSeen;
-  }
-
-  /** Beats accepted in the last second. Thread-safe. */
-  double beatsPerSecondSeen() {
-    return beatsPerSecondSeen;
-  }
-
-  /** Number of clients at the last tick. Thread-safe. */
-  int sizeSeen() {
-    return sizeSeen;
-  }
-
-  /** Overload level of this event loop. Thread-safe. */
-  int loadStepsSeen() {
-    return loadStepsSeen;
-  }
-
-  /** Fraction of the last second that this event loop was busy. Thread-safe. */
-  double busySeen() {
-    return busySeen;
-  }
-
   /** Makes the shard lengthen client intervals under overload. Call before the start. */
   void watchLoad(double busyMax) {
     load = new EventLoopLoad(busyMax);
@@ -84,16 +60,6 @@ final class ShardGauges {
     if (load != null) {
       load.late(lateNanos);
     }
-  }
-
-  /** Whether statements were confirmed without the store, as of the last tick. Thread-safe. */
-  boolean isStoreAwaySeen() {
-    return isStoreAwaySeen;
-  }
-
-  /** Whether the shard had a job at the last tick. Thread-safe. */
-  boolean hasJobsSeen() {
-    return hasJobsSeen;
   }
 
   /** Returns a copy of a count, which every tick updates. Call before the start. */

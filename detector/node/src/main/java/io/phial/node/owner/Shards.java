@@ -102,7 +102,7 @@ public final class Shards {
 
   /** Returns whether statements are confirmed without the store. Thread-safe. */
   public boolean isStoreAway() {
-    return shards.stream().anyMatch(shard -> shard.gauges().isStoreAwaySeen());
+    return shards.stream().anyMatch(shard -> shard.gauges().isStoreAwaySeen);
   }
 
   /** Returns whether a DEAD job was dropped early within the last day. Thread-safe. */
@@ -140,7 +140,7 @@ public final class Shards {
 
   /** Number of clients as of each shard's last tick. Thread-safe. */
   int size() {
-    return shards.stream().mapToInt(s -> s.gauges().sizeSeen()).sum();
+    return shards.stream().mapToInt(s -> s.gauges().sizeSeen).sum();
   }
 
   /** Number of clients with this verdict as of each shard's last tick. Thread-safe. */
@@ -150,13 +150,13 @@ public final class Shards {
 
   /** Beats accepted in the last second, rounded to whole beats. Thread-safe. */
   public double beatsPerSecond() {
-    return Math.rint(shards.stream().mapToDouble(s -> s.gauges().beatsPerSecondSeen()).sum());
+    return Math.rint(shards.stream().mapToDouble(s -> s.gauges().beatsPerSecondSeen).sum());
   }
 
   /** Beats and mistakes, up to a second old. Thread-safe. */
   public BeatStatistics statistics() {
     return shards.stream()
-        .map(s -> s.gauges().statisticsSeen())
+        .map(s -> s.gauges().statisticsSeen)
         .reduce(BeatStatistics.NONE, BeatStatistics::plus);
   }
 
@@ -196,12 +196,12 @@ public final class Shards {
     Gauge.builder(
             "phial.load.steps",
             this,
-            c -> c.shards.stream().mapToInt(s -> s.gauges().loadStepsSeen()).max().orElse(0))
+            c -> c.shards.stream().mapToInt(s -> s.gauges().loadStepsSeen).max().orElse(0))
         .register(meters);
     Gauge.builder(
             "phial.load.busy",
             this,
-            c -> c.shards.stream().mapToDouble(s -> s.gauges().busySeen()).max().orElse(0))
+            c -> c.shards.stream().mapToDouble(s -> s.gauges().busySeen).max().orElse(0))
         .register(meters);
     sum("phial.reports.unapplied", Owner::dropped).register(meters);
     sum("phial.traces.evicted", own -> own.shard().traces().evicted()).register(meters);

@@ -135,7 +135,7 @@ public final class WarmRestart {
   /** Returns what cannot be saved now or was lost at a recent start, one sentence each. */
   public List<String> problems() {
     // Other clients are back within seconds of a restart. A job that has died never is.
-    if (!enabled && clients.all().stream().anyMatch(shard -> shard.gauges().hasJobsSeen())) {
+    if (!enabled && clients.all().stream().anyMatch(shard -> shard.gauges().hasJobsSeen)) {
       return List.of(
           "this node watches jobs but has no node.data-dir, so a restart of all nodes forgets them");
     }

@@ -1,5 +1,7 @@
 package io.phial.node.routing;
 
+import static io.phial.core.Nanos.MILLI;
+
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.IntervalCode;
@@ -18,7 +20,6 @@ public final class PendingIntervals {
   private static final int SESSIONS_MAX = 1 << 16;
   private static final int BEATS_MAX = 4;
   private static final int SEQUENCE_MASK = 0xFFFF;
-  private static final long MILLI = 1_000_000L;
   // Delivery waits for the next beat, which can be a full interval away.
   private static final long KEEP_NANOS = 2 * IntervalCode.MILLIS_MAX * MILLI;
 

@@ -71,6 +71,10 @@ public final class Routing implements ReportSink {
   private static final long REQUEST_GAP_NANOS = 5 * MILLI;
 
   private static final long BEAT_GAP_NANOS = 10 * MILLI;
+
+  /** Deadlines of clients that were taken over are spread over this time. */
+  private static final long TAKEOVER_SPREAD_NANOS = SECOND;
+
   private static final long SWEEP_MILLIS = 5_000;
   private static final long STOP_NANOS_MAX = 2 * SECOND;
   private static final long PROBLEM_NANOS = 600 * SECOND;
@@ -149,11 +153,7 @@ public final class Routing implements ReportSink {
             System.nanoTime());
     takeover =
         new Takeover(
-            selfId,
-            shards.all().size(),
-            config.cluster().takeoverSpread().toNanos(),
-            router,
-            new TakeoverActions());
+            selfId, shards.all().size(), TAKEOVER_SPREAD_NANOS, router, new TakeoverActions());
     for (Router.Outcome outcome : Router.Outcome.values()) {
       outcomes.put(
           outcome,

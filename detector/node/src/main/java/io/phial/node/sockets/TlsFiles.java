@@ -1,6 +1,5 @@
 package io.phial.node.sockets;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.ClientProtocolSettings;
 import io.vertx.core.Future;
@@ -30,12 +29,10 @@ final class TlsFiles {
   private final ClientProtocolSettings.Sockets config;
   private final List<Function<ServerSSLOptions, Future<Boolean>>> servers =
       new CopyOnWriteArrayList<>();
-  private final Counter changed;
-  private final Counter failed;
+  private final Reloader reloader;
 
-  // Only reloads access the fields below, and reloads never overlap.
+  // Only reloads access this field, and reloads never overlap.
   private Contents used = new Contents(Buffer.buffer(), Buffer.buffer(), Buffer.buffer());
-  private String trouble = "";
 
   /** The contents of the files. */
   private record Contents(Buffer cert, Buffer key, Buffer clientCa) {}
@@ -43,12 +40,8 @@ final class TlsFiles {
   TlsFiles(Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
-    this.changed = reloads(meters, "changed");
-    this.failed = reloads(meters, "failed");
-  }
-
-  private static Counter reloads(MeterRegistry meters, String result) {
-    return Counter.builder("phial.tls.reloads").tag("result", result).register(meters);
+    String warning = "cannot reload the tls files, keeping the current certificate";
+    this.reloader = new Reloader(meters, "phial.tls.reloads", warning);
   }
 
   /** Gives a new server the files. A peer may still connect without a certificate. */
@@ -66,14 +59,8 @@ final class TlsFiles {
     boolean first = servers.isEmpty();
     servers.add(server);
     if (first) {
-      later();
+      reloader.start(vertx, config.tlsReload(), () -> read().compose(this::take));
     }
-  }
-
-  private void later() {
-    vertx.setTimer(
-        config.tlsReload().toMillis(),
-        id -> read().compose(this::take).onFailure(this::keep).onComplete(done -> later()));
   }
 
   private Future<Contents> read() {
@@ -88,19 +75,12 @@ final class TlsFiles {
   }
 
   private Future<Buffer> read(String path) {
-    return vertx
-        .fileSystem()
-        .props(path)
-        .compose(
-            props ->
-                props.size() > FILE_BYTES_MAX
-                    ? Future.failedFuture(path + " is larger than " + FILE_BYTES_MAX + " bytes")
-                    : vertx.fileSystem().readFile(path));
+    return Reloader.read(vertx, path, FILE_BYTES_MAX);
   }
 
-  private Future<Void> take(Contents next) {
+  private Future<Boolean> take(Contents next) {
     if (next.equals(used)) {
-      return Future.succeededFuture();
+      return Future.succeededFuture(false);
     }
     ServerSSLOptions renewed =
         new ServerSSLOptions()
@@ -115,24 +95,12 @@ final class TlsFiles {
     return Future.join(updates).map(done -> remember(next));
   }
 
-  private Void remember(Contents next) {
+  private boolean remember(Contents next) {
     boolean renewal = used.cert().length() > 0;
     used = next;
-    trouble = "";
     if (renewal) {
-      changed.increment();
       LOG.info("tls certificate changed file={}", config.tlsCert());
     }
-    return null;
-  }
-
-  // The message describes the problem but never includes file contents.
-  private void keep(Throwable cause) {
-    failed.increment();
-    String now = String.valueOf(cause.getMessage());
-    if (!now.equals(trouble)) {
-      trouble = now;
-      LOG.warn("cannot reload the tls files, keeping the current certificate: {}", now);
-    }
+    return renewal;
   }
 }

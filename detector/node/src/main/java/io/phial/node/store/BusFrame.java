@@ -1,5 +1,7 @@
 package io.phial.node.store;
 
+import static io.phial.core.Bounds.check;
+
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
@@ -14,10 +16,7 @@ record BusFrame(String name, Buffer body) {
   private static final Pattern NAME = Pattern.compile("[!-~]{1,64}");
 
   BusFrame {
-    if (!NAME.matcher(name).matches()) {
-      throw new IllegalArgumentException(
-          "name must be 1 to 64 printable ASCII characters, was " + name);
-    }
+    check(NAME.matcher(name).matches(), "name", "1 to 64 printable ASCII characters", name);
   }
 
   Buffer encode() {

@@ -1,5 +1,7 @@
 package io.phial.node.store;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -40,9 +42,7 @@ final class BusHandlers {
   }
 
   void serve(String operation, NodeBus.Handler handler) {
-    if (handlers.putIfAbsent(operation, handler) != null) {
-      throw new IllegalArgumentException("operation must be served once, was " + operation);
-    }
+    check(handlers.putIfAbsent(operation, handler) == null, "operation", "served once", operation);
   }
 
   void listen(String topic, Consumer<Buffer> listener) {

@@ -40,10 +40,8 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
     CurrentKeyRing keys = ring == null ? null : new CurrentKeyRing(ring, () -> GossipSeal.salt(id));
 
     if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
-      int recordsMax = NodeConfig.withReserve(config.clients().max());
-      SingleNodeCluster embedded =
-          new SingleNodeCluster(id, vertx, recordsMax, config.events().capacity(), meters);
-      return new ClusterBackend(embedded, embedded, keys);
+      var embedded = new SingleNodeCluster(id, vertx, config.events().capacity(), meters);
+      return new ClusterBackend(embedded, embedded.bus(), keys);
     }
     HazelcastCluster hazelcast =
         new HazelcastCluster(
@@ -53,7 +51,7 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
             vertx,
             keys,
             meters);
-    return new ClusterBackend(hazelcast, hazelcast, keys);
+    return new ClusterBackend(hazelcast, hazelcast.bus(), keys);
   }
 
   /** Derives a member's gossip address. The port offset is the same on all nodes. */

@@ -53,6 +53,10 @@ public final class ClusterException extends RuntimeException {
     return new ClusterException(Reason.AWAY, what + ": the shared store is unavailable");
   }
 
+  static ClusterException unknown(String nodeId) {
+    return new ClusterException(Reason.UNKNOWN, "node " + nodeId + " is not known");
+  }
+
   static ClusterException timeout(String what, long millis) {
     return new ClusterException(
         Reason.TIMEOUT,

@@ -112,7 +112,7 @@ final class HazelcastBus {
   private static ClusterException explain(String nodeId, Duration timeout, Throwable failure) {
     ReplyFailure type = failure instanceof ReplyException reply ? reply.failureType() : null;
     if (type == ReplyFailure.NO_HANDLERS) {
-      return new ClusterException(Reason.UNKNOWN, "node " + nodeId + " is not known");
+      return ClusterException.unknown(nodeId);
     }
     return type == ReplyFailure.TIMEOUT
         ? ClusterException.timeout("request to " + nodeId, timeout.toMillis())

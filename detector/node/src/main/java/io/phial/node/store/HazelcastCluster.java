@@ -12,9 +12,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Future;
-import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.BitSet;
@@ -26,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * and body sizes are bounded, and every operation has a timeout. Excess work fails immediately with
  * {@link Reason#REFUSED}, or is dropped and counted if it has no future.
  */
-public final class HazelcastCluster implements ClusterStore, NodeBus {
+public final class HazelcastCluster implements ClusterStore {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
   private static final long PROBE_MILLIS = 1_500;
   private static final long USABLE_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -77,7 +74,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private final DeadRecordQuota retired;
   private final RecordWriter writer;
   private final RecordReader reader;
-  private final BusRequests requests;
+  private final NodeBus bus;
   private final ViewChangeNotifier hints;
   private final HazelcastInvoker operations;
   private final StoreProbe probe;
@@ -116,16 +113,15 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     this.retired = new DeadRecordQuota(RETIRED_MAX, options.deadRetention(), meters);
     this.writer = new RecordWriter(queue, options, seal, meters, this::clients, threads);
     this.reader = new RecordReader(queue, options, meters, threads);
-    this.requests =
-        new BusRequests(options.nodeId(), handlers, meters, threads.worker(), () -> link);
+    this.bus = new ClusterBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
     this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
     this.probe =
         new StoreProbe(
             operations, this::joined, threads.scan(), () -> renewed("bus registration lost"));
     this.renewal = new ValueResealer(seal, options, meters, threads, this::joined);
-    meters.gauge("phial_cluster_record_queue", queue::size);
-    meters.gauge("phial_cluster_members", this::members);
-    meters.gauge("phial_cluster_usable", () -> isUsable() ? 1 : 0);
+    meters.gauge("record_queue", queue::size);
+    meters.gauge("members", this::members);
+    meters.gauge("usable", () -> isUsable() ? 1 : 0);
   }
 
   @Override
@@ -395,10 +391,6 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
   }
 
-  private void renewed(String reason) {
-    var unused = renew(reason);
-  }
-
   @Override
   public synchronized Future<Void> stop() {
     if (state == State.STOPPED) {
@@ -439,25 +431,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return state == State.JOINED && joined != null && joined.isRunning() ? joined : null;
   }
 
-  @Override
-  public void serve(String operation, Handler handler) {
-    handlers.serve(operation, handler);
-  }
-
-  @Override
-  public void listen(String topic, Consumer<Buffer> listener) {
-    handlers.listen(topic, listener);
-  }
-
-  @Override
-  public Future<Buffer> request(String nodeId, String operation, Buffer body, Duration timeout) {
-    return requests.request(nodeId, operation, body, timeout);
-  }
-
-  /** Delivers locally, and to other nodes while joined. Drops oversized bodies. */
-  @Override
-  public void publish(String topic, Buffer body) {
-    requests.publish(topic, body);
+  /** Returns the bus, which survives a rejoin. */
+  NodeBus bus() {
+    return bus;
   }
 
   /** Returns the current session's instance, for tests. */
@@ -487,5 +463,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private @Nullable IMap<String, byte[]> clients() {
     HazelcastSession joined = link;
     return joined == null || !joined.isRunning() ? null : joined.clients();
+  }
+
+  private void renewed(String reason) {
+    var unused = renew(reason);
   }
 }

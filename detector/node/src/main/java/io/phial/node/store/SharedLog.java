@@ -1,5 +1,7 @@
 package io.phial.node.store;
 
+import static io.phial.core.Bounds.check;
+
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -76,15 +78,10 @@ public interface SharedLog {
    * @throws IllegalArgumentException when there are too many entries or one is too long
    */
   static void checkEntries(List<byte[]> entries) {
-    if (entries.size() > PAGE_MAX) {
-      throw new IllegalArgumentException(
-          "entries must be at most " + PAGE_MAX + ", was " + entries.size());
-    }
+    check(entries.size() <= PAGE_MAX, "entries", "at most " + PAGE_MAX, entries.size());
     for (byte[] entry : entries) {
-      if (entry.length > ENTRY_BYTES_MAX) {
-        throw new IllegalArgumentException(
-            "entry must be at most " + ENTRY_BYTES_MAX + " bytes, was " + entry.length);
-      }
+      int bytes = entry.length;
+      check(bytes <= ENTRY_BYTES_MAX, "entry", "at most " + ENTRY_BYTES_MAX + " bytes", bytes);
     }
   }
 
@@ -94,14 +91,8 @@ public interface SharedLog {
    * @throws IllegalArgumentException when name or mark are out of bounds
    */
   static void checkMark(String name, byte[] mark) {
-    if (name.isEmpty() || name.length() > 128 || mark.length > MARK_BYTES_MAX) {
-      throw new IllegalArgumentException(
-          "mark must have a name of 1 to 128 characters and at most "
-              + MARK_BYTES_MAX
-              + " bytes, was name="
-              + name.length()
-              + " bytes="
-              + mark.length);
-    }
+    check(!name.isEmpty() && name.length() <= 128, "name", "1 to 128 characters", name.length());
+    check(
+        mark.length <= MARK_BYTES_MAX, "mark", "at most " + MARK_BYTES_MAX + " bytes", mark.length);
   }
 }

@@ -7,34 +7,28 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Future;
-import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The in-memory store and bus of a single node. Uses no Hazelcast, threads or ports.
  *
- * <p>Above {@code recordsMax} records, an arbitrary one is dropped and counted. Scans hold the lock
- * and run on the caller's thread; 100,000 records take about 10 ms.
+ * <p>No other node can take over, so the shards alone hold the clients. The store holds only the
+ * records that a warm restart hands to them. Scans hold the lock and run on the caller's thread.
  */
-public final class SingleNodeCluster implements ClusterStore, NodeBus {
-  private final String nodeId;
-  private final int recordsMax;
+public final class SingleNodeCluster implements ClusterStore {
   private final ClusterMeters meters;
-  private final BusHandlers handlers;
+  private final NodeBus bus;
   private final ViewChangeNotifier hints;
-  private final CompactRecordMap records = new CompactRecordMap(Slots.COUNT);
+  private final Map<String, byte[]> records = new HashMap<>();
   private final InMemoryLog log;
   private @Nullable View view;
   private volatile boolean running;
@@ -44,26 +38,17 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
    *
    * @param nodeId this node's id
    * @param vertx the node's Vert.x; handlers, listeners and hints run on a context of it
-   * @param recordsMax records kept
    * @param eventsMax entries of the event log kept
    * @param registry where the {@code phial_cluster_} meters go
    */
-  public SingleNodeCluster(
-      String nodeId, Vertx vertx, int recordsMax, int eventsMax, MeterRegistry registry) {
-    if (eventsMax < 1) {
-      throw new IllegalArgumentException("eventsMax must be at least 1, was " + eventsMax);
-    }
-    if (recordsMax < 1) {
-      throw new IllegalArgumentException("recordsMax must be at least 1, was " + recordsMax);
-    }
-    this.nodeId = nodeId;
-    this.recordsMax = recordsMax;
+  public SingleNodeCluster(String nodeId, Vertx vertx, int eventsMax, MeterRegistry registry) {
     this.log = new InMemoryLog(eventsMax);
     this.meters = new ClusterMeters(registry);
-    this.handlers = new BusHandlers(vertx);
+    BusHandlers handlers = new BusHandlers(vertx);
+    this.bus = new ClusterBus(nodeId, handlers, meters, Runnable::run, null);
     this.hints = new ViewChangeNotifier(handlers);
-    meters.gauge("phial_cluster_members", this::members);
-    meters.gauge("phial_cluster_usable", () -> running ? 1 : 0);
+    meters.gauge("members", this::members);
+    meters.gauge("usable", () -> running ? 1 : 0);
   }
 
   @Override
@@ -108,30 +93,14 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
   }
 
   @Override
-  public void putRecords(Collection<ClientRecord> changed) {
-    synchronized (this) {
-      for (ClientRecord record : changed) {
-        put(record);
-      }
-    }
+  public synchronized void putRecords(Collection<ClientRecord> changed) {
+    changed.forEach(record -> records.put(record.spec().id(), ClientRecordCodec.encode(record)));
     meters.recordsWritten.increment(changed.size());
   }
 
-  private void put(ClientRecord record) {
-    String id = record.spec().id();
-    int slot = Slots.slotOf(id);
-    if (records.size() >= recordsMax && records.get(slot, id) == null) {
-      records.removeAny();
-      meters.recordsDropped.increment();
-    }
-    records.put(slot, id, ClientRecordCodec.encode(record));
-  }
-
   @Override
-  public void retireRecords(Collection<ClientRecord> over) {
-    synchronized (this) {
-      over.forEach(record -> records.remove(Slots.slotOf(record.spec().id()), record.spec().id()));
-    }
+  public synchronized void retireRecords(Collection<ClientRecord> over) {
+    over.forEach(record -> records.remove(record.spec().id()));
     meters.recordsWritten.increment(over.size());
   }
 
@@ -156,11 +125,10 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
   }
 
   private List<ClientRecord> find(BitSet slots) {
-    List<ClientRecord> found = new ArrayList<>();
-    slots.stream()
-        .forEach(
-            slot -> records.forEach(slot, bytes -> found.add(SharedValueDecoder.decode(bytes))));
-    return found;
+    return records.entrySet().stream()
+        .filter(entry -> slots.get(Slots.slotOf(entry.getKey())))
+        .map(entry -> SharedValueDecoder.decode(entry.getValue()))
+        .toList();
   }
 
   @Override
@@ -242,39 +210,8 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
     return running;
   }
 
-  @Override
-  public void serve(String operation, Handler handler) {
-    handlers.serve(operation, handler);
-  }
-
-  @Override
-  public void listen(String topic, Consumer<Buffer> listener) {
-    handlers.listen(topic, listener);
-  }
-
-  @Override
-  public Future<Buffer> request(String target, String operation, Buffer body, Duration timeout) {
-    if (!target.equals(nodeId)) {
-      return Future.failedFuture(
-          new ClusterException(Reason.UNKNOWN, "node " + target + " is not known"));
-    }
-    CompletableFuture<Buffer> answer =
-        handlers
-            .bounded(body)
-            .compose(b -> handlers.answer(new BusFrame(operation, b.copy())))
-            .toCompletionStage()
-            .toCompletableFuture();
-    Executor here = Runnable::run;
-    return FutureAdapters.toCaller(
-        FutureAdapters.within(operation + " of " + target, timeout, answer, here));
-  }
-
-  @Override
-  public void publish(String topic, Buffer body) {
-    if (body.length() > BusHandlers.BODY_BYTES_MAX) {
-      meters.publicationsDropped.increment();
-    } else {
-      handlers.hear(new BusFrame(topic, body.copy()));
-    }
+  /** Returns the bus, which reaches only this node. */
+  NodeBus bus() {
+    return bus;
   }
 }

@@ -52,7 +52,7 @@ final class ValueResealer {
     this.threads = threads;
     this.timeoutMillis = options.operationTimeout().toMillis();
     this.joined = joined;
-    meters.gauge("phial_cluster_values_old_key", this::left);
+    meters.gauge("values_old_key", this::left);
   }
 
   void start() {

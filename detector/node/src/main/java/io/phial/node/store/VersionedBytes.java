@@ -1,5 +1,7 @@
 package io.phial.node.store;
 
+import static io.phial.core.Bounds.check;
+
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -26,9 +28,7 @@ final class VersionedBytes {
    * @throws IllegalArgumentException when the bytes are too short
    */
   static byte[] value(byte[] packed) {
-    if (packed.length < Long.BYTES) {
-      throw new IllegalArgumentException("packed length must be at least 8, was " + packed.length);
-    }
+    check(packed.length >= Long.BYTES, "packed length", "at least 8", packed.length);
     return Arrays.copyOfRange(packed, Long.BYTES, packed.length);
   }
 }

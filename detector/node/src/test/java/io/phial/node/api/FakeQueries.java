@@ -46,7 +46,9 @@ final class FakeQueries implements NodeQueries {
                 "beat 0.25 s ago",
                 "declared by the client"),
             "n1",
-            42));
+            42,
+            List.of(),
+            ""));
     return this;
   }
 

@@ -46,7 +46,13 @@ class OverloadTest {
   private final IngressCounters counters = new IngressCounters(new SimpleMeterRegistry(), "tcp");
   private final CompletableFuture<BooleanSupplier> isCheckAwaited = new CompletableFuture<>();
   private final ConnectionGuard guard =
-      new ConnectionGuard(vertx, new Endless(), 1_000, 1, counters);
+      new ConnectionGuard(
+          vertx,
+          new Endless(),
+          1_000,
+          1,
+          counters.connectionsExpelled,
+          SubjectAllowances.ofClients(counters.throttled));
   private final List<String> handled = new CopyOnWriteArrayList<>();
   private final List<Socket> sockets = new ArrayList<>();
   private final AtomicInteger open = new AtomicInteger();

@@ -32,7 +32,7 @@ final class ClusterChild {
     Vertx vertx = Vertx.vertx();
     HazelcastCluster cluster =
         ClusterFixture.hazelcast(args[0], args[1], Integer.parseInt(args[2]), ports, vertx);
-    cluster.serve("echo", Future::succeededFuture);
+    cluster.bus().serve("echo", Future::succeededFuture);
     answer(cluster, "start");
     BufferedReader input =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -69,7 +69,7 @@ final class ClusterChild {
       }
       default -> {
         Buffer body = Buffer.buffer("from " + line);
-        return "" + await(cluster.request(line, "echo", body, Duration.ofSeconds(10)));
+        return "" + await(cluster.bus().request(line, "echo", body, Duration.ofSeconds(10)));
       }
     }
     return "ok " + (System.nanoTime() - begun) / 1_000_000;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 /** The contract for every store and bus. All cases share one running instance. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
-abstract class ClusterContract<C extends ClusterStore & NodeBus> {
+abstract class ClusterContract<C extends ClusterStore> {
   static final String SELF = "n1";
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -42,6 +42,7 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   private final List<String> heard = new CopyOnWriteArrayList<>();
   private Vertx vertx;
   private C cluster;
+  private NodeBus bus;
 
   /** Returns the capacity of the event log. */
   abstract int eventsMax();
@@ -49,22 +50,25 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   /** Creates an unstarted instance with the id {@link #SELF}. */
   abstract C create(Vertx vertx) throws Exception;
 
+  abstract NodeBus busOf(C cluster);
+
   @BeforeAll
   void start() throws Exception {
     ClusterFixture.quiet();
     vertx = Vertx.vertx();
     cluster = create(vertx);
+    bus = busOf(cluster);
     cluster.onViewHint(hints::incrementAndGet);
-    cluster.serve("echo", Future::succeededFuture);
-    cluster.serve("fail", body -> Future.failedFuture("no such client"));
-    cluster.serve(
+    bus.serve("echo", Future::succeededFuture);
+    bus.serve("fail", body -> Future.failedFuture("no such client"));
+    bus.serve(
         "throw",
         body -> {
           throw new IllegalStateException("a bug");
         });
-    cluster.serve("never", body -> Promise.<Buffer>promise().future());
-    cluster.serve("huge", body -> Future.succeededFuture(Buffer.buffer(new byte[9 << 20])));
-    cluster.listen("news", body -> heard.add(body.toString()));
+    bus.serve("never", body -> Promise.<Buffer>promise().future());
+    bus.serve("huge", body -> Future.succeededFuture(Buffer.buffer(new byte[9 << 20])));
+    bus.listen("news", body -> heard.add(body.toString()));
     assertThat(cluster.isUsable()).isFalse();
     assertAway();
     await(cluster.start());
@@ -273,7 +277,7 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   @Test
   void shouldEndARequestByItsTimeout() {
     Duration timeout = Duration.ofMillis(200);
-    assertReason(Reason.TIMEOUT, cluster.request(SELF, "never", Buffer.buffer(), timeout));
+    assertReason(Reason.TIMEOUT, bus.request(SELF, "never", Buffer.buffer(), timeout));
   }
 
   @Test
@@ -284,8 +288,8 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
 
   @Test
   void shouldPublishToItself() throws Exception {
-    cluster.publish("news", Buffer.buffer("it rains"));
-    cluster.publish("unheard-of", Buffer.buffer("nothing"));
+    bus.publish("news", Buffer.buffer("it rains"));
+    bus.publish("unheard-of", Buffer.buffer("nothing"));
     until("publication", 20, () -> heard.contains("it rains"));
     assertThat(heard).containsOnlyOnce("it rains");
   }
@@ -314,7 +318,7 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   }
 
   private Future<Buffer> ask(String nodeId, String operation, Buffer body) {
-    return cluster.request(nodeId, operation, body, SECOND.multipliedBy(10));
+    return bus.request(nodeId, operation, body, SECOND.multipliedBy(10));
   }
 
   private static void assertReason(Reason reason, Future<?> future) {

@@ -105,14 +105,15 @@ final class HazelcastClusterHangTest {
       assertThat(child.ask("n1")).isEqualTo("from n1");
       Duration patience = Duration.ofSeconds(10);
       assertThat(
-              await(nodes.get(1).request("n3", "echo", Buffer.buffer("hi"), patience)).toString())
+              await(nodes.get(1).bus().request("n3", "echo", Buffer.buffer("hi"), patience))
+                  .toString())
           .isEqualTo("hi");
     }
   }
 
   private void join(String id, String cluster, int port, List<Integer> ports) throws Exception {
     HazelcastCluster node = ClusterFixture.hazelcast(id, cluster, port, ports, vertx);
-    node.serve("echo", Future::succeededFuture);
+    node.bus().serve("echo", Future::succeededFuture);
     nodes.add(node);
     await(node.start());
   }

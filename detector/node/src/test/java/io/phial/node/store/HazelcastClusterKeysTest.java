@@ -78,8 +78,8 @@ final class HazelcastClusterKeysTest {
     HazelcastCluster node =
         ClusterFixture.hazelcast(
             id, "keys-" + ports.get(0), ports.get(nodes.size()), ports, vertx, own, registry);
-    node.serve("echo", Future::succeededFuture);
-    node.listen("news", body -> heard.add(id + " " + body));
+    node.bus().serve("echo", Future::succeededFuture);
+    node.bus().listen("news", body -> heard.add(id + " " + body));
     nodes.add(node);
     meters.add(registry);
     await(node.start());
@@ -98,7 +98,7 @@ final class HazelcastClusterKeysTest {
   }
 
   private static Buffer ask(HazelcastCluster asker, String node) throws Exception {
-    return await(asker.request(node, "echo", Buffer.buffer("hello"), LIMIT));
+    return await(asker.bus().request(node, "echo", Buffer.buffer("hello"), LIMIT));
   }
 
   @Test
@@ -128,7 +128,7 @@ final class HazelcastClusterKeysTest {
     assertThat(count(2, "phial_cluster_records_malformed")).isPositive();
     assertThatThrownBy(() -> ask(stranger, "n1")).hasMessageContaining("no answer within");
     assertThatThrownBy(() -> ask(first, "n3")).hasMessageContaining("no answer within");
-    stranger.publish("news", Buffer.buffer("lies"));
+    stranger.bus().publish("news", Buffer.buffer("lies"));
     until("dropped", 20, () -> dropped(0) == 2 && dropped(1) == 1);
     assertThat(heard).containsExactly("n3 lies");
 
@@ -155,11 +155,11 @@ final class HazelcastClusterKeysTest {
     HazelcastCluster first = start((CurrentKeyRing) null);
     HazelcastCluster second = start((CurrentKeyRing) null);
     assertThat(ask(first, "n2")).hasToString("hello");
-    assertThatThrownBy(() -> await(first.request("n2", "none", Buffer.buffer(), LIMIT)))
+    assertThatThrownBy(() -> await(first.bus().request("n2", "none", Buffer.buffer(), LIMIT)))
         .hasMessageContaining("none is not served here");
     first.putRecords(List.of(record("ours", "n1", 1)));
     until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
-    first.publish("news", Buffer.buffer("hello"));
+    first.bus().publish("news", Buffer.buffer("hello"));
     until("heard", 20, () -> heard.size() == 2);
   }
 

@@ -77,10 +77,10 @@ final class HazelcastClusterMembersTest {
     AtomicInteger hinted = new AtomicInteger();
     hints.add(hinted);
     node.onViewHint(hinted::incrementAndGet);
-    node.serve("echo", Future::succeededFuture);
-    node.serve("whoami", body -> Future.succeededFuture(Buffer.buffer(id)));
-    node.serve("fail", body -> Future.failedFuture("no such client"));
-    node.listen("news", body -> heard.add(id + " " + body));
+    node.bus().serve("echo", Future::succeededFuture);
+    node.bus().serve("whoami", body -> Future.succeededFuture(Buffer.buffer(id)));
+    node.bus().serve("fail", body -> Future.failedFuture("no such client"));
+    node.bus().listen("news", body -> heard.add(id + " " + body));
     return node;
   }
 
@@ -138,20 +138,22 @@ final class HazelcastClusterMembersTest {
   void shouldAnswerAcrossNodes() throws Exception {
     for (HazelcastCluster asker : nodes) {
       for (int i = 1; i <= 3; i++) {
-        assertThat(await(asker.request("n" + i, "whoami", Buffer.buffer(), PATIENCE)).toString())
+        assertThat(
+                await(asker.bus().request("n" + i, "whoami", Buffer.buffer(), PATIENCE)).toString())
             .isEqualTo("n" + i);
       }
     }
-    assertThatThrownBy(() -> await(nodes.get(0).request("n2", "fail", Buffer.buffer(), PATIENCE)))
+    assertThatThrownBy(
+            () -> await(nodes.get(0).bus().request("n2", "fail", Buffer.buffer(), PATIENCE)))
         .hasMessageContaining("no such client");
     Buffer large = Buffer.buffer(new byte[1 << 20]);
-    assertThat(await(nodes.get(0).request("n3", "echo", large, PATIENCE))).isEqualTo(large);
+    assertThat(await(nodes.get(0).bus().request("n3", "echo", large, PATIENCE))).isEqualTo(large);
   }
 
   @Test
   @Order(4)
   void shouldPublishToEveryNodeOnce() throws Exception {
-    nodes.get(2).publish("news", Buffer.buffer("hello"));
+    nodes.get(2).bus().publish("news", Buffer.buffer("hello"));
     until("publication", 20, () -> heard.size() >= 3);
     assertThat(heard).containsExactlyInAnyOrder("n1 hello", "n2 hello", "n3 hello");
   }
@@ -230,9 +232,11 @@ final class HazelcastClusterMembersTest {
     await(nodes.remove(2).stop());
     settled(2);
     assertThat(await(nodes.get(0).readRecords(allSlots()))).hasSize(10_000);
-    assertThatThrownBy(() -> await(nodes.get(0).request("n3", "whoami", Buffer.buffer(), PATIENCE)))
+    assertThatThrownBy(
+            () -> await(nodes.get(0).bus().request("n3", "whoami", Buffer.buffer(), PATIENCE)))
         .hasMessageContaining("n3 is not known");
-    assertThat(await(nodes.get(0).request("n2", "whoami", Buffer.buffer(), PATIENCE)).toString())
+    assertThat(
+            await(nodes.get(0).bus().request("n2", "whoami", Buffer.buffer(), PATIENCE)).toString())
         .isEqualTo("n2");
   }
 
@@ -245,7 +249,8 @@ final class HazelcastClusterMembersTest {
     until("joined again", 60, () -> nodes.get(1).isUsable() && nodes.get(1).hazelcast() != gone);
     settled(2);
     assertThat(await(nodes.get(1).readRecords(allSlots()))).hasSize(10_000);
-    assertThat(await(nodes.get(0).request("n2", "whoami", Buffer.buffer(), PATIENCE)).toString())
+    assertThat(
+            await(nodes.get(0).bus().request("n2", "whoami", Buffer.buffer(), PATIENCE)).toString())
         .isEqualTo("n2");
   }
 
@@ -334,6 +339,6 @@ final class HazelcastClusterMembersTest {
 
   private static String whoami(HazelcastCluster asker, String nodeId) throws Exception {
     Duration second = Duration.ofSeconds(1);
-    return await(asker.request(nodeId, "whoami", Buffer.buffer(), second)).toString();
+    return await(asker.bus().request(nodeId, "whoami", Buffer.buffer(), second)).toString();
   }
 }

@@ -37,4 +37,9 @@ final class HazelcastClusterTest extends ClusterContract<HazelcastCluster> {
     }
     super.stop();
   }
+
+  @Override
+  NodeBus busOf(HazelcastCluster cluster) {
+    return cluster.bus();
+  }
 }

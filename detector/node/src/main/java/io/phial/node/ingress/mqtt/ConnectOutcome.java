@@ -1,5 +1,7 @@
 package io.phial.node.ingress.mqtt;
 
+import static io.phial.core.Nanos.SECOND;
+
 import io.netty.handler.codec.mqtt.MqttConnectMessage;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
 import io.netty.handler.codec.mqtt.MqttConnectVariableHeader;
@@ -37,7 +39,6 @@ record ConnectOutcome(
     String id, boolean isObserver, SessionParameters terms, String zone, long graceNanos) {
 
   private static final int VERSION_5 = 5;
-  private static final long SECOND = 1_000_000_000L;
   private static final String PROPERTY_PREFIX = "phial-";
   private static final String OBSERVER = "observer-";
   private static final Pattern ASSIGNED = Pattern.compile(OBSERVER + "[0-9a-f]{16}");

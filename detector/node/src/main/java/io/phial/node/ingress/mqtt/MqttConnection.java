@@ -42,7 +42,7 @@ final class MqttConnection extends AnsweringConnection {
   private static final int CODE_QUOTA = 0x97;
   private static final int CODE_PAYLOAD_INVALID = 0x99;
 
-  private final SharedIngressState shared;
+  private final MqttIngress ingress;
   // Both are set by CONNECT.
   private String clientId = "";
   private @Nullable SessionParameters terms;
@@ -62,9 +62,9 @@ final class MqttConnection extends AnsweringConnection {
   private boolean silent;
   private boolean ended;
 
-  MqttConnection(Channel channel, SharedIngressState shared, long nowNanos) {
+  MqttConnection(Channel channel, MqttIngress ingress, long nowNanos) {
     super(channel);
-    this.shared = shared;
+    this.ingress = ingress;
     this.heardNanos = nowNanos;
 
     this.dueNanos = nowNanos + STRANGER_NANOS;
@@ -99,7 +99,7 @@ final class MqttConnection extends AnsweringConnection {
     }
     // A CONNECT switches the codec's version, so keep it away from the codecs of connected clients.
     SessionParameters agreed = PacketCodec.isConnect(bytes) ? null : terms;
-    MqttMessage packet = shared.codec(agreed).read(bytes);
+    MqttMessage packet = ingress.codec(agreed).read(bytes);
     if (packet == null) {
       return false;
     }
@@ -152,7 +152,7 @@ final class MqttConnection extends AnsweringConnection {
       return;
     }
     String id = connect.payload().clientIdentifier();
-    Denial denial = admit(shared.guard(), ConnectOutcome.isObserverId(id) ? null : id);
+    Denial denial = admit(ingress.guard(), ConnectOutcome.isObserverId(id) ? null : id);
     if (denial != null) {
       counters().denied(id, address(), denial);
       send(ConnectOutcome.denial(denial, connect));
@@ -160,7 +160,8 @@ final class MqttConnection extends AnsweringConnection {
       return;
     }
     ConnectOutcome.Outcome outcome =
-        ConnectOutcome.of(connect, shared.options(), shared.profiles(), shared.leavingFor(isSsl()));
+        ConnectOutcome.of(
+            connect, ingress.options(), ingress.profiles(), ingress.leavingFor(isSsl()));
     ConnectOutcome accepted = outcome.negotiation();
     if (accepted == null) {
       String problem = ClientIds.problem(id);
@@ -172,9 +173,9 @@ final class MqttConnection extends AnsweringConnection {
       close();
       return;
     }
-    terms = shared.terms(accepted.terms());
+    terms = ingress.terms(accepted.terms());
     if (!accepted.isObserver()) {
-      if (!declare(shared.sink(), shared.profiles(), accepted.spec())) {
+      if (!declare(ingress.sink(), ingress.profiles(), accepted.spec())) {
         return;
       }
       Refused known = refusal;
@@ -188,12 +189,13 @@ final class MqttConnection extends AnsweringConnection {
     }
     clientId = accepted.id();
 
-    suit(shared.sockets(), shared.profiles().longestIntervalNanos(accepted.spec()));
+    suit(ingress.sockets(), ingress.profiles().longestIntervalNanos(accepted.spec()));
     isPunctual = terms.patienceSeconds() == terms.keepAliveSeconds();
     dueNanos = heardNanos + terms.limitNanos();
     isAccepted = !isHolding();
     MqttMessage connAck = OutgoingPackets.connAck(outcome.code(), outcome.properties());
-    var unused = written(shared.codec(terms).write(connAck)).addListener(sent -> isAccepted = true);
+    var unused =
+        written(ingress.codec(terms).write(connAck)).addListener(sent -> isAccepted = true);
   }
 
   private void takeOfClient(MqttMessage packet, long idleNanos) {
@@ -267,13 +269,13 @@ final class MqttConnection extends AnsweringConnection {
       beat(NO_PAYLOAD);
       return CODE_NOT_AUTHORIZED;
     }
-    if (bytes > shared.options().payloadBytesMax()) {
+    if (bytes > ingress.options().payloadBytesMax()) {
       counters().oversized.increment();
       beat(NO_PAYLOAD);
       return CODE_QUOTA;
     }
     boolean fits =
-        shared.profiles().isPayloadWithin(Objects.requireNonNull(terms).profile(), bytes);
+        ingress.profiles().isPayloadWithin(Objects.requireNonNull(terms).profile(), bytes);
     beat(fits ? ByteBufUtil.getBytes(publish.payload()) : NO_PAYLOAD);
     return 0;
   }
@@ -283,7 +285,7 @@ final class MqttConnection extends AnsweringConnection {
       int millis =
           BeatUrlParameters.silenceMillis(publish.payload().toString(StandardCharsets.US_ASCII));
       String tooLong =
-          shared.profiles().quietProblem(Objects.requireNonNull(terms).profile(), millis);
+          ingress.profiles().quietProblem(Objects.requireNonNull(terms).profile(), millis);
       if (tooLong != null) {
         throw new BeatUrlParameters.Unreadable(tooLong);
       }
@@ -302,7 +304,7 @@ final class MqttConnection extends AnsweringConnection {
     silent = false;
     if (hasClient()) {
       counters().beats.increment();
-      reportBeat(payload, heardNanos, shared.options().beatGapNanosMin());
+      reportBeat(payload, heardNanos, ingress.options().beatGapNanosMin());
     }
   }
 
@@ -356,13 +358,13 @@ final class MqttConnection extends AnsweringConnection {
 
   private void send(MqttMessage packet) {
     if (!ended) {
-      write(shared.codec(terms).write(packet));
+      write(ingress.codec(terms).write(packet));
     }
   }
 
   private void answer(MqttMessage packet) {
     if (!ended) {
-      writeAnswer(shared.codec(terms).write(packet));
+      writeAnswer(ingress.codec(terms).write(packet));
     }
   }
 
@@ -404,7 +406,7 @@ final class MqttConnection extends AnsweringConnection {
     SessionParameters known = terms;
     if (known == null) {
       dueNanos = nowNanos + STRANGER_NANOS;
-      if (nowNanos - heardNanos >= shared.sockets().handshakeNanosMax()) {
+      if (nowNanos - heardNanos >= ingress.sockets().handshakeNanosMax()) {
         counters().connectionsExpelled.increment();
         close();
       }
@@ -470,18 +472,17 @@ final class MqttConnection extends AnsweringConnection {
   /** Redirects the client without a verdict because this node is leaving. */
   void leave() {
     reportClosed(Cause.RELEASED);
-    end(Disconnect.USE_ANOTHER_SERVER, ConnectOutcome.reference(shared.leavingFor(isSsl())));
+    end(Disconnect.USE_ANOTHER_SERVER, ConnectOutcome.reference(ingress.leavingFor(isSsl())));
   }
 
   @Override
   protected IngressCounters counters() {
-    return shared.counters();
+    return ingress.counters();
   }
 
   @Override
   protected void onClosed() {
-    counters().connectionsClosed.increment();
-    shared.connections().remove(this);
+    ingress.ended(this);
     ended = true;
     ReferenceCountUtil.release(begun);
     begun = null;

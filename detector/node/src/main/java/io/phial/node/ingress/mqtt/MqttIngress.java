@@ -6,19 +6,12 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.ClientProfiles;
-import io.phial.node.ingress.ConnectionGuard;
-import io.phial.node.ingress.ConnectionTimingWheel;
-import io.phial.node.ingress.IngressCounters;
-import io.phial.node.ingress.PlainAndTlsListener;
-import io.phial.node.ingress.TimerOnDemand;
+import io.phial.node.ingress.ConnectionIngress;
 import io.phial.node.routing.ReportSink;
-import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,22 +22,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Netty's codec validates each packet and limits its size. This package handles keep-alives and
  * disconnect reasons.
  */
-public final class MqttIngress {
+public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, MqttConnection> {
   private static final long STOP_MILLIS = 500;
 
-  private final Vertx vertx;
-  private final MqttIngressOptions options;
-  private final int tlsPortWanted;
-  private final PlainAndTlsListener ports;
-  private final SharedIngressState shared;
-  private final IngressCounters counters;
-  private final ConnectionGuard guard;
+  /** The size of the session parameter cache; a power of two. */
+  private static final int KNOWN_TERMS = 64;
 
-  // The fields below are confined to the event loop.
-  private final ConnectionTimingWheel<MqttConnection> rounds =
-      new ConnectionTimingWheel<>(System.nanoTime());
-  private @Nullable Context context;
-  private final TimerOnDemand turns;
+  private final SessionParameters[] known = new SessionParameters[KNOWN_TERMS];
+  private final PacketCodec unauthenticated;
+  private final PacketCodec before5;
+  private final PacketCodec from5;
+  private @Nullable AlternativeEndpoints leavingFor;
+  private int sentAway;
 
   /**
    * Creates the ingress without opening its ports.
@@ -60,39 +49,10 @@ public final class MqttIngress {
       ReportSink sink,
       ClientProfiles profiles,
       MeterRegistry meters) {
-    this.vertx = vertx;
-    this.options = options;
-    this.tlsPortWanted = tlsPort;
-    this.counters = new IngressCounters(meters, "mqtt");
-    this.guard =
-        new ConnectionGuard(
-            vertx, authenticator, options.connectionsMax(), sockets.tlsWeight(), counters);
-    this.ports =
-        new PlainAndTlsListener(
-            vertx, sockets, options.host(), counters, guard, this::onConnection);
-    this.turns =
-        new TimerOnDemand(
-            vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
-    this.shared = new SharedIngressState(options, sockets, sink, profiles, guard, counters);
-  }
-
-  /** Opens the ports on a dedicated event loop. Call once. */
-  public Future<Void> start() {
-    Context own = DedicatedEventLoop.of(vertx);
-    context = own;
-    Promise<Void> started = Promise.promise();
-    own.runOnContext(unused -> ports.open(options.port(), tlsPortWanted).onComplete(started));
-    return started.future();
-  }
-
-  /** Returns the plain port, or 0 if it is not bound. */
-  public int port() {
-    return ports.port();
-  }
-
-  /** Returns the TLS port, or 0 if it is not bound. */
-  public int tlsPort() {
-    return ports.tlsPort();
+    super(vertx, "mqtt", options, sockets, tlsPort, authenticator, sink, profiles, meters);
+    unauthenticated = new PacketCodec(options.messageBytesMax(), false);
+    before5 = new PacketCodec(options.messageBytesMax(), false);
+    from5 = new PacketCodec(options.messageBytesMax(), true);
   }
 
   /**
@@ -101,10 +61,7 @@ public final class MqttIngress {
    * @param others the redirect targets
    */
   public void drain(AlternativeEndpoints others) {
-    Context own = context;
-    if (own != null) {
-      own.runOnContext(unused -> shared.leaving(others));
-    }
+    onLoop(() -> leavingFor = others);
   }
 
   /**
@@ -113,41 +70,54 @@ public final class MqttIngress {
    * @param others the redirect targets
    */
   public Future<Void> stop(AlternativeEndpoints others) {
-    Context own = context;
-    if (own == null) {
-      return Future.succeededFuture();
-    }
-    Promise<Void> stopped = Promise.promise();
-    own.runOnContext(unused -> close(others).onComplete(stopped));
-    return stopped.future();
+    return stop(() -> sendAway(others), STOP_MILLIS);
   }
 
-  private Future<Void> close(AlternativeEndpoints others) {
-    turns.end();
-    shared.leaving(others);
-    shared.connections().all().forEach(MqttConnection::leave);
-    return vertx
-        .timer(shared.connections().size() == 0 ? 1 : STOP_MILLIS, TimeUnit.MILLISECONDS)
-        .compose(done -> ports.close(shared.connections().all()));
+  private void sendAway(AlternativeEndpoints others) {
+    leavingFor = others;
+    connections().all().forEach(MqttConnection::leave);
   }
 
-  private void onConnection(Channel channel) {
-    if (shared.connections().size() - guard.otherUntrusted() >= options.connectionsMax()) {
-      counters.connectionsRefused.increment();
+  @Override
+  protected void onConnection(Channel channel) {
+    if (isFull()) {
+      counters().connectionsRefused.increment();
       var unused = channel.close();
       return;
     }
-    counters.connectionsOpened.increment();
-    long nowNanos = System.nanoTime();
-    MqttConnection connection = new MqttConnection(channel, shared, nowNanos);
-    shared.connections().add(connection);
-    if (guard.isOpen()) {
+    MqttConnection connection = new MqttConnection(channel, this, System.nanoTime());
+    add(connection);
+    if (guard().isOpen()) {
       connection.takeOver();
     } else {
-      connection.takeOver(new PasswordReader(shared));
+      connection.takeOver(new PasswordReader(this));
     }
-    rounds.resume(nowNanos);
-    rounds.add(connection);
-    turns.begin();
+  }
+
+  /** Returns redirect targets, rotated on each call, or null unless this node is leaving. */
+  @Nullable List<String> leavingFor(boolean isSecure) {
+    return leavingFor == null ? null : leavingFor.of(isSecure, sentAway++);
+  }
+
+  /** Returns an equal cached instance if there is one, to save memory. */
+  SessionParameters terms(SessionParameters agreed) {
+    int at = agreed.hashCode() & KNOWN_TERMS - 1;
+    if (!agreed.equals(known[at])) {
+      known[at] = agreed;
+    }
+    return known[at];
+  }
+
+  /**
+   * Returns the codec for a client.
+   *
+   * @param terms null until CONNECT is accepted. A rejection is encoded in the CONNECT's version
+   *     only if it is written immediately
+   */
+  PacketCodec codec(@Nullable SessionParameters terms) {
+    if (terms == null) {
+      return unauthenticated;
+    }
+    return terms.isV5() ? from5 : before5;
   }
 }

@@ -1,5 +1,7 @@
 package io.phial.node.ingress.mqtt;
 
+import io.phial.node.ingress.ConnectionIngress;
+
 /**
  * Limits of the MQTT ingress.
  *
@@ -19,4 +21,5 @@ public record MqttIngressOptions(
     int keepAliveSecondsMax,
     int messageBytesMax,
     int payloadBytesMax,
-    long beatGapNanosMin) {}
+    long beatGapNanosMin)
+    implements ConnectionIngress.Options {}

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class PasswordReader extends CredentialsReader {
   private final PacketCodec codec;
 
-  PasswordReader(SharedIngressState shared) {
-    super(shared.guard());
-    this.codec = shared.codec(null);
+  PasswordReader(MqttIngress ingress) {
+    super(ingress.guard());
+    this.codec = ingress.codec(null);
   }
 
   @Override

@@ -1,8 +1,10 @@
 package io.phial.node.ingress.mqtt;
 
+import static io.phial.core.Nanos.SECOND;
+
 /**
  * The negotiated parameters of a connection. Most clients have the same values and share an
- * instance ({@link SharedIngressState#terms}).
+ * instance ({@link MqttIngress#terms}).
  *
  * @param isV5 true for MQTT 5
  * @param keepAliveSeconds the negotiated keep-alive, or 0 for none
@@ -10,7 +12,6 @@ package io.phial.node.ingress.mqtt;
  * @param profile the client's profile
  */
 record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds, String profile) {
-  private static final long SECOND = 1_000_000_000L;
   private static final double PUNCTUAL = 1.25;
   private static final long UNWATCHED_NANOS = 3600 * SECOND;
 

@@ -1,5 +1,7 @@
 package io.phial.node.ingress.probe;
 
+import static io.phial.core.Nanos.MILLI;
+
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.ConnectTimeoutException;
@@ -44,7 +46,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Probes beyond the concurrency limit are skipped and counted.
  */
 public final class Prober {
-  private static final long MILLI = 1_000_000L;
   private static final long STAY_OPEN_MILLIS_MAX = 250;
   private static final int CAUSE_CHARACTERS_MAX = 100;
   private static final byte[] NOTHING = {};

@@ -430,7 +430,7 @@ final class TcpConnection extends ClientConnection
     writeAnswer();
     if (declare(ingress.sink(), ingress.profiles(), next)) {
       counters().registrations.increment();
-      ingress.identified(this);
+      ingress.removeStranger(this);
       suit(ingress.sockets(), ingress.profiles().longestIntervalNanos(next));
     }
   }

@@ -1,5 +1,7 @@
 package io.phial.node.ingress.tcp;
 
+import io.phial.node.ingress.ConnectionIngress;
+
 /**
  * Limits of the plain TCP ingress.
  *
@@ -22,4 +24,5 @@ public record TcpIngressOptions(
     long strangerMillisMax,
     int errorsMax,
     long beatGapNanosMin,
-    boolean redirects) {}
+    boolean redirects)
+    implements ConnectionIngress.Options {}

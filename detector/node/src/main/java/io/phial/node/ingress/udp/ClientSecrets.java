@@ -1,12 +1,13 @@
 package io.phial.node.ingress.udp;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Secret;
+import io.phial.node.sockets.Reloader;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -20,12 +21,10 @@ import org.slf4j.LoggerFactory;
 /** Holds the secrets of datagram clients and reloads {@code clients.secret-file}. Thread-safe. */
 public final class ClientSecrets implements Supplier<SessionMasterSecret> {
   private static final Logger LOG = LoggerFactory.getLogger(ClientSecrets.class);
-  private static final String RELOADS = "phial.clients.secret.reloads";
 
   private final String file;
   private volatile SessionMasterSecret current;
   private List<Secret> secrets;
-  private boolean failing;
 
   /** Starts with the secrets that were read with the settings. */
   public ClientSecrets(NodeConfig.Clients config) {
@@ -42,40 +41,28 @@ public final class ClientSecrets implements Supplier<SessionMasterSecret> {
   /** Polls the file, if there is one. An unusable file leaves the secrets unchanged. */
   public void watch(Vertx vertx, Duration period, MeterRegistry meters) {
     Gauge.builder("phial.clients.secrets", () -> 1 + current.others().size()).register(meters);
-    Counter changed = meters.counter(RELOADS, "result", "changed");
-    Counter failed = meters.counter(RELOADS, "result", "failed");
+    String warning = "clients.secret-file " + file + " cannot be used; keeping the current secrets";
+    Reloader reloader = new Reloader(meters, "phial.clients.secret.reloads", warning);
     if (!file.isEmpty()) {
-      poll(vertx, period, changed, failed);
+      reloader.start(vertx, period, () -> vertx.executeBlocking(this::reload, false));
     }
   }
 
-  private void poll(Vertx vertx, Duration period, Counter changed, Counter failed) {
-    vertx.setTimer(
-        period.toMillis(),
-        timer ->
-            vertx
-                .executeBlocking(() -> Secret.read(file, Secret.CLIENT_SECRETS_MAX), false)
-                .onSuccess(found -> take(found, changed, failed))
-                .onComplete(done -> poll(vertx, period, changed, failed)));
-  }
-
-  private void take(List<Secret> found, Counter changed, Counter failed) {
+  private synchronized boolean reload() throws IOException {
+    List<Secret> found = Secret.read(file, Secret.CLIENT_SECRETS_MAX);
     if (found.isEmpty()) {
-      failed.increment();
-      if (!failing) {
-        LOG.warn(
-            "clients.secret-file {} must have 1 to {} lines of 32 to 128 hexadecimal digits;"
-                + " keeping the current secrets",
-            file,
-            Secret.CLIENT_SECRETS_MAX);
-      }
-    } else if (!found.equals(secrets)) {
+      throw new IOException(
+          "it must have 1 to "
+              + Secret.CLIENT_SECRETS_MAX
+              + " lines of 32 to 128 hexadecimal digits");
+    }
+    boolean isChange = !found.equals(secrets);
+    if (isChange) {
       secrets = found;
       current = combined(found);
-      changed.increment();
       LOG.info("client secrets changed accepted={}", found.size());
     }
-    failing = found.isEmpty();
+    return isChange;
   }
 
   private static SessionMasterSecret combined(List<Secret> all) {

@@ -1,5 +1,7 @@
 package io.phial.node.ingress.udp;
 
+import static io.phial.core.Nanos.MILLI;
+
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
@@ -19,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives sessions and keys to datagram clients that register over UDP or HTTP. Thread-safe. */
 public final class SessionIssuer {
-  private static final long MILLI = 1_000_000L;
   private static final int RETRY_MILLIS = 500;
 
   private final Supplier<SessionMasterSecret> secrets;

@@ -48,14 +48,12 @@ final class UpgradeHandler extends NettyConnection {
   private static final Pattern ID = Pattern.compile("[?&]id=([^&]*)");
 
   private final WebSocketIngress ingress;
-  private final long openedNanos;
   private boolean asked;
   private int retryAfterSeconds;
 
-  UpgradeHandler(Channel channel, WebSocketIngress ingress, long nowNanos) {
+  UpgradeHandler(Channel channel, WebSocketIngress ingress) {
     super(channel);
     this.ingress = ingress;
-    this.openedNanos = nowNanos;
   }
 
   /** Installs the HTTP codecs and starts reading. */
@@ -67,12 +65,9 @@ final class UpgradeHandler extends NettyConnection {
     takeOver(new HttpServerCodec(limits), new HttpObjectAggregator(CONTENT_BYTES_MAX));
   }
 
-  long openedNanos() {
-    return openedNanos;
-  }
-
   /** Closes a connection that sent no request in time. */
   void expel() {
+    ingress.counters().connectionsExpelled.increment();
     asked = true;
     closeInOrder();
   }
@@ -264,7 +259,7 @@ final class UpgradeHandler extends NettyConnection {
 
   @Override
   protected void onClosed() {
-    ingress.ended(this);
+    ingress.removeStranger(this);
   }
 
   @Override

@@ -22,7 +22,6 @@ import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.ClientConnection;
 import io.phial.node.ingress.IngressCounters;
-import io.phial.node.sockets.ServerSocketSetup;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
@@ -72,12 +71,12 @@ final class WebSocketConnection extends ClientConnection {
 
     this.silentNanos = nowNanos;
     this.intervalNanos = claim.spec().intervalNanos();
+    staggerPings(nowNanos);
   }
 
-  void open(ServerSocketSetup sockets) {
-    staggerPings(heardNanos);
+  void open() {
     if (declare(ingress.sink(), ingress.profiles(), claim.spec())) {
-      suit(sockets, ingress.profiles().longestIntervalNanos(claim.spec()));
+      suit(ingress.sockets(), ingress.profiles().longestIntervalNanos(claim.spec()));
       counters().registrations.increment();
     }
   }
@@ -357,7 +356,7 @@ final class WebSocketConnection extends ClientConnection {
   @Override
   protected void onClosed() {
     ended = true;
-    counters().connectionsClosed.increment();
+
     ingress.ended(this);
     reportClosed(Cause.LOST);
   }

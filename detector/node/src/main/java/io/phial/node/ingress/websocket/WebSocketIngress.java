@@ -15,31 +15,18 @@ import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.ClientProfiles;
-import io.phial.node.ingress.ConnectionGroup;
-import io.phial.node.ingress.ConnectionGuard;
-import io.phial.node.ingress.ConnectionTimingWheel;
-import io.phial.node.ingress.IngressCounters;
-import io.phial.node.ingress.NettyConnection;
-import io.phial.node.ingress.PlainAndTlsListener;
-import io.phial.node.ingress.TimerOnDemand;
+import io.phial.node.ingress.ConnectionIngress;
 import io.phial.node.routing.ReportSink;
-import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The ingress uses Netty's codecs directly. A Vert.x WebSocket retains the handshake and several
  * queues, three times the memory of an idle client's other state.
  */
-public final class WebSocketIngress {
+public final class WebSocketIngress
+    extends ConnectionIngress<WebSocketIngressOptions, WebSocketConnection> {
   static final String PATH = "/v1/beat";
 
   private static final Set<String> PARAMETERS =
@@ -63,28 +51,10 @@ public final class WebSocketIngress {
   private static final long STOP_MILLIS = 500;
   private static final int STRANGERS_SPARE = 100;
 
-  private final Vertx vertx;
-  private final WebSocketIngressOptions options;
-  private final ServerSocketSetup sockets;
-  private final int tlsPortWanted;
-  private final PlainAndTlsListener ports;
-  private final ReportSink sink;
-  private final ClientProfiles profiles;
-  private final IngressCounters counters;
-  private final ConnectionGuard guard;
   private final OriginPolicy origins;
-  private final ByteBuf page;
-
-  // The fields below are confined to the event loop.
-  private final ConnectionGroup<WebSocketConnection> connections = new ConnectionGroup<>();
-  private final ConnectionTimingWheel<WebSocketConnection> rounds =
-      new ConnectionTimingWheel<>(System.nanoTime());
-  // Connections that have not upgraded yet, in arrival order.
-  private final LinkedHashSet<UpgradeHandler> unauthenticated = new LinkedHashSet<>();
+  private final ByteBuf page = examplePage();
   private int opening;
-  private @Nullable Context context;
   private boolean leaving;
-  private final TimerOnDemand turns;
 
   /**
    * Creates the ingress without opening its ports.
@@ -101,23 +71,8 @@ public final class WebSocketIngress {
       ReportSink sink,
       ClientProfiles profiles,
       MeterRegistry meters) {
-    this.vertx = vertx;
-    this.options = options;
-    this.sockets = sockets;
-    this.tlsPortWanted = tlsPort;
-    this.sink = sink;
-    this.profiles = profiles;
+    super(vertx, "websocket", options, sockets, tlsPort, authenticator, sink, profiles, meters);
     this.origins = origins;
-    this.counters = new IngressCounters(meters, "websocket");
-    this.guard =
-        new ConnectionGuard(
-            vertx, authenticator, options.connectionsMax(), sockets.tlsWeight(), counters);
-    this.ports =
-        new PlainAndTlsListener(
-            vertx, sockets, options.host(), counters, guard, this::onConnection);
-    this.page = examplePage();
-    this.turns =
-        new TimerOnDemand(vertx, ConnectionTimingWheel.TICK_MILLIS, () -> turn(System.nanoTime()));
   }
 
   private static ByteBuf examplePage() {
@@ -130,103 +85,41 @@ public final class WebSocketIngress {
     }
   }
 
-  /** Opens the ports on a dedicated event loop. Call once. */
-  public Future<Void> start() {
-    context = DedicatedEventLoop.of(vertx);
-    return DedicatedEventLoop.call(context, () -> ports.open(options.port(), tlsPortWanted));
-  }
-
-  /** Returns the plain port, or 0 if it is not bound. */
-  public int port() {
-    return ports.port();
-  }
-
-  /** Returns the TLS port, or 0 if it is not bound. */
-  public int tlsPort() {
-    return ports.tlsPort();
-  }
-
   /**
    * Redirects all clients and closes the ports. The clients are dropped without a verdict.
    *
    * @param others the redirect targets
    */
   public Future<Void> stop(AlternativeEndpoints others) {
-    return DedicatedEventLoop.callIfStarted(context, () -> close(others));
+    return stop(() -> sendAway(others), STOP_MILLIS);
   }
 
-  private Future<Void> close(AlternativeEndpoints others) {
-    turns.end();
+  private void sendAway(AlternativeEndpoints others) {
     leaving = true;
     int turn = 0;
-    for (WebSocketConnection connection : connections.all()) {
+    for (WebSocketConnection connection : connections().all()) {
       connection.leave(others, turn++);
     }
-    return vertx
-        .timer(connections.size() == 0 ? 1 : STOP_MILLIS, TimeUnit.MILLISECONDS)
-        .compose(done -> closePorts());
   }
 
-  private Future<Void> closePorts() {
-    List<NettyConnection> left = new ArrayList<>(unauthenticated);
-    left.addAll(connections.all());
-    return ports.close(left);
-  }
-
-  private boolean turn(long nowNanos) {
-    Iterator<UpgradeHandler> oldest = unauthenticated.iterator();
-    while (oldest.hasNext()) {
-      UpgradeHandler stranger = oldest.next();
-      if (nowNanos - stranger.openedNanos() < sockets.handshakeNanosMax()) {
-        break;
-      }
-      oldest.remove();
-      counters.connectionsExpelled.increment();
-      stranger.expel();
-    }
-    return rounds.turn(nowNanos) || !unauthenticated.isEmpty();
-  }
-
-  private void onConnection(Channel channel) {
-    if (unauthenticated.size() >= options.connectionsMax() + STRANGERS_SPARE) {
-      counters.connectionsRefused.increment();
+  @Override
+  protected void onConnection(Channel channel) {
+    if (strangers() >= options().connectionsMax() + STRANGERS_SPARE) {
+      counters().connectionsRefused.increment();
       var unused = channel.close();
       return;
     }
-    long nowNanos = System.nanoTime();
-    UpgradeHandler stranger = new UpgradeHandler(channel, this, nowNanos);
-    rounds.resume(nowNanos);
-    unauthenticated.add(stranger);
-    turns.begin();
+    UpgradeHandler stranger = new UpgradeHandler(channel, this);
+    addStranger(stranger, sockets().handshakeNanosMax(), stranger::expel);
     stranger.start();
-  }
-
-  WebSocketIngressOptions options() {
-    return options;
-  }
-
-  ClientProfiles profiles() {
-    return profiles;
-  }
-
-  ReportSink sink() {
-    return sink;
   }
 
   OriginPolicy origins() {
     return origins;
   }
 
-  ConnectionGuard guard() {
-    return guard;
-  }
-
-  IngressCounters counters() {
-    return counters;
-  }
-
   int messageBytesMax() {
-    return options.payloadBytesMax() + FRAME_BYTES_SPARE;
+    return options().payloadBytesMax() + FRAME_BYTES_SPARE;
   }
 
   ByteBuf page() {
@@ -234,7 +127,7 @@ public final class WebSocketIngress {
   }
 
   boolean hasRoom() {
-    return !leaving && connections.size() + opening < options.connectionsMax();
+    return !leaving && connections().size() + opening < options().connectionsMax();
   }
 
   /** Adjusts the number of upgrades in progress. */
@@ -245,31 +138,28 @@ public final class WebSocketIngress {
   WebSocketConnection.Claim claim(String path, @Nullable String query, String anonymousId)
       throws Unreadable {
     if (!PATH.equals(path)) {
-      throw new BeatUrlParameters.Unreadable("path must be " + PATH);
+      throw new Unreadable("path must be " + PATH);
     }
     Map<String, String> parameters = BeatUrlParameters.parameters(query, PARAMETERS);
     String given = parameters.get("id");
     boolean anonymous = given == null;
-    String id = anonymous ? anonymousId : given;
-    if (!anonymous && !ClientIds.isValid(id)) {
-      throw new BeatUrlParameters.Unreadable("id " + ClientIds.problem(id));
-    }
+    String id = anonymous ? anonymousId : BeatUrlParameters.id(given);
     String count = parameters.getOrDefault("count", "any");
     if (!count.equals("any") && !count.equals("messages")) {
-      throw new BeatUrlParameters.Unreadable("count must be any or messages");
+      throw new Unreadable("count must be any or messages");
     }
     ClientSpec declared = BeatUrlParameters.spec(id, Transport.TCP, parameters);
     if (!ClientIds.isInterval(declared.intervalNanos() / 1_000_000)) {
       throw new Unreadable("interval must be 10ms to 24h over WebSocket");
     }
     long interval =
-        declared.intervalNanos() > 0 ? declared.intervalNanos() : options.intervalNanos();
+        declared.intervalNanos() > 0 ? declared.intervalNanos() : options().intervalNanos();
     ClientSpec spec =
         new ClientSpec(id, 0, declared.incarnation(), Transport.TCP, interval, anonymous);
     // The node can choose the ping interval, but not how often a page sends messages.
     boolean messagesOnly = count.equals("messages");
     ClientTraits usage = BeatUrlParameters.usage(parameters);
-    ClientSpec profiled = profiles.profiled(spec, usage, !messagesOnly);
+    ClientSpec profiled = profiles().profiled(spec, usage, !messagesOnly);
     return messagesOnly
         ? new WebSocketConnection.Claim(profiled, true)
         : new WebSocketConnection.Claim(profiled.withTerms(profiled.terms().following()), false);
@@ -277,22 +167,11 @@ public final class WebSocketIngress {
 
   /** Called when an upgrade has completed. */
   void opened(UpgradeHandler stranger, WebSocketConnection connection) {
-    unauthenticated.remove(stranger);
-    counters.connectionsOpened.increment();
-    connections.add(connection);
-    connection.open(sockets);
-    rounds.add(connection);
+    removeStranger(stranger);
+    add(connection);
+    connection.open();
     if (leaving) {
       connection.leave(AlternativeEndpoints.NOWHERE, 0);
     }
-  }
-
-  /** Called when a connection closes before its upgrade. */
-  void ended(UpgradeHandler stranger) {
-    unauthenticated.remove(stranger);
-  }
-
-  void ended(WebSocketConnection connection) {
-    connections.remove(connection);
   }
 }

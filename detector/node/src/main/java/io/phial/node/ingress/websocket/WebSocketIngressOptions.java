@@ -1,5 +1,7 @@
 package io.phial.node.ingress.websocket;
 
+import io.phial.node.ingress.ConnectionIngress;
+
 /**
  * Limits of the WebSocket ingress.
  *
@@ -16,4 +18,5 @@ public record WebSocketIngressOptions(
     int connectionsMax,
     long intervalNanos,
     int payloadBytesMax,
-    long beatGapNanosMin) {}
+    long beatGapNanosMin)
+    implements ConnectionIngress.Options {}

@@ -2,32 +2,37 @@ package io.phial.node.store;
 
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this node's requests and publications: directly to itself, and over the current session's
- * bus to other nodes. Their number and size are bounded.
+ * This node's end of the bus. Sends requests and publications: directly to itself, and over the
+ * current session's bus to other nodes. Their number and size are bounded.
  */
-final class BusRequests {
+final class ClusterBus implements NodeBus {
   private final String selfId;
   private final BusHandlers handlers;
   private final ClusterMeters meters;
   private final Executor worker;
-  private final Supplier<@Nullable HazelcastSession> link;
+
+  /** Null on a single node, which has nobody to link to. */
+  private final @Nullable Supplier<@Nullable HazelcastSession> link;
+
   private final AtomicInteger underWay = new AtomicInteger();
 
-  BusRequests(
+  ClusterBus(
       String selfId,
       BusHandlers handlers,
       ClusterMeters meters,
       Executor worker,
-      Supplier<@Nullable HazelcastSession> link) {
+      @Nullable Supplier<@Nullable HazelcastSession> link) {
     this.selfId = selfId;
     this.handlers = handlers;
     this.meters = meters;
@@ -35,7 +40,18 @@ final class BusRequests {
     this.link = link;
   }
 
-  Future<Buffer> request(String nodeId, String operation, Buffer body, Duration timeout) {
+  @Override
+  public void serve(String operation, Handler handler) {
+    handlers.serve(operation, handler);
+  }
+
+  @Override
+  public void listen(String topic, Consumer<Buffer> listener) {
+    handlers.listen(topic, listener);
+  }
+
+  @Override
+  public Future<Buffer> request(String nodeId, String operation, Buffer body, Duration timeout) {
     String what = operation + " of " + nodeId;
     CompletableFuture<Buffer> answer;
     if (underWay.incrementAndGet() > BusHandlers.REQUESTS_MAX) {
@@ -60,6 +76,8 @@ final class BusRequests {
       String what, String nodeId, BusFrame frame, Duration timeout) {
     if (nodeId.equals(selfId)) {
       return handlers.answer(frame).toCompletionStage().toCompletableFuture();
+    } else if (link == null) {
+      return CompletableFuture.failedFuture(ClusterException.unknown(nodeId));
     }
     HazelcastSession joined = link.get();
     HazelcastBus bus = joined == null ? null : joined.bus();
@@ -68,19 +86,22 @@ final class BusRequests {
     }
     String life = joined.lifeOf(nodeId);
     if (life == null) {
-      return CompletableFuture.failedFuture(
-          new ClusterException(Reason.UNKNOWN, "node " + nodeId + " is not known"));
+      return CompletableFuture.failedFuture(ClusterException.unknown(nodeId));
     }
     return bus.request(nodeId, life, frame.encode(), timeout);
   }
 
-  void publish(String topic, Buffer body) {
+  @Override
+  public void publish(String topic, Buffer body) {
     if (body.length() > BusHandlers.BODY_BYTES_MAX) {
       meters.publicationsDropped.increment();
       return;
     }
     BusFrame frame = new BusFrame(topic, body.copy());
     handlers.hear(frame);
+    if (link == null) {
+      return;
+    }
     HazelcastSession joined = link.get();
     HazelcastBus bus = joined == null ? null : joined.bus();
     if (bus == null) {

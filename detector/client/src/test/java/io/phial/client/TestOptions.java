@@ -1,0 +1,65 @@
+package io.phial.client;
+
+import io.phial.core.registry.Transport;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.Endpoint;
+import java.util.List;
+
+/** Builds the options that tests of the state machines need. */
+final class TestOptions {
+  private static final long BACKGROUND_NANOS = 240_000_000_000L;
+
+  private TestOptions() {}
+
+  /** The options of a plain client. */
+  static BeaterOptions of(
+      String id, List<Endpoint> nodes, Transport transport, long intervalNanos, long incarnation) {
+    return new BeaterOptions(
+        id,
+        nodes,
+        transport,
+        intervalNanos,
+        false,
+        incarnation,
+        false,
+        ClientTraits.NONE,
+        BACKGROUND_NANOS,
+        1,
+        "");
+  }
+
+  static BeaterOptions with(
+      BeaterOptions base,
+      boolean manual,
+      ClientTraits usage,
+      long backgroundNanosMax,
+      int answerEvery) {
+    return new BeaterOptions(
+        base.id(),
+        base.nodes(),
+        base.transport(),
+        base.intervalNanos(),
+        base.leavesInterval(),
+        base.incarnation(),
+        manual,
+        usage,
+        backgroundNanosMax,
+        answerEvery,
+        base.payload());
+  }
+
+  static BeaterOptions leavingInterval(BeaterOptions base) {
+    return new BeaterOptions(
+        base.id(),
+        base.nodes(),
+        base.transport(),
+        base.intervalNanos(),
+        true,
+        base.incarnation(),
+        base.manual(),
+        base.usage(),
+        base.backgroundNanosMax(),
+        base.answerEvery(),
+        base.payload());
+  }
+}
