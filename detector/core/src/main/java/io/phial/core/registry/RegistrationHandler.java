@@ -17,7 +17,6 @@ final class RegistrationHandler {
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
   private final BeatHandler beats;
-  private long refused;
 
   RegistrationHandler(
       ShardOptions options,
@@ -33,11 +32,6 @@ final class RegistrationHandler {
     this.judge = judge;
     this.pacing = pacing;
     this.beats = beats;
-  }
-
-  /** Returns how many clients were rejected because the shard was full. */
-  long refused() {
-    return refused;
   }
 
   /** Implements {@link Shard#register} for a validated spec. */
@@ -153,7 +147,7 @@ final class RegistrationHandler {
       oldest = row == NONE ? judge.chooseEvicted() : NONE;
     }
     if (row == NONE) {
-      refused++;
+
       return NONE;
     }
     judge.added(row);

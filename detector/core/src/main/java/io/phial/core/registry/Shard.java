@@ -584,11 +584,6 @@ public final class Shard {
     judge.sight().mended(settleNanos, whole, clock.localNanos());
   }
 
-  /** Registrations and takeovers refused because the shard was full. */
-  public long refused() {
-    return registrations.refused();
-  }
-
   /** Returns the total time the shard has stalled, in nanoseconds. */
   public long stalledNanos() {
     return clock.stalledNanos();

@@ -305,7 +305,6 @@ class ShardTest {
     int a = g.register(ShardFixture.udp("a", 1));
     int b = g.register(ShardFixture.udp("b", 2));
     assertThat(g.register(ShardFixture.udp("c", 3))).isEqualTo(Shard.NONE);
-    assertThat(g.shard.refused()).isEqualTo(1);
     g.shard.onGoodbye(b, g.now);
     g.shard.onGoodbye(a, g.now);
     g.shard.register(ShardFixture.udp("b", 4), g.now);

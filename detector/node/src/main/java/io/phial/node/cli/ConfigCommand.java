@@ -3,17 +3,11 @@ package io.phial.node.cli;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.EffectiveSetting;
-import io.phial.node.config.SettingsReference;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** Validates and prints the effective configuration. */
@@ -27,12 +21,6 @@ final class ConfigCommand implements Callable<Integer> {
 
   @Mixin private OutputOptions output = new OutputOptions();
 
-  @Option(
-      names = "--update-reference",
-      paramLabel = "FILE",
-      description = "Only regenerate the tables in FILE, which is docs/reference/settings.md.")
-  private @Nullable Path reference;
-
   @Spec private CommandSpec spec;
 
   ConfigCommand(Map<String, String> environment) {
@@ -40,11 +28,7 @@ final class ConfigCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws ConfigException, IOException {
-    if (reference != null) {
-      Files.writeString(reference, SettingsReference.update(Files.readString(reference)));
-      return Main.OK;
-    }
+  public Integer call() throws ConfigException {
     ConfigLoader.Loaded loaded = flags.load(environment);
     loaded.warnings().forEach(warning -> spec.commandLine().getErr().println("WARN " + warning));
     output.print(data(loaded), table(loaded)::render);

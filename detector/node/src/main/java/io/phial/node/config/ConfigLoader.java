@@ -73,7 +73,7 @@ public final class ConfigLoader {
     Map<String, Object> values = new HashMap<>();
     List<EffectiveSetting> settings = new ArrayList<>();
     options.forEach(option -> settings.add(parse(option, values)));
-    ConfigRules rules = new ConfigRules(values, problems, warnings);
+    ConfigRules rules = new ConfigRules(values, settings, problems, warnings);
     if (problems.isEmpty()) {
       rules.check();
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfigRules {
 
   private final Map<String, Object> values;
+  private final Map<String, String> texts = new HashMap<>();
   private final List<String> problems;
   private final List<String> warnings;
 
@@ -27,11 +29,17 @@ final class ConfigRules {
    * Takes values that were already validated individually.
    *
    * @param values by option name
+   * @param shown the values as messages may show them
    * @param problems collects errors
    * @param warnings collects warnings
    */
-  ConfigRules(Map<String, Object> values, List<String> problems, List<String> warnings) {
+  ConfigRules(
+      Map<String, Object> values,
+      List<EffectiveSetting> shown,
+      List<String> problems,
+      List<String> warnings) {
     this.values = values;
+    shown.forEach(setting -> texts.put(setting.name(), setting.value()));
     this.problems = problems;
     this.warnings = warnings;
   }
@@ -192,13 +200,12 @@ final class ConfigRules {
 
   private <T extends Comparable<T>> void atLeast(Setting<T> option, Setting<T> least) {
     if (of(option).compareTo(of(least)) < 0) {
-      violated(option, "at least " + least.name() + " (" + least.kind().format(of(least)) + ")");
+      violated(option, "at least " + least.name() + " (" + texts.get(least.name()) + ")");
     }
   }
 
-  <T> void violated(Setting<T> option, String bound) {
-    String value = option.kind().format(of(option));
-    problems.add(new Violation(option.name(), bound, value).message());
+  void violated(Setting<?> option, String bound) {
+    problems.add(new Violation(option.name(), bound, texts.get(option.name())).message());
   }
 
   /** Builds the configuration. Call only after validation succeeds. */
@@ -286,7 +293,7 @@ final class ConfigRules {
     if (of(Settings.GOSSIP_SEAL) != SealKind.SEALED) {
       warnings.add(
           "gossip.seal is "
-              + Settings.GOSSIP_SEAL.kind().format(of(Settings.GOSSIP_SEAL))
+              + texts.get(Settings.GOSSIP_SEAL.name())
               + ": anyone who can reach the gossip port can forge messages between nodes");
     }
     if (!of(Settings.GOSSIP_KEYS).isEmpty()) {

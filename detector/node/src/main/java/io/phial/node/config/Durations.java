@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses and formats durations such as {@code 10ms}, {@code 1.5s} and {@code 2h30m}. */
+/** Parses durations such as {@code 10ms}, {@code 1.5s} and {@code 2h30m}. */
 public final class Durations {
   // Limits the number of digits. parse() still checks for overflow.
   private static final Pattern FORM =
@@ -34,18 +34,6 @@ public final class Durations {
     } catch (ArithmeticException e) {
       throw new IllegalArgumentException("duration must be whole nanoseconds, was " + text, e);
     }
-  }
-
-  /** Writes a duration in its largest whole unit; {@link #parse} reads it back. */
-  public static String format(Duration duration) {
-    long nanos = duration.toNanos();
-    for (String unit : new String[] {"d", "h", "m", "s", "ms", "us"}) {
-      long size = unitNanos(unit).longValueExact();
-      if (nanos != 0 && nanos % size == 0) {
-        return nanos / size + unit;
-      }
-    }
-    return nanos == 0 ? "0s" : nanos + "ns";
   }
 
   private static BigDecimal unitNanos(String unit) {

@@ -4,7 +4,6 @@ import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.ClientIds;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,23 +116,5 @@ public record ProbeTarget(
         yield (path.isEmpty() ? "/" : path) + query;
       }
     };
-  }
-
-  /** Returns the target in configuration syntax. */
-  @Override
-  public String toString() {
-    String slash = kind == Kind.GRPC && !path.isEmpty() ? "/" : "";
-    return String.format(
-        Locale.ROOT,
-        "%s %s://%s:%d%s%s interval=%s timeout=%s expect=%d",
-        id,
-        kind.name().toLowerCase(java.util.Locale.ROOT),
-        host,
-        port,
-        slash,
-        path,
-        Durations.format(interval),
-        Durations.format(timeout),
-        expect);
   }
 }

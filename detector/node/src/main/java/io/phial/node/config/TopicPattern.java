@@ -72,13 +72,4 @@ public record TopicPattern(List<String> levels, Duration interval, Duration grac
     }
     return topic[levels.indexOf(ID)];
   }
-
-  /** Returns the pattern in configuration syntax. */
-  @Override
-  public String toString() {
-    return String.join("/", levels)
-        + (interval.isZero() ? "" : " interval=" + Durations.format(interval))
-        + (grace.isZero() ? "" : " grace=" + Durations.format(grace))
-        + (payload.isEmpty() ? "" : " payload=" + payload);
-  }
 }

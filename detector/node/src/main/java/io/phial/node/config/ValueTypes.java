@@ -13,7 +13,6 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** The value types that settings use. */
 final class ValueTypes {
@@ -31,29 +30,24 @@ final class ValueTypes {
   private ValueTypes() {}
 
   private static <T> ValueType<T> checked(
-      String bound, Function<String, T> reader, Predicate<T> valid, Function<T, String> writer) {
+      String bound, Function<String, T> reader, Predicate<T> valid) {
     return new ValueType<>(
         bound,
         text -> {
           T value = reader.apply(text);
           require(valid.test(value));
           return value;
-        },
-        writer);
+        });
   }
 
   private static ValueType<String> text(String bound, Predicate<String> valid) {
-    return checked(bound, text -> text, valid, text -> text);
+    return checked(bound, text -> text, valid);
   }
 
   /** A list that is written with commas. Its bound starts with the maximum number of items. */
   private static <T> ValueType<List<T>> list(
       int max, String what, Function<String, List<T>> reader, Predicate<List<T>> valid) {
-    return checked(
-        "at most " + max + " " + what,
-        reader,
-        valid,
-        all -> all.stream().map(String::valueOf).collect(Collectors.joining(",")));
+    return checked("at most " + max + " " + what, reader, valid);
   }
 
   private static ValueType<List<String>> list(int max, String what, Predicate<List<String>> valid) {
@@ -61,8 +55,7 @@ final class ValueTypes {
   }
 
   static ValueType<Integer> integer(int min, int max) {
-    return checked(
-        min + " to " + max, Integer::valueOf, n -> n >= min && n <= max, String::valueOf);
+    return checked(min + " to " + max, Integer::valueOf, n -> n >= min && n <= max);
   }
 
   /** A port number or {@code off}. */
@@ -71,8 +64,7 @@ final class ValueTypes {
     return new ValueType<>(
         number.bound() + " or off",
         text ->
-            text.equals("off") ? Integer.valueOf(ClientProtocolSettings.OFF) : number.parse(text),
-        value -> value == ClientProtocolSettings.OFF ? "off" : String.valueOf(value));
+            text.equals("off") ? Integer.valueOf(ClientProtocolSettings.OFF) : number.parse(text));
   }
 
   /** Probe targets with unique ids. */
@@ -92,8 +84,7 @@ final class ValueTypes {
             + Expectation.COUNT_MAX
             + " different ids, each with an optional min=N, separated by commas",
         text -> words(text, Expectation.COUNT_MAX).stream().map(Expectation::parse).toList(),
-        all -> all.stream().map(Expectation::id).distinct().count() == all.size(),
-        all -> all.stream().map(Expectation::text).collect(Collectors.joining(",")));
+        all -> all.stream().map(Expectation::id).distinct().count() == all.size());
   }
 
   /** The address of an MQTT broker; empty if unset. */
@@ -107,8 +98,7 @@ final class ValueTypes {
           }
           require(text.isEmpty() || BrokerSettings.addressOf(text).port() > 0);
           return text;
-        },
-        value -> value);
+        });
   }
 
   /** A user name or a password. */
@@ -144,15 +134,14 @@ final class ValueTypes {
 
   static ValueType<Double> decimal(double min, double max) {
     String bound = number(min) + " to " + number(max);
-    return checked(bound, Double::valueOf, n -> n >= min && n <= max, ValueTypes::number);
+    return checked(bound, Double::valueOf, n -> n >= min && n <= max);
   }
 
   static ValueType<Duration> duration(String min, String max) {
     Duration least = Durations.parse(min);
     Duration most = Durations.parse(max);
     Predicate<Duration> valid = value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0;
-    return checked(
-        "a duration of " + min + " to " + max + UNITS, Durations::parse, valid, Durations::format);
+    return checked("a duration of " + min + " to " + max + UNITS, Durations::parse, valid);
   }
 
   static ValueType<Boolean> truth() {
@@ -161,8 +150,7 @@ final class ValueTypes {
         text -> {
           require(text.equals("true") || text.equals("false"));
           return text.equals("true");
-        },
-        String::valueOf);
+        });
   }
 
   static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
@@ -177,8 +165,7 @@ final class ValueTypes {
         text -> {
           require(words.contains(text.toLowerCase(Locale.ROOT)));
           return Enum.valueOf(type, text.toUpperCase(Locale.ROOT));
-        },
-        value -> value.name().toLowerCase(Locale.ROOT));
+        });
   }
 
   /** A node, zone or cluster name. */
@@ -204,8 +191,7 @@ final class ValueTypes {
         text -> {
           require((mayBeEmpty && text.isEmpty()) || isNumeric(text));
           return canonical(text);
-        },
-        value -> value);
+        });
   }
 
   /** Node addresses in the syntax of {@link #endpoint}. */
@@ -320,8 +306,7 @@ final class ValueTypes {
         2 * SECRET_BYTES_MIN + " to " + 2 * SECRET_BYTES_MAX + " hexadecimal digits",
         HexFormat.of()::parseHex,
         key ->
-            key.length == 0 || (key.length >= SECRET_BYTES_MIN && key.length <= SECRET_BYTES_MAX),
-        HexFormat.of()::formatHex);
+            key.length == 0 || (key.length >= SECRET_BYTES_MIN && key.length <= SECRET_BYTES_MAX));
   }
 
   /** Gossip encryption keys as text; empty if unset. */
@@ -330,8 +315,7 @@ final class ValueTypes {
         "1 to 16 of id:base64 (ids 1 to 255, keys of 16 or 32 bytes) and one cluster:ID, separated"
             + " by commas",
         String::strip,
-        text -> text.isEmpty() || !KeyRing.parse(text).ids().isEmpty(),
-        text -> text);
+        text -> text.isEmpty() || !KeyRing.parse(text).ids().isEmpty());
   }
 
   /** Takes an address in its canonical spelling. */

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Validated settings of {@link HazelcastCluster}.
+ * The settings of {@link HazelcastCluster}, which the configuration has validated.
  *
  * @param nodeId this node's id; unique in the cluster, at most one live process may use it
  * @param clusterName separates this cluster from others that reach its port; the same on all

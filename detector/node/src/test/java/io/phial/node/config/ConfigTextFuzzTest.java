@@ -2,6 +2,7 @@ package io.phial.node.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.core.DurationText;
 import io.phial.testkit.Fuzz;
 import java.util.List;
 import net.jqwik.api.ForAll;
@@ -22,12 +23,12 @@ class ConfigTextFuzzTest {
         harmful,
         bytes -> {
           ProbeTarget target = ProbeTarget.parse(new String(bytes, UTF_8));
-          Durations.format(target.interval());
+          DurationText.exact(target.interval());
         },
         IllegalArgumentException.class);
     Fuzz.check(
         harmful,
-        bytes -> Durations.format(Durations.parse(new String(bytes, UTF_8))),
+        bytes -> DurationText.exact(Durations.parse(new String(bytes, UTF_8))),
         IllegalArgumentException.class);
   }
 }

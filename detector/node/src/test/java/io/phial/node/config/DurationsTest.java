@@ -14,16 +14,12 @@ class DurationsTest {
   void shouldReadBackWhatItWrites(@ForAll @LongRange(min = 0, max = 999_999_999L) long number) {
     for (long unit : new long[] {1, 1_000, 1_000_000, 1_000_000_000}) {
       Duration duration = Duration.ofNanos(number * unit);
-      assertThat(Durations.parse(Durations.format(duration))).isEqualTo(duration);
       assertThat(Durations.parse(DurationText.exact(duration))).isEqualTo(duration);
     }
   }
 
   @Test
-  void shouldWriteTheLargestWholeUnit() {
-    assertThat(Durations.format(Duration.ofMillis(3500))).isEqualTo("3500ms");
-    assertThat(Durations.format(Duration.ofMinutes(10))).isEqualTo("10m");
-    assertThat(Durations.format(Duration.ZERO)).isEqualTo("0s");
+  void shouldReadFractions() {
     assertThat(Durations.parse("1.5s")).isEqualTo(Duration.ofMillis(1500));
   }
 }

@@ -38,17 +38,6 @@ class ProbeTargetTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "web-1 http://10.0.0.5:8080/health interval=2s timeout=500ms expect=204",
-        "db tcp://db:5432 interval=5s timeout=1s expect=200",
-        "app grpc://h:9090/my.Service interval=5s timeout=1s expect=200"
-      })
-  void shouldWriteWhatItReads(String text) {
-    assertThat(ProbeTarget.parse(text)).hasToString(text);
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
         "web",
         "web ftp://h:1",
         "web tcp://h",

@@ -1,6 +1,5 @@
 package io.phial.node.store;
 
-
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.vertx.core.Vertx;
 
