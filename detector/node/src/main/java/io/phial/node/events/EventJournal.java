@@ -411,6 +411,10 @@ public final class EventJournal {
         lowest = Math.min(lowest, kept.entry.place());
       }
     }
+    if (oldest() == 0 && !nodeEntries.isEmpty()) {
+      // The log may begin with a node verdict that this journal has from another source.
+      lowest = Math.min(lowest, nodeEntries.element().place());
+    }
     isFound |= (oldest() == 0 || lowest <= seen.place()) && nodeEntries.contains(seen);
     if (isFound || (seen.place() == 0 && lowest == AWAITED)) {
       return new Start(start, 0);

@@ -365,6 +365,15 @@ class EventLogTest {
   }
 
   @Test
+  void shouldReportNoGapIfTheLogBeginsWithANodeVerdictThatItAlreadyHas() {
+    n2.outbox.offer(event(VerdictEvent.Kind.NODE, "n3", "ALIVE"), 3, false);
+    n1.outbox.offer(event(VerdictEvent.Kind.NODE, "n3", "ALIVE"), 3, false);
+    flush();
+    assertThat(n2.read()).containsExactly("n3");
+    assertThat(n2.journal.after("0").missed()).isZero();
+  }
+
+  @Test
   void shouldPassOverWhatIsNoEvent() {
     store.log.add("{}".getBytes(StandardCharsets.UTF_8));
     store.log.add(new byte[] {1, 2});
