@@ -178,6 +178,7 @@ public final class Owner {
   private long tickNanos;
   private long fencedUntilNanos;
   private long dropped;
+  private int loadedSlots;
 
   /** Creates an owner without slots. */
   public Owner(
@@ -230,12 +231,26 @@ public final class Owner {
       queued.add(delivery);
     } else if (state == SlotState.LOADING
         || state == SlotState.FOREIGN
-        || (delivery.request() != 0 && confirmations.isFull())) {
+        || (delivery.request() != 0 && confirmations.isFull())
+        || mayGetLost(report, nowNanos)) {
       dropped += delivery.request() == 0 ? 1 : 0;
       answer(delivery, Status.NOT_NOW);
     } else {
       apply(delivery, state == SlotState.INCOMPLETE, nowNanos);
     }
+  }
+
+  /**
+   * Whether a report lists a client that only this node would know until the fence ends. If the
+   * node pauses again before that, the next owner misses the client. A statement waits for the
+   * store anyway.
+   */
+  private boolean mayGetLost(Report report, long nowNanos) {
+    boolean isFirstBeat =
+        report instanceof Report.Open open
+            ? !open.spec().isJob() && !open.from().isAnonymous()
+            : report instanceof Report.Declaring && !report.isKept();
+    return isFirstBeat && isFenced(nowNanos) && reports.rowOf(report.from()) == Shard.NONE;
   }
 
   private void apply(Delivery delivery, boolean mayBeKnown, long nowNanos) {
@@ -412,6 +427,15 @@ public final class Owner {
     saveChanges(nowNanos);
   }
 
+  /** Lists a client as missing without an event, because its last owner has published that. */
+  void restoreMissing(String id, long nowNanos) {
+    if (shard.rowOf(id) == Shard.NONE && slots[Slots.slotOf(id)] != SlotState.FOREIGN) {
+      shard.onMissing(id, nowNanos);
+      verdicts.removeIf(change -> change.id().equals(id));
+      changed.add(id);
+    }
+  }
+
   /** The store has the record that was saved with this number. */
   public void onSaved(long statement, long nowNanos) {
     confirmations.onSaved(statement);
@@ -434,7 +458,7 @@ public final class Owner {
   }
 
   /** Whether this node has just stalled for so long that others may have taken its clients. */
-  private boolean isFenced(long nowNanos) {
+  public boolean isFenced(long nowNanos) {
     return isShared && (nowNanos - tickNanos > FENCE_NANOS || nowNanos - fencedUntilNanos < 0);
   }
 
@@ -539,6 +563,11 @@ public final class Owner {
     return isLoading;
   }
 
+  /** Returns how many slots this node owns and has loaded, in all its shards together. */
+  public int loadedSlots() {
+    return loadedSlots;
+  }
+
   /** Returns whether statements are confirmed without the store, because it does not answer. */
   public boolean isStoreAway() {
     return confirmations.isStoreAway();
@@ -560,6 +589,7 @@ public final class Owner {
     isLoading =
         Arrays.stream(slots)
             .anyMatch(any -> any == SlotState.LOADING || any == SlotState.INCOMPLETE);
+    loadedSlots = (int) Arrays.stream(slots).filter(SlotState.OWNED::equals).count();
     for (int left = queued.size(); left > 0; left--) {
       onDelivery(queued.remove(), nowNanos);
     }
@@ -572,7 +602,8 @@ public final class Owner {
    */
   void release(BitSet lost, boolean isPlanned, long nowNanos) {
     confirmations.giveBack(lost::get);
-    if (isPlanned) {
+    // Behind the fence, events wait. The next owner would not see them, and publish them again.
+    if (isPlanned && !isFenced(nowNanos)) {
       publishAndSave(nowNanos);
     } else {
       verdicts.removeIf(change -> isIn(lost, change.id()));

@@ -394,13 +394,20 @@ final class ReportHandler {
             && (holder(row) != null
                 || !Precedence.mayPredateBeat(
                     delivery, shard.silenceNanos(row, nowNanos), nowNanos));
+    // The last owner may have failed before it saved the restart.
+    boolean isNextRun =
+        known != null
+            && !spec.isJob()
+            && spec.incarnation() > known.incarnation()
+            && (isNews || known.incarnation() != 0);
     Reply reply = Reply.APPLIED;
     if (!isNews && !isKept) {
       return open.isRepeat() ? Status.OUTDATED : STALE;
-    } else if (wasConnected && isEndOfSameRun(row, spec, nowNanos)) {
+    } else if ((wasConnected || (known != null && shard.verdict(row) == Verdict.DEAD))
+        && isEndOfSameRun(row, spec, nowNanos)) {
       // It may only be back to repeat its goodbye or failure. If it lives, its next beat says so.
       reply = Reply.APPLIED;
-    } else if (!open.isRepeat() || !wasConnected) {
+    } else if (!open.isRepeat() || !wasConnected || isNextRun) {
       reply = register(open, mayBeKnown, nowNanos);
     } else if (isNews && !spec.isJob()) {
       shard.onLateBeat(row, -1, Math.max(0, nowNanos - delivery.readNanos()), nowNanos);

@@ -10,6 +10,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
+import io.phial.core.registry.VerdictChange;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
@@ -109,7 +110,7 @@ public final class Takeover {
     /** The nodes of the view that moved the slots. Any other may have dropped its last events. */
     Set<String> nodes = Set.of();
 
-    /** For how long the slots' owners had been silent; 0 unless all of them have died. */
+    /** For how long the slots' owners had been silent; 0 unless all have died or keep pausing. */
     long outageNanos;
 
     /** False if the slots' clients are listed, and other nodes may only have added some. */
@@ -196,8 +197,8 @@ public final class Takeover {
         .distinct()
         .mapToLong(
             node ->
-                router.isRunning(node) && !staysWith(next, node)
-                    ? Shard.FAILOVER_USED_NANOS_MAX // It is back already, or the news is late.
+                router.isRunning(node) && !next.contains(node)
+                    ? Shard.FAILOVER_USED_NANOS_MAX // It is back, or pauses, or the news is late.
                     : router.silenceOfDeadNanos(node))
         .min()
         .orElse(0);
@@ -367,7 +368,22 @@ public final class Takeover {
                                     nowNanos)));
           }
         });
+    events.forEach((id, event) -> restoreMissing(load, id, event.verdict));
     setSlots(load.slots, SlotState.OWNED);
+  }
+
+  /** The first verdict about an expected client may have reached the log, but not the store. */
+  private void restoreMissing(Load load, String id, PastVerdict last) {
+    if (last.reason().equals(VerdictChange.NEVER_CAME) && load.slots.get(Slots.slotOf(id))) {
+      actions.run(
+          Slots.slotOf(id) % shards,
+          (owner, nowNanos) -> {
+            if (owner.epochMillisAt(nowNanos) - last.atEpochMillis()
+                < Router.AGE_NANOS_MAX / MILLI) {
+              owner.restoreMissing(id, nowNanos);
+            }
+          });
+    }
   }
 
   /**

@@ -119,7 +119,7 @@ final class ClientReasonText {
   }
 
   static String neverCame() {
-    return "is expected, but no beat has arrived";
+    return VerdictChange.NEVER_CAME;
   }
 
   static String goodbye() {

@@ -510,6 +510,10 @@ public final class Router {
         request.answer(NOT_REACHED);
       }
       if (request.sentTo == null) {
+        if (request.delivery.report() instanceof Report.Failure) {
+          // A new owner must know which run has failed, or the client's next try would revive it.
+          repeatOpen(request.reopening, nowNanos);
+        }
         transmit(request, nowNanos);
       }
     }

@@ -15,10 +15,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Placement;
+import io.phial.core.placement.Slots;
 import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests nodes that fail or return at the worst moment. The simulator has found each case. */
@@ -48,8 +54,106 @@ class FailureTimingTest {
     f.n3.connect(tcp(1));
     f.pass(3_000);
     f.n1.isFrozen = false;
-    f.pass(2_100);
+    f.pass(2_500);
     assertThat(f.verdicts()).startsWith(ALIVE);
+  }
+
+  private void pauseOwner() {
+    f.n1.isFrozen = true;
+    f.pass(3_000);
+    f.n1.isFrozen = false;
+    f.pass(100);
+  }
+
+  @Test
+  void shouldNotAcknowledgeANewClientThatTheNextPauseWouldLose() {
+    pauseOwner();
+    List<Reply> replies = f.n3.request(http(udp(1)));
+    f.kill(f.n1);
+    f.pass(15_000);
+    assertThat(replies).containsExactly(Reply.APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldLeaveAWithheldVerdictToTheOwnerThatRelievesAPausingNode() {
+    var client = f.n3.connect(tcp(1));
+    pauseOwner();
+    client.fail();
+    f.pausing.add("n1");
+    f.gossip();
+    f.adopt(f.next("n2", "n3"));
+    f.pass(3_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD);
+    assertThat(f.lastEvent().judge()).isEqualTo("n2");
+  }
+
+  @Test
+  void shouldCountTheGraceFromThePauseOfANodeThatCannotHandOver() {
+    f.n3.register(udp(1));
+    f.n1.isFrozen = true;
+    f.pass(6_000);
+    f.pausing.add("n1");
+    f.gossip();
+    f.adopt(f.next("n2", "n3"));
+    f.n1.takeover.releaseAll();
+    f.n1.isFrozen = false;
+    f.pass(3_000 + 5_500);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldReportTheFailureOfARunOnceThoughItsStartWasNotSaved() {
+    f.n3.connect(tcp(1)).close();
+    f.store = Store.SLOW;
+    var client = f.n3.connect(tcp(2));
+    f.n1.isFrozen = true;
+    f.pass(1_000);
+    client.fail();
+    f.pass(4_000);
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(500);
+    f.n2.connect(tcp(2)).fail();
+    assertThat(f.verdicts()).containsOnlyOnce(DEAD).endsWith(DEAD);
+  }
+
+  @Test
+  void shouldReportAFailureOnceThoughTheMoveToTcpWasNotSaved() {
+    f.n3.register(udp(1));
+    f.n1.isFrozen = true;
+    f.pass(4_000);
+    f.n3.request(new Report.Failure(new Sender.Named(ClusterFixture.ID), ""));
+    f.kill(f.n1);
+    f.pass(500);
+    f.n2.connect(tcp(1)).fail();
+    assertThat(f.verdicts()).containsOnlyOnce(DEAD).endsWith(DEAD);
+  }
+
+  @Test
+  void shouldReportAMissingClientOnceThoughItsRecordWasLost() {
+    f.store = Store.SLOW;
+    f.n1.owner.expect(Set.of(ClusterFixture.ID), 0, f.now);
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(100);
+    f.n2.owner.expect(Set.of(ClusterFixture.ID), 0, f.now);
+    assertThat(f.verdicts()).containsExactly(DEAD);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldSayThatAMovingSlotHasNoOwner() {
+    f.adopt(f.drained(), f.n2);
+    assertThat(f.n2.owner.isLoading()).isFalse();
+    assertThat(loadedSlots()).isLessThan(Slots.COUNT);
+    f.adopt(f.view);
+    f.pass(100);
+    assertThat(loadedSlots()).isEqualTo(Slots.COUNT);
+  }
+
+  private int loadedSlots() {
+    return Stream.of(f.n1, f.n2, f.n3).mapToInt(node -> node.owner.loadedSlots()).sum();
   }
 
   @Test

@@ -85,7 +85,8 @@ public final class RecordCheckpointer {
                   row -> {
                     if (row % SLICES == number && isRepair && asked.shard().verdict(row).isOver()) {
                       asked.owner().saveAgain(asked.shard().id(row));
-                    } else if (row % SLICES == number) {
+                    } else if (row % SLICES == number && !asked.owner().isFenced(now)) {
+                      // Behind the fence, a record would be ahead of its event.
                       add(records, asked, row, now);
                     }
                   });

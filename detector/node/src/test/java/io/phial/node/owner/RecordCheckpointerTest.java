@@ -85,6 +85,17 @@ class RecordCheckpointerTest {
   }
 
   @Test
+  void shouldWriteNothingRightAfterAStall() {
+    register();
+    parts.adopt(ShardsFixture.after(ShardsFixture.view("n1"), "n1", "n2"));
+    parts.pass(Duration.ofSeconds(1));
+    store.records.clear();
+    parts.nowNanos += Duration.ofSeconds(3).toNanos();
+    round();
+    assertThat(store.records).isEmpty();
+  }
+
+  @Test
   void shouldWriteNothingWhileTheStoreIsAway() {
     register();
     store.away = true;
