@@ -174,6 +174,20 @@ class ExpectationsTest {
   }
 
   @Test
+  void shouldNotCallAGroupAProblemWhileItsMembersMove() throws Exception {
+    running.addAll(NodeFixture.two(Map.of("expect.ids", "web min=20")));
+    PhialNode first = running.get(0);
+    for (int i = 0; i < 20; i++) {
+      send(first, "PUT", "/v1/clients/web/" + i + "/beat?interval=1h");
+    }
+    untilUnmet(first);
+    var stopped = running.remove(1).stop();
+    do {
+      assertThat(json(first, ALL).at("/expectations/0/met").asBoolean()).isTrue();
+    } while (!stopped.isComplete() || json(first, ALL).at("/partial").asBoolean());
+  }
+
+  @Test
   void shouldShowThatAFullNodeDroppedADeadJob() throws Exception {
     PhialNode node = start(Map.of("clients.max", "1", "node.event-loops", "1"));
     send(node, "PUT", "/v1/clients/job/beat?interval=100ms&grace=100ms");

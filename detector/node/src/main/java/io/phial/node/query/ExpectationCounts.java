@@ -3,6 +3,7 @@ package io.phial.node.query;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.phial.core.placement.Slots;
 import io.phial.core.registry.Shard;
 import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.GroupsAnswer;
@@ -18,6 +19,8 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,14 +39,21 @@ public final class ExpectationCounts {
   private static final long METRICS_MILLIS = 5_000;
   private static final long SHARED_NANOS = 300_000_000L;
 
+  /** For this long, the last complete count makes up for members that a takeover hides. */
+  private static final long BRIDGE_NANOS = 30_000_000_000L;
+
+  /** A scan whose results are valid while this node has that many slots. */
+  private record Scan(GroupScan groups, int slots) {}
+
   /**
    * What one node counted.
    *
    * @param live by {@link Expectation#text}
    * @param settings the node's {@link Expectations#settingsHash}
+   * @param slots how many slots it has counted
    */
-  record Counts(boolean partial, Map<String, Long> live, int settings) {
-    static final Counts MISSING = new Counts(true, Map.of(), 0);
+  record Counts(boolean partial, Map<String, Long> live, int settings, int slots) {
+    static final Counts MISSING = new Counts(true, Map.of(), 0, 0);
 
     Counts {
       live = Map.copyOf(live);
@@ -55,11 +65,13 @@ public final class ExpectationCounts {
   private final ClusterQueries queries;
   private final NodeBus bus;
   private final MultiGauge spare;
-  private final GroupScan scan = new GroupScan();
   private final Map<String, Integer> settingsOfPeers = new ConcurrentHashMap<>();
   private @Nullable Future<ExpectationsAnswer> round;
   private Map<String, Expectation> asked = Map.of();
   private long roundNanos;
+  private volatile Scan scan = new Scan(new GroupScan(), 0);
+  private Map<String, Long> complete = Map.of();
+  private long completeNanos;
 
   /** Creates the counter without starting it. */
   public ExpectationCounts(
@@ -120,16 +132,27 @@ public final class ExpectationCounts {
         .otherwise(Counts.MISSING);
   }
 
-  private ExpectationsAnswer sum(Map<String, Expectation> all, List<Counts> nodes) {
-    boolean isPartial = table.mayBeOutdated() || (!all.isEmpty() && queries.view().partial());
+  private synchronized ExpectationsAnswer sum(Map<String, Expectation> all, List<Counts> nodes) {
+    // A slot that is moving may be counted by neither of its owners, or by both.
+    boolean isMoving = nodes.stream().mapToInt(Counts::slots).sum() != Slots.COUNT;
+    boolean isPartial =
+        table.mayBeOutdated() || (!all.isEmpty() && (isMoving || queries.view().partial()));
+    List<String> keys = all.values().stream().map(Expectation::text).toList();
+    Map<String, Long> counted = new HashMap<>();
+    for (Counts node : nodes) {
+      isPartial |= node.partial() || !node.live().keySet().containsAll(keys);
+      node.live().forEach((key, live) -> counted.merge(key, live, Long::sum));
+    }
+    if (!isPartial) {
+      complete = counted;
+      completeNanos = System.nanoTime();
+    } else if (System.nanoTime() - completeNanos < BRIDGE_NANOS) {
+      complete.forEach((key, live) -> counted.merge(key, live, Math::max));
+    }
     List<ExpectationsAnswer.Row> rows = new ArrayList<>();
     List<MultiGauge.Row<?>> series = new ArrayList<>();
     for (Expectation one : all.values()) {
-      long live = 0;
-      for (Counts node : nodes) {
-        isPartial |= node.partial() || !node.live().containsKey(one.text());
-        live += node.live().getOrDefault(one.text(), 0L);
-      }
+      long live = counted.getOrDefault(one.text(), 0L);
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
       rows.add(
           new ExpectationsAnswer.Row(
@@ -143,6 +166,7 @@ public final class ExpectationCounts {
   }
 
   private Future<Counts> local() {
+    Scan used = scan;
     Map<String, Expectation> all = table.all();
     Map<String, Long> live = new ConcurrentHashMap<>();
     List<Future<Boolean>> partial = new ArrayList<>();
@@ -155,10 +179,26 @@ public final class ExpectationCounts {
             .collect(Collectors.toMap(Expectation::id, Expectation::text));
     if (!groups.isEmpty()) {
       var query = new GroupTally.Query("", Rights.ALL.read(), groups.keySet(), true);
-      partial.add(scan.get(queries.pages, query).map(found -> copy(found, groups, live)));
+      partial.add(used.groups.get(queries.pages, query).map(found -> copy(found, groups, live)));
     }
     return Future.all(partial)
-        .map(done -> new Counts(done.list().contains(true), live, table.settingsHash()));
+        .compose(done -> loadedSlots())
+        .compose(
+            slots -> {
+              if (slots != used.slots) {
+                scan = new Scan(new GroupScan(), slots);
+                return local();
+              }
+              boolean isPartial = partial.stream().anyMatch(Future::result);
+              return Future.succeededFuture(
+                  new Counts(isPartial, live, table.settingsHash(), slots));
+            });
+  }
+
+  private Future<Integer> loadedSlots() {
+    var answers =
+        shards.all().stream().map(each -> each.ask((own, now) -> own.owner().loadedSlots()));
+    return Future.all(answers.toList()).map(done -> Collections.min(done.<Integer>list()));
   }
 
   private static boolean copy(GroupsAnswer from, Map<String, String> keys, Map<String, Long> to) {
