@@ -48,9 +48,12 @@ class BrokenCoreTest {
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 2 --faults kill --loss 30 | statements
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 3 --faults kill --loss 30 | statements
           ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 5 --faults freeze | '(agreement|statements)'
           holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seed 1 --faults none --loss 30 | accuracy
+          misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s | completeness
+          counts the taken over as gone | registry/Shard | public boolean isLive(int row) { | public boolean isLive(int row) { if (verdict(row) == Verdict.UNKNOWN) return false; | --seed 1 --gap 1s --faults kill | groups
+          counts those that left | registry/Shard | public boolean isLive(int row) { | public boolean isLive(int row) { if (verdict(row) == Verdict.LEFT) return true; | --seed 1 --gap 1s --faults none | groups
           """)
   void shouldBeCaughtByTheChecker(
       String what,
@@ -63,13 +66,13 @@ class BrokenCoreTest {
       throws Exception {
     List<String> args = List.of(("check --sim --duration 90s " + options).split(" "));
     Tool.Result result = runBroken(file, right, wrong, classes, args);
-    assertThat(result.output()).as(what).containsPattern("c[0-9]+, " + rule + ": ");
+    assertThat(result.output()).as(what).containsPattern("[a-z][0-9]+, " + rule + ": ");
     assertThat(result.exitCode()).isOne();
 
     Tool.Result intact = Tool.attempt(LIMIT, Cluster.javaCommand(Main.class, args));
     assertThat(intact.output())
         .as("the intact core")
-        .doesNotContainPattern("c[0-9]+, " + rule + ": ");
+        .doesNotContainPattern("[a-z][0-9]+, " + rule + ": ");
   }
 
   private static Tool.Result runBroken(

@@ -34,6 +34,9 @@ public interface Backend {
    */
   Link link(Protocol protocol, Link.Sender sender, IntConsumer onSentAway);
 
+  /** Asks a node which expected groups have enough members. Its answer goes to the history. */
+  void count(int node);
+
   /**
    * Injects a fault and heals it when its time is up.
    *

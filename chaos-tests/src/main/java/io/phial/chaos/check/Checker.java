@@ -28,6 +28,9 @@ public final class Checker {
   /** A plain beat is acknowledged before its owner has it, so a verdict may still cross it. */
   private static final long CROSSING_MILLIS = 5_000;
 
+  /** A pausing node holds up verdicts and the store until it is DEAD, which takes this long. */
+  private static final long HELD_MILLIS = 5_000;
+
   /** A statement this close to a fault may be lost, unless it was acknowledged. */
   private static final long NEAR_MILLIS = 3_000;
 
@@ -72,14 +75,30 @@ public final class Checker {
     long endMillis =
         snapshots.stream().mapToLong(Snapshot::atMillis).min().orElse(history.overMillis());
     List<Map<String, Event>> lastEvents = snapshots.stream().map(Checker::lastEvents).toList();
+    Map<String, List<Checker>> members = new HashMap<>();
+    List<String> groups = new ArrayList<>();
     for (String id : history.ids()) {
+      if (history.acts(id).get(0).action() == Action.GROUP) {
+        groups.add(id);
+        continue;
+      }
       Checker client = new Checker(history, id, endMillis);
+      members.computeIfAbsent(Story.groupOf(id), group -> new ArrayList<>()).add(client);
       client.checkEvents();
       for (int i = 0; i < snapshots.size(); i++) {
         client.checkSnapshot(snapshots.get(i), lastEvents.get(i).get(id));
       }
       client.findings.forEach((rule, text) -> findings.add(new Finding(rule, id, text)));
       detections.addAll(client.detections);
+    }
+    for (String group : groups) {
+      Groups.check(history, group, members.getOrDefault(group, List.of())).ifPresent(findings::add);
+    }
+    long lastMillis = history.overMillis() - BOUND_MILLIS;
+    if (!groups.isEmpty()
+        && !history.isLossy()
+        && history.counts().stream().allMatch(c -> c.isPartial() || c.askedMillis() < lastMillis)) {
+      gaps.add("no node gave a complete count of the groups at the end");
     }
     if (detections.isEmpty()) {
       gaps.add("no crash was reported, so there is no detection time");
@@ -109,10 +128,56 @@ public final class Checker {
       if (act.action().isStatement()) {
         checkStatement(act, untilMillis);
       }
+      if (act.action() == Action.CRASH && acts.get(i - 1).isAcknowledged()) {
+        checkClosedConnection(act, untilMillis);
+      }
       if (isKnownAfter(i)) {
         checkDeath(act, untilMillis);
       }
     }
+  }
+
+  /** True if the client must count for its group throughout a period. */
+  boolean isSurelyLive(long fromMillis, long untilMillis) {
+    Event last = lastBefore(fromMillis);
+    // The other rules judge a verdict that is wrong or stays too long.
+    Predicate<Event> isOver = e -> e.is(DEAD) || e.is(LEFT);
+    return last != null
+        && !isOver.test(last)
+        && between(fromMillis, untilMillis + CROSSING_MILLIS, isOver).isEmpty()
+        && !isTrue(DEAD, untilMillis)
+        && !isTrue(LEFT, untilMillis);
+  }
+
+  /** True if the client must not count for its group at any time in a period. */
+  boolean isSurelyGone(long fromMillis, long untilMillis) {
+    List<Act> begun =
+        acts.stream()
+            .filter(act -> act.beginMillis() <= untilMillis)
+            .dropWhile(act -> act.action() == Action.EXPECT || act.action() == Action.FORGET)
+            .toList();
+    if (begun.isEmpty()) {
+      return true;
+    }
+    Act act = begun.get(begun.size() - 1);
+    boolean isSaid = mustHold(act) && (act.action().isLeaving() || act.action() == Action.FAILURE);
+    return !act.action().isBeating() && (isSaid ? act.endMillis() : limitMillis(act)) < fromMillis;
+  }
+
+  /** Returns by when the silence that begins with an act must be reported. */
+  private long limitMillis(Act act) {
+    long dueMillis = act.dueMillis();
+    long fromMillis = dueMillis;
+    for (Outage outage : history.outages(act.beginMillis(), dueMillis + BOUND_MILLIS)) {
+      // Each change of owner starts a grace period, or the wait for an expected client, again.
+      long undecidedMillis = outage.fault().undecidedMillis();
+      if (act.action() == Action.EXPECT && outage.beginMillis() <= dueMillis + CROSSING_MILLIS) {
+        fromMillis = Math.max(fromMillis, outage.endMillis());
+      } else if (undecidedMillis > 0) {
+        fromMillis = Math.max(fromMillis, outage.beginMillis() + undecidedMillis + HELD_MILLIS);
+      }
+    }
+    return fromMillis + BOUND_MILLIS;
   }
 
   /** True if DEAD or LEFT is a right verdict at this time, because of any act so far. */
@@ -135,17 +200,17 @@ public final class Checker {
   private long deadFrom(Act act) {
     long silenceEndMillis = act.beginMillis() + act.step().silenceMillis();
     return switch (act.action()) {
-      case START, RESUME, MOVE, ROAM -> NEVER;
+      case START, RESUME, MOVE, ROAM, GROUP -> NEVER;
       case CRASH, HANG, FAILURE -> act.beginMillis();
-      case GOODBYE -> mustHold(act) ? NEVER : act.beginMillis();
+      case GOODBYE, FORGET -> mustHold(act) ? NEVER : act.beginMillis();
       case QUIET -> mustHold(act) ? silenceEndMillis : act.beginMillis();
       // If this beat was lost, the deadline of the job's previous beat still applies.
-      case JOB -> silenceEndMillis;
+      case JOB, EXPECT -> silenceEndMillis;
     };
   }
 
   private static long leftFrom(Act act) {
-    return act.action() == Action.GOODBYE ? act.beginMillis() : NEVER;
+    return act.action().isLeaving() ? act.beginMillis() : NEVER;
   }
 
   /** True for a statement that was acknowledged, or that was sent with no fault nearby. */
@@ -204,6 +269,9 @@ public final class Checker {
 
   /** Checks what a statement promises besides the absence of a false verdict. */
   private void checkStatement(Act act, long untilMillis) {
+    if (act.action() == Action.FORGET && lastBefore(act.beginMillis()) == null) {
+      return; // there was nobody to retire yet
+    }
     if (act.outcome() == Outcome.UNANSWERED && !isNearFault(act) && !history.isLossy()) {
       find(Rule.STATEMENTS, "without any fault: " + act);
     }
@@ -211,7 +279,10 @@ public final class Checker {
       return;
     }
     List<Event> since = between(act.beginMillis(), untilMillis, e -> true);
-    if (act.action() == Action.GOODBYE) {
+    if (act.action().isLeaving()) {
+      if (act.action() == Action.FORGET && since.stream().noneMatch(e -> e.is(LEFT))) {
+        find(Rule.STATEMENTS, "not retired: " + act);
+      }
       since.stream()
           .dropWhile(e -> !e.is(LEFT))
           .filter(e -> !e.is(LEFT) && !e.isPartial())
@@ -221,11 +292,31 @@ public final class Checker {
       since.stream()
           .filter(e -> e.is(DEAD) && !e.reason().contains(Link.FAILURE_REASON))
           .forEach(e -> find(Rule.STATEMENTS, "DEAD without the client's reason after: " + act));
+      if (since.stream().noneMatch(e -> e.is(DEAD)) && !isNearFault(act) && !history.isLossy()) {
+        find(Rule.STATEMENTS, "not DEAD before its restart, after: " + act);
+      }
+    }
+  }
+
+  /** Checks that the crash of a connected client shows at once, so that a crash loop does too. */
+  private void checkClosedConnection(Act act, long untilMillis) {
+    Protocol protocol = act.step().protocol();
+    boolean isCalm = history.outages(act.beginMillis() - BOUND_MILLIS, untilMillis).isEmpty();
+    if (protocol != Protocol.HTTP
+        && protocol != Protocol.UDP
+        && isCalm
+        && !history.isLossy()
+        && untilMillis - act.beginMillis() > Story.INTERVAL_MILLIS
+        && between(act.beginMillis(), untilMillis + CROSSING_MILLIS, e -> !e.is(ALIVE)).isEmpty()) {
+      find(Rule.COMPLETENESS, "not even SUSPECT before its restart: " + act);
     }
   }
 
   /** Checks that a client which fell silent is reported in time, and once. */
   private void checkDeath(Act act, long untilMillis) {
+    if (act.action() == Action.FORGET) {
+      return;
+    }
     boolean isGoodbye = act.action() == Action.GOODBYE;
     Predicate<Event> isReport = e -> e.is(DEAD) || (isGoodbye && e.is(LEFT));
     List<Event> reports = between(act.beginMillis(), untilMillis, isReport);
@@ -235,7 +326,7 @@ public final class Checker {
           before != null
               && isReport.test(before)
               && between(act.beginMillis(), untilMillis, e -> true).isEmpty();
-      if (untilMillis > act.dueMillis() + BOUND_MILLIS && !isStillReported) {
+      if (untilMillis > limitMillis(act) && !isStillReported) {
         Rule rule = isGoodbye && mustHold(act) ? Rule.STATEMENTS : Rule.COMPLETENESS;
         find(rule, "not reported by " + seconds(untilMillis) + ": " + act);
       }
@@ -243,7 +334,7 @@ public final class Checker {
     }
     long seenMillis = reports.stream().mapToLong(Event::seenMillis).min().orElseThrow();
     long tookMillis = seenMillis - act.dueMillis();
-    if (tookMillis > BOUND_MILLIS) {
+    if (seenMillis > limitMillis(act)) {
       find(Rule.DETECTION_TIME, "reported after " + seconds(tookMillis) + ": " + act);
     }
     List<Outage> faults = history.outages(act.beginMillis(), seenMillis);
@@ -290,10 +381,13 @@ public final class Checker {
     if (last.action().isBeating()) {
       return Set.of(ALIVE);
     }
-    if (last.action() == Action.GOODBYE && mustHold(last)) {
+    if (last.action().isLeaving() && mustHold(last)) {
       return Set.of(LEFT);
     }
-    if (last.dueMillis() + BOUND_MILLIS < endMillis) {
+    if (last.action() == Action.FORGET) {
+      return Set.of();
+    }
+    if (limitMillis(last) < endMillis) {
       return last.action() == Action.GOODBYE ? Set.of(LEFT, DEAD) : Set.of(DEAD);
     }
     // A job is SUSPECT well before its deadline.

@@ -104,12 +104,25 @@ public final class History {
    */
   public record Snapshot(int node, long atMillis, Map<String, String> verdicts, List<Event> log) {}
 
+  /**
+   * What one node said about the expected groups.
+   *
+   * @param met for each group that it knows, whether it has enough live members
+   */
+  public record Count(
+      int node,
+      long askedMillis,
+      long answeredMillis,
+      boolean isPartial,
+      Map<String, Boolean> met) {}
+
   private final boolean isLossy;
   private final Map<String, List<Act>> acts = new LinkedHashMap<>();
   private final Map<String, List<Event>> events = new HashMap<>();
   private final Set<String> eventKeys = new HashSet<>();
   private final List<Outage> outages = new ArrayList<>();
   private final List<Snapshot> snapshots = new ArrayList<>();
+  private final List<Count> counts = new ArrayList<>();
   private final List<String> clusterFailures = new ArrayList<>();
   private final List<String> gaps = new ArrayList<>();
   private long overMillis;
@@ -135,6 +148,11 @@ public final class History {
   public synchronized void add(Snapshot snapshot) {
     snapshots.add(snapshot);
     snapshot.log().forEach(this::add);
+  }
+
+  /** Adds a node's answer about the groups. */
+  public synchronized void add(Count count) {
+    counts.add(count);
   }
 
   synchronized void add(Outage outage) {
@@ -195,6 +213,10 @@ public final class History {
   /** Returns the faults that overlap a period. */
   synchronized List<Outage> outages(long fromMillis, long untilMillis) {
     return outages.stream().filter(outage -> outage.overlaps(fromMillis, untilMillis)).toList();
+  }
+
+  synchronized List<Count> counts() {
+    return List.copyOf(counts);
   }
 
   synchronized List<Snapshot> snapshots() {

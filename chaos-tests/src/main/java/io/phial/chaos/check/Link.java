@@ -26,7 +26,13 @@ public interface Link {
     /** Says goodbye. */
     GOODBYE,
     /** Reports that the watched program has died. Only TCP can. */
-    FAILURE
+    FAILURE,
+    /** Declares that the sender must exist. Only HTTP can send this and the following kinds. */
+    EXPECT,
+    /** Declares that the sender's id is a group of {@link Story#GROUP_MIN} live members. */
+    GROUP,
+    /** Removes the expectation, and retires the sender. Acknowledged only if it was DEAD. */
+    FORGET
   }
 
   /**

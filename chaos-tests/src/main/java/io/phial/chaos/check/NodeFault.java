@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
@@ -35,7 +36,9 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     /** A share of the packets between it and the other nodes is dropped, in both directions. */
     LOSS(8, 20),
     /** No node reaches the store, while gossip works. */
-    STORE_AWAY(8, 20);
+    STORE_AWAY(8, 20),
+    /** It freezes again and again; see {@link #pausesMillis}. */
+    PAUSES(20, 60);
 
     private final int secondsMin;
     private final int secondsMax;
@@ -68,6 +71,28 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
       faults.add(new NodeFault(kind, node, peer, calmMillis, lastsMillis));
     }
     return faults;
+  }
+
+  /**
+   * Returns how long a node with {@link Kind#PAUSES} stands still, runs, stands still and so on.
+   * The last entry is a pause.
+   */
+  public List<Long> pausesMillis() {
+    RandomGenerator random = new SplittableRandom(lastsMillis);
+    List<Long> turns = new ArrayList<>();
+    for (long sum = 0; sum < lastsMillis || turns.size() % 2 == 0; ) {
+      turns.add(random.nextLong(turns.size() % 2 == 0 ? 2_000 : 1_000, 8_000));
+      sum += turns.get(turns.size() - 1);
+    }
+    return turns;
+  }
+
+  /**
+   * Returns for how long the node keeps getting its slots back, if it pauses again and again. It
+   * gives them up for good when it resumes from its third pause. Returns 0 for other kinds.
+   */
+  long undecidedMillis() {
+    return kind == Kind.PAUSES ? pausesMillis().stream().limit(5).reduce(0L, Long::sum) : 0;
   }
 
   @Override

@@ -79,7 +79,7 @@ final class Player {
         incarnation = backend.nowMillis() + 1;
         open(step, 0);
       }
-      case MOVE -> open(step, 0);
+      case MOVE, EXPECT, FORGET, GROUP -> open(step, 0);
       case ROAM -> open(step, ABANDONED_MILLIS);
       case RESUME -> {
         if (link == null) {
@@ -104,6 +104,9 @@ final class Player {
       case FAILURE -> state(step, Kind.FAILURE, 0);
       case QUIET -> state(step, Kind.QUIET, step.silenceMillis());
       case JOB -> state(step, Kind.BEAT, 0);
+      case EXPECT -> state(step, Kind.EXPECT, 0);
+      case FORGET -> state(step, Kind.FORGET, 0);
+      case GROUP -> state(step, Kind.GROUP, 0);
     }
   }
 

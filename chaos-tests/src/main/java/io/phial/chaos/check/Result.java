@@ -34,6 +34,8 @@ public record Result(
     STATEMENTS,
     /** After the faults have healed, each client's last event agrees with the API. */
     AGREEMENT,
+    /** A group is a problem if it has too few live members, and only then. */
+    GROUPS,
     /** The cluster is whole again after each fault, and answers its clients. */
     RECOVERY;
 
@@ -120,6 +122,8 @@ public record Result(
     lines.add(history.ids().size() + " clients, " + partial + " partial verdicts");
     lines.add(
         "statements: " + statements.toString().toLowerCase(Locale.ROOT).replaceAll("[{}]", ""));
+    long partialCounts = history.counts().stream().filter(History.Count::isPartial).count();
+    lines.add(history.counts().size() + " answers about groups, " + partialCounts + " partial");
     lines.add("crashes and hangs without a fault: " + times(false));
     lines.add("crashes and hangs during a fault: " + times(true));
     for (Rule rule : Rule.values()) {

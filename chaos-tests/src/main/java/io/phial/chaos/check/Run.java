@@ -9,6 +9,8 @@ public final class Run {
   /** Time for the last statement, the silence that it announces, and most of the bound. */
   private static final long SETTLE_MILLIS = 30_000;
 
+  private static final long COUNT_MILLIS = 250;
+
   /**
    * What to play.
    *
@@ -42,6 +44,14 @@ public final class Run {
     for (Story story : Story.random(random.split(), endMillis, plan.gapMillis())) {
       Player player = new Player(story, endMillis, backend, history, random.split());
       backend.later(story.startMillis(), player::nextStep);
+    }
+    count(0);
+  }
+
+  private void count(int node) {
+    if (history.overMillis() == 0) {
+      backend.count(node);
+      backend.later(COUNT_MILLIS, () -> count((node + 1) % Backend.SPARE));
     }
   }
 

@@ -1,7 +1,9 @@
 package io.phial.chaos.check;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /** What one client is going to do. It stays in the state of its last step. */
@@ -9,10 +11,18 @@ public record Story(String id, long startMillis, List<Step> steps) {
   /** The interval of all clients but jobs. */
   public static final long INTERVAL_MILLIS = 1_000;
 
+  /** How long the nodes wait for an expected client. */
+  public static final long WITHIN_MILLIS = 3_000;
+
+  /** How many live members each expected group needs. */
+  public static final int GROUP_MIN = 2;
+
   /** A silence that outlasts the run. */
   private static final long DAY_MILLIS = 86_400_000;
 
   private static final int STEADY_CLIENTS = 20;
+  private static final int GROUPS = 20;
+  private static final int GROUP_SIZE = 4;
   private static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
 
   /** What a client does in a step. */
@@ -36,14 +46,24 @@ public record Story(String id, long startMillis, List<Step> steps) {
     /** Announces a silence and disconnects. */
     QUIET,
     /** Starts as a job, sends one beat and ends. */
-    JOB;
+    JOB,
+    /** An operator declares that the client must exist. It has not started. */
+    EXPECT,
+    /** An operator retires the expected client, which has never started. */
+    FORGET,
+    /** An operator declares that the id is a group, which needs {@link #GROUP_MIN} members. */
+    GROUP;
 
     boolean isBeating() {
       return this == START || this == RESUME || this == MOVE || this == ROAM;
     }
 
     boolean isStatement() {
-      return this == GOODBYE || this == FAILURE || this == QUIET || this == JOB;
+      return !isBeating() && this != CRASH && this != HANG;
+    }
+
+    boolean isLeaving() {
+      return this == GOODBYE || this == FORGET;
     }
   }
 
@@ -51,24 +71,42 @@ public record Story(String id, long startMillis, List<Step> steps) {
    * One step of a story.
    *
    * @param node where a new link tries first
-   * @param silenceMillis the announced silence, or a job's interval plus grace; otherwise 0
+   * @param silenceMillis the announced silence, a job's interval plus grace, or the wait for an
+   *     expected client; otherwise 0
    * @param lastsMillis from the step's first answer, if it expects one, to the next step
    */
   public record Step(
       Action action, Protocol protocol, int node, long silenceMillis, long lastsMillis) {}
 
-  /** Returns some clients that beat throughout, and a new random story at each gap. */
+  /**
+   * Returns some clients that beat throughout, and a new random story at each gap. The former are
+   * in groups that cannot spare a member. Some of the latter are in groups that come and go.
+   */
   public static List<Story> random(RandomGenerator random, long durationMillis, long gapMillis) {
     List<Story> stories = new ArrayList<>();
     for (int i = 0; i < STEADY_CLIENTS; i++) {
       Protocol protocol = PROTOCOLS.get(i % PROTOCOLS.size());
       Step beat = new Step(Action.START, protocol, random.nextInt(Backend.NODES), 0, 0);
-      stories.add(new Story("c" + i, random.nextLong(INTERVAL_MILLIS), List.of(beat)));
+      String id = "steady" + i / GROUP_MIN + "/c" + i;
+      stories.add(new Story(id, random.nextLong(INTERVAL_MILLIS), List.of(beat)));
     }
-    for (long at = 0; at < durationMillis; at += gapMillis) {
-      stories.add(new Story("c" + stories.size(), at, new Author(random).write()));
+    long stride = Math.max(GROUP_SIZE, durationMillis / gapMillis / GROUPS);
+    for (long i = 0; i * gapMillis < durationMillis; i++) {
+      String group = i % stride < GROUP_SIZE ? "g" + i / stride + "/" : "";
+      stories.add(
+          new Story(group + "c" + stories.size(), i * gapMillis, new Author(random).write()));
     }
+    Map<String, Long> groups = new LinkedHashMap<>();
+    stories.forEach(story -> groups.putIfAbsent(groupOf(story.id), story.startMillis));
+    groups.remove("");
+    Step declare = new Step(Action.GROUP, Protocol.HTTP, 0, 0, 0);
+    groups.forEach((id, atMillis) -> stories.add(new Story(id, atMillis, List.of(declare))));
     return stories;
+  }
+
+  /** Returns the group of a client, or an empty text. */
+  public static String groupOf(String id) {
+    return id.substring(0, Math.max(0, id.indexOf('/')));
   }
 
   /** Draws the steps of one story. */
@@ -83,6 +121,14 @@ public record Story(String id, long startMillis, List<Step> steps) {
     }
 
     List<Step> write() {
+      int plot = random.nextInt(12);
+      if (plot == 0) {
+        crashAgainAndAgain();
+        return steps;
+      }
+      if (plot == 1 && !expect()) {
+        return steps;
+      }
       // A job needs MQTT 5, and the clients speak 3.1.1.
       if (protocol != Protocol.MQTT && random.nextInt(6) == 0) {
         runAsJob();
@@ -103,6 +149,29 @@ public record Story(String id, long startMillis, List<Step> steps) {
         ending = end();
       }
       return steps;
+    }
+
+    /** Restarts after a growing delay, as under Kubernetes or systemd. */
+    private void crashAgainAndAgain() {
+      long delayMillis = random.nextLong(200, 2_000);
+      for (int runs = random.nextInt(4, 12); runs > 0; runs--) {
+        add(Action.START, 0, random.nextLong(100, 3_000));
+        boolean tells = protocol == Protocol.TCP && random.nextBoolean();
+        add(tells ? Action.FAILURE : Action.CRASH, 0, delayMillis);
+        delayMillis = delayMillis * 3 / 2;
+      }
+    }
+
+    /** Declares the client, and returns whether it comes. If not, it may be forgotten. */
+    private boolean expect() {
+      boolean comes = random.nextInt(3) == 0;
+      long waitMillis = comes ? random.nextLong(15_000) : random.nextLong(10_000, 35_000);
+      int node = random.nextInt(Backend.NODES);
+      steps.add(new Step(Action.EXPECT, Protocol.HTTP, node, WITHIN_MILLIS, waitMillis));
+      if (!comes && random.nextBoolean()) {
+        steps.add(new Step(Action.FORGET, Protocol.HTTP, random.nextInt(Backend.NODES), 0, 0));
+      }
+      return comes;
     }
 
     private void runAsJob() {

@@ -187,6 +187,16 @@ public final class SimCheck implements Backend {
         processOf(node).freeze();
         healLater.accept(processOf(node)::thaw);
       }
+      case PAUSES -> {
+        long atMillis = 0;
+        List<Long> turns = fault.pausesMillis();
+        for (int i = 0; i < turns.size(); i += 2) {
+          later(atMillis, processOf(node)::freeze);
+          later(atMillis + turns.get(i), processOf(node)::thaw);
+          atMillis += turns.get(i) + (i + 1 < turns.size() ? turns.get(i + 1) : 0);
+        }
+        later(atMillis, recover);
+      }
       case STOP -> processOf(node).stop().onSuccess(ended -> healLater.accept(() -> start(node)));
       case JOIN -> {
         start(node);
@@ -205,6 +215,14 @@ public final class SimCheck implements Backend {
         // TCP has backed off, so the store needs a while to notice.
         healLater.accept(() -> later(cluster.random.nextLong(3_000), () -> store.isAway = false));
       }
+    }
+  }
+
+  @Override
+  public void count(int node) {
+    SimProcess process = process(Backend.name(node));
+    if (process != null && process.inbox.isRunning()) {
+      history.add(process.expectations.count());
     }
   }
 

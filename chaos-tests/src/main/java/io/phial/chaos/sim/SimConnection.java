@@ -15,6 +15,7 @@ import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -155,7 +156,7 @@ final class SimConnection implements ConnectionListener {
           case BEAT -> new Report.Beat(from, NO_PAYLOAD);
           case QUIET -> new Report.Quiet(from, (int) message.quietMillis());
           case GOODBYE -> new Report.Goodbye(from, "");
-          case FAILURE -> new Report.Failure(from, Link.FAILURE_REASON);
+          default -> new Report.Failure(from, Link.FAILURE_REASON);
         };
     boolean isLast = message.kind() == Kind.GOODBYE || message.kind() == Kind.FAILURE;
     routing.request(report, socket, isLast ? this::confirmEnd : this::confirm);
@@ -182,6 +183,19 @@ final class SimConnection implements ConnectionListener {
   }
 
   private void onRequest(Link.Message message) {
+    if (Set.of(Kind.EXPECT, Kind.GROUP, Kind.FORGET).contains(message.kind())) {
+      process.expectations.change(
+          spec.id(),
+          message.kind(),
+          socket,
+          isDone -> {
+            if (isDone) {
+              acknowledge();
+            }
+            reset();
+          });
+      return;
+    }
     Report report =
         message.kind() == Kind.GOODBYE
             ? new Report.Goodbye(new Sender.Named(spec.id()), "")

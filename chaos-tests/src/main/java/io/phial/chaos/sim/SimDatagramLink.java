@@ -127,7 +127,7 @@ final class SimDatagramLink implements Link {
         switch (sent.kind()) {
           case BEAT -> new Report.Beat(from, NO_PAYLOAD);
           case QUIET -> new Report.Quiet(from, (int) sent.quietMillis());
-          case GOODBYE, FAILURE -> new Report.Goodbye(from, "");
+          default -> new Report.Goodbye(from, "");
         };
     if (sent.kind() != Kind.BEAT || Slots.isJobSession(from.session())) {
       routing.request(report, process.datagrams, reply -> answer(process, from, reply));

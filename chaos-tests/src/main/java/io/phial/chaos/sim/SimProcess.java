@@ -51,6 +51,7 @@ final class SimProcess {
   final SimStore store;
   final SimEvents events;
   final SimRouting routing;
+  final SimExpectations expectations;
   final List<SimShard> shards;
   final Set<SimConnection> connections = new LinkedHashSet<>();
 
@@ -88,6 +89,7 @@ final class SimProcess {
     events = new SimEvents(this, shared.log);
     routing = new SimRouting(this);
     shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
+    expectations = new SimExpectations(this, shared.expectations);
     slots = new SlotOwners(id);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     store.start().onSuccess(joined -> join());
@@ -237,8 +239,8 @@ final class SimProcess {
   @Nullable Verdict lookUp(String client) {
     int slot = Slots.slotOf(client);
     NodeInfo info = slots.ownerOf(slot);
-    SimProcess owner = info == null ? null : run.process(info.id());
-    if (owner == null || !owner.inbox.isRunning() || cluster.network.isBlocked(node, owner.node)) {
+    SimProcess owner = info == null ? null : reach(info.id());
+    if (owner == null) {
       return null;
     }
     Shard shard = owner.shardOf(slot).owner.shard();
@@ -246,14 +248,31 @@ final class SimProcess {
     return row == Shard.NONE ? null : shard.verdict(row);
   }
 
+  /** Returns the nodes that the API asks, including this one. */
+  Set<String> nodesAsked() {
+    return gossip.ids(MemberState.ALIVE, MemberState.SUSPECT);
+  }
+
+  /** Returns a node's process if it answers this one, or null. */
+  @Nullable SimProcess reach(String other) {
+    SimProcess process = run.process(other);
+    boolean answers =
+        process != null
+            && process.inbox.isRunning()
+            && !cluster.network.isBlocked(node, process.node);
+    return answers ? process : null;
+  }
+
   /** Like SIGSTOP. */
   void freeze() {
+    log("stands still");
     inbox.freeze();
     node.pause();
   }
 
   /** Like SIGCONT. Gossip, too, reads its sockets at some time among the others. */
   void thaw() {
+    log("continues");
     long withinNanos = (random.nextBoolean() ? 20 : 400) * MILLI;
     inbox.thaw(random, withinNanos);
     inbox.later(random.nextLong(withinNanos), node::resume);

@@ -100,7 +100,7 @@ final class SimShard implements Owner.Actions {
             own.shard()
                 .forEachRow(
                     row -> {
-                      if (!own.shard().verdict(row).isOver()) {
+                      if (!own.shard().verdict(row).isOver() && !own.isFenced(now)) {
                         save(own.record(row, now), 0);
                       }
                     }));

@@ -3,6 +3,7 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
+import io.phial.chaos.check.Link;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
@@ -38,6 +39,7 @@ final class SimStore implements ClusterStore {
   /** What all nodes share. */
   static final class Shared {
     final List<SimEvents.Entry> log = new ArrayList<>();
+    final Map<String, Link.Kind> expectations = new TreeMap<>();
     boolean isAway;
 
     private final long latencyNanos;

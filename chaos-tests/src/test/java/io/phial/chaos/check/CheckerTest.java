@@ -5,20 +5,27 @@ import static io.phial.chaos.check.Link.Outcome.SENT;
 import static io.phial.chaos.check.Link.Outcome.UNANSWERED;
 import static io.phial.chaos.check.NodeFault.Kind.CUT;
 import static io.phial.chaos.check.NodeFault.Kind.FREEZE;
+import static io.phial.chaos.check.NodeFault.Kind.PAUSES;
 import static io.phial.chaos.check.Result.Rule.ACCURACY;
 import static io.phial.chaos.check.Result.Rule.AGREEMENT;
 import static io.phial.chaos.check.Result.Rule.COMPLETENESS;
 import static io.phial.chaos.check.Result.Rule.DETECTION_TIME;
+import static io.phial.chaos.check.Result.Rule.GROUPS;
 import static io.phial.chaos.check.Result.Rule.RECOVERY;
 import static io.phial.chaos.check.Result.Rule.STATEMENTS;
 import static io.phial.chaos.check.Story.Action.CRASH;
+import static io.phial.chaos.check.Story.Action.EXPECT;
 import static io.phial.chaos.check.Story.Action.FAILURE;
+import static io.phial.chaos.check.Story.Action.FORGET;
 import static io.phial.chaos.check.Story.Action.GOODBYE;
+import static io.phial.chaos.check.Story.Action.GROUP;
+import static io.phial.chaos.check.Story.Action.HANG;
 import static io.phial.chaos.check.Story.Action.JOB;
 import static io.phial.chaos.check.Story.Action.QUIET;
 import static io.phial.chaos.check.Story.Action.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.chaos.check.History.Count;
 import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.Link.Outcome;
 import io.phial.chaos.check.Result.Finding;
@@ -56,7 +63,7 @@ class CheckerTest {
   @Test
   void shouldAllowAVerdictToCrossARestartButNotToOutlastIt() {
     running().does(10, CRASH).starts(14).event(15, "DEAD").event(16, "ALIVE").breaks();
-    running().does(10, CRASH).starts(14).event(25, "DEAD").event(26, "ALIVE").breaks(ACCURACY);
+    running().does(10, HANG).starts(14).event(25, "DEAD").event(26, "ALIVE").breaks(ACCURACY);
     running().does(10, CRASH).event(15, "DEAD").starts(20).event(50, "ALIVE").breaks(ACCURACY);
     running().does(10, CRASH).starts(14).event(15, "DEAD").event(50, "ALIVE").breaks(ACCURACY);
   }
@@ -65,7 +72,7 @@ class CheckerTest {
   void shouldFindAnUnreportedDeathUnlessItWasShort() {
     running().does(10, CRASH).breaks(COMPLETENESS);
     running().does(10, CRASH).starts(31).breaks(COMPLETENESS);
-    running().does(10, CRASH).starts(29).breaks();
+    running().does(10, CRASH).event(10, "SUSPECT").starts(29).event(29, "ALIVE").breaks();
   }
 
   @Test
@@ -167,6 +174,60 @@ class CheckerTest {
             "16.00 s  event   DEAD");
   }
 
+  @Test
+  void shouldWantAnExpectedClientDeadOnceAndRetired() {
+    expected().event(14, "DEAD").breaks();
+    expected().event(11, "DEAD").breaks(STATEMENTS);
+    expected().event(40, "DEAD").breaks(DETECTION_TIME);
+    expected().event(14, "DEAD").event(50, "DEAD").breaks(COMPLETENESS);
+    assertThat(expected().event(14, "DEAD").check("not listed").findings()).isNotEmpty();
+    expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).event(50, "LEFT").breaks();
+    expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).breaks(STATEMENTS);
+  }
+
+  @Test
+  void shouldWantEachRunOfACrashLoopToShow() {
+    running().does(10, CRASH).event(10, "SUSPECT").starts(12).event(12, "ALIVE").breaks();
+    running().does(10, CRASH).starts(12).breaks(COMPLETENESS);
+    running().says(10, FAILURE, 0, ACKNOWLEDGED).starts(11).breaks(STATEMENTS);
+  }
+
+  @Test
+  void shouldCountTheBoundFromTheThirdPauseOfANode() {
+    running().fault(PAUSES, 9, 69).does(10, CRASH).event(40, "DEAD").breaks();
+    running().fault(PAUSES, 9, 69).does(10, CRASH).event(75, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldCallAGroupAProblemExactlyIfItHasTooFewMembers() {
+    assertThat(group(count(40, false, true), count(60, false, false))).isEmpty();
+    assertThat(group(count(40, false, false))).containsExactly(GROUPS);
+    assertThat(group(count(60, false, true))).containsExactly(GROUPS);
+    assertThat(group(new Count(0, 40_000, 40_000, false, Map.of()))).containsExactly(GROUPS);
+    assertThat(group(count(40, true, false))).as("nothing to remember").isEmpty();
+    assertThat(group(count(35, false, true), count(40, true, false))).containsExactly(GROUPS);
+  }
+
+  private static Count count(int at, boolean isPartial, boolean isMet) {
+    return new Count(0, at * 1_000L, at * 1_000L, isPartial, Map.of("g", isMet));
+  }
+
+  /** Checks the counts of a group of two, one of which says goodbye at 50 s. */
+  private static List<Rule> group(Count... counts) {
+    History history = new History(false);
+    new Client(history, "g").says(0, GROUP, 0, ACKNOWLEDGED);
+    new Client(history, "g/a").starts(0).event(0, "ALIVE");
+    Client leaving = new Client(history, "g/b").starts(0).event(0, "ALIVE");
+    leaving.says(50, GOODBYE, 0, ACKNOWLEDGED).event(50, "LEFT");
+    List.of(counts).forEach(history::add);
+    history.over(100_000);
+    return Checker.check(history).findings().stream().map(Finding::rule).toList();
+  }
+
+  private static Client expected() {
+    return new Client().says(10, EXPECT, 3, ACKNOWLEDGED);
+  }
+
   private static Client running() {
     return new Client().starts(0).event(0, "ALIVE");
   }
@@ -184,8 +245,18 @@ class CheckerTest {
   }
 
   private static final class Client {
-    final History history = new History(false);
+    final History history;
+    final String id;
     final List<Event> log = new ArrayList<>();
+
+    Client() {
+      this(new History(false), ID);
+    }
+
+    Client(History history, String id) {
+      this.history = history;
+      this.id = id;
+    }
 
     Client starts(int at) {
       return says(at, START, 0, ACKNOWLEDGED);
@@ -197,8 +268,8 @@ class CheckerTest {
 
     Client says(int at, Action action, int silence, Outcome outcome) {
       Story.Step step = new Story.Step(action, Protocol.TCP, 0, silence * 1_000L, 0);
-      history.begin(ID, History.Act.begun(step, 0, at * 1_000L));
-      history.finish(ID, outcome, 0, at * 1_000L);
+      history.begin(id, History.Act.begun(step, 0, at * 1_000L));
+      history.finish(id, outcome, 0, at * 1_000L);
       return this;
     }
 
@@ -214,7 +285,7 @@ class CheckerTest {
 
     Client event(int at, String verdict, boolean isPartial, String reason) {
       long millis = at * 1_000L;
-      Event event = new Event("n1/" + log.size(), ID, verdict, isPartial, reason, millis, millis);
+      Event event = new Event("n1/" + log.size(), id, verdict, isPartial, reason, millis, millis);
       log.add(event);
       history.add(event);
       return this;

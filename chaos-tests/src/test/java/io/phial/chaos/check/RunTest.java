@@ -61,7 +61,7 @@ class RunTest {
   private static History play(long seed, IntPredicate answers) {
     History history = new History(false);
     Puppet backend = new Puppet(answers);
-    Run.Plan plan = new Run.Plan(seed, 200_000, 1_000, EnumSet.allOf(NodeFault.Kind.class));
+    Run.Plan plan = new Run.Plan(seed, 300_000, 1_000, EnumSet.allOf(NodeFault.Kind.class));
     new Run(plan, backend, history, backend.tasks::clear).start();
     backend.runAll();
     return history;
@@ -112,6 +112,9 @@ class RunTest {
         public void close() {}
       };
     }
+
+    @Override
+    public void count(int node) {}
 
     @Override
     public void inject(NodeFault fault, Runnable onRecovered) {

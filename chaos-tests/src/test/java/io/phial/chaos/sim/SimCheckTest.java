@@ -30,6 +30,16 @@ class SimCheckTest {
     assertThat(hasPassed).as("%s", report).isTrue();
   }
 
+  @Test
+  void shouldBreakNoRuleWhileANodeKeepsPausing() {
+    StringWriter report = new StringWriter();
+    Run.Plan plan = plan(1, Set.of(NodeFault.Kind.PAUSES));
+
+    boolean hasPassed = SimChecks.play(plan, 10, 0, new PrintWriter(report));
+
+    assertThat(hasPassed).as("%s", report).isTrue();
+  }
+
   @ParameterizedTest
   @ValueSource(doubles = {0.1, 0.3})
   void shouldDeclareNoLiveClientDeadWhileNodesLosePackets(double lossShare) {

@@ -89,7 +89,7 @@ public final class CheckCommand implements Callable<Integer> {
       paramLabel = "KIND",
       split = ",",
       description =
-          "Some of kill, freeze, stop, join, cut, loss and store-away, or none."
+          "Some of kill, freeze, pauses, stop, join, cut, loss and store-away, or none."
               + " The last three need Linux and root (default: all that can run).")
   private @Nullable List<String> faults;
 

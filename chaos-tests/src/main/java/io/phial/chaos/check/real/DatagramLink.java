@@ -81,7 +81,7 @@ final class DatagramLink implements Link {
           case BEAT -> BeatCodec.beat(session.key(), number, counter);
           case QUIET ->
               BeatCodec.announcement(session.key(), number, counter, (int) message.quietMillis());
-          case GOODBYE, FAILURE -> BeatCodec.goodbye(session.key(), number, counter);
+          default -> BeatCodec.goodbye(session.key(), number, counter);
         };
     write(datagram, nodes.get(node));
   }

@@ -6,6 +6,7 @@ import io.phial.chaos.check.Link;
 import io.phial.chaos.check.Link.Kind;
 import io.phial.chaos.check.Link.Message;
 import io.phial.chaos.check.Link.Sender;
+import io.phial.chaos.check.Story;
 import io.phial.testkit.Mqtt;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +20,19 @@ enum Dialect {
     @Override
     Exchange encode(Sender sender, Message message) {
       String path = " /v1/clients/" + sender.id() + "/beat";
+      String expectation = " /v1/expectations/" + sender.id();
       String request =
-          message.kind() == Kind.GOODBYE
-              ? "DELETE" + path
-              : "PUT" + path + "?" + keys(sender, message, "&");
+          switch (message.kind()) {
+            case BEAT, QUIET -> "PUT" + path + "?" + keys(sender, message, "&");
+            case GOODBYE, FAILURE -> "DELETE" + path;
+            case EXPECT -> "PUT" + expectation;
+            case GROUP -> "PUT" + expectation + "?min=" + Story.GROUP_MIN;
+            case FORGET -> "DELETE" + expectation;
+          };
       String head =
           " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
-      return new Exchange(request + head, Pattern.compile("HTTP/1.1 2"));
+      String body = message.kind() == Kind.FORGET ? ".*\"retired\":true" : "";
+      return new Exchange(request + head, Pattern.compile("(?s)HTTP/1.1 2" + body));
     }
   },
 
@@ -43,7 +50,7 @@ enum Dialect {
         case BEAT -> Exchange.of(beat, "ACK\n");
         case QUIET -> Exchange.of(beat + "PING\n", "ACK\nPONG\n");
         case GOODBYE -> Exchange.of("BYE\n", "OK\n");
-        case FAILURE -> Exchange.of("GONE " + Link.FAILURE_REASON + "\n", "OK\n");
+        default -> Exchange.of("GONE " + Link.FAILURE_REASON + "\n", "OK\n");
       };
     }
   },
@@ -65,7 +72,7 @@ enum Dialect {
       return switch (message.kind()) {
         case BEAT -> new Exchange(frame("HEARTBEAT"), ACK_FRAME);
         case QUIET -> new Exchange(frame("QUIET " + message.quietMillis() + "ms"), ACK_FRAME);
-        case GOODBYE, FAILURE -> new Exchange(frame("BYE"), NORMAL_CLOSE_FRAME);
+        default -> new Exchange(frame("BYE"), NORMAL_CLOSE_FRAME);
       };
     }
 
@@ -94,7 +101,7 @@ enum Dialect {
           byte[] publish = Mqtt.packet(0x32, topic, Mqtt.number(1), silence); // QoS 1
           yield Exchange.of(new String(publish, ISO_8859_1), "\100\2\0\1"); // PUBACK
         }
-        case GOODBYE, FAILURE -> new Exchange("\340\0", null); // DISCONNECT
+        default -> new Exchange("\340\0", null); // DISCONNECT
       };
     }
   };

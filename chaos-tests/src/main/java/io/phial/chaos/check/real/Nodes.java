@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.NodeFault;
+import io.phial.chaos.check.Story;
 import io.phial.core.wire.KeyRing;
 import io.phial.demo.JavaCommand;
 import io.phial.harness.Cluster;
@@ -48,7 +49,11 @@ final class Nodes {
 
   /** Nothing may be forgotten before the end, and the event log must be quick to read. */
   private static final List<String> SETTINGS =
-      List.of("clients.dead-retention=1d", "events.capacity=200000", "http.event-keep-alive=1s");
+      List.of(
+          "clients.dead-retention=1d",
+          "events.capacity=200000",
+          "http.event-keep-alive=1s",
+          "expect.within=" + Story.WITHIN_MILLIS + "ms");
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -152,6 +157,16 @@ final class Nodes {
           active.add(cluster.blockPort(each, each.port() + HAZELCAST, FOREVER));
         }
       }
+      case PAUSES -> {
+        List<Long> turns = fault.pausesMillis();
+        for (int i = 0; i < turns.size(); i += 2) {
+          Fault pause = cluster.freeze(node, FOREVER);
+          Thread.sleep(turns.get(i));
+          pause.heal();
+          Thread.sleep(i + 1 < turns.size() ? turns.get(i + 1) : 0);
+        }
+        return awaitWhole(regular());
+      }
       case JOIN -> {
         launch(node);
         if (!awaitWhole(all())) {
@@ -207,6 +222,22 @@ final class Nodes {
 
   JsonNode ask(Member node, String path) throws IOException, InterruptedException {
     return JSON.readTree(get(node, path));
+  }
+
+  /** Unlike the other methods, this does not block. Only a successful answer is passed on. */
+  void askSoon(Member node, String path, Consumer<JsonNode> onAnswer) {
+    var unused =
+        http.sendAsync(request(node, path), BodyHandlers.ofString())
+            .thenAccept(
+                response -> {
+                  try {
+                    if (response.statusCode() == 200) {
+                      onAnswer.accept(JSON.readTree(response.body()));
+                    }
+                  } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                  }
+                });
   }
 
   private String get(Member node, String path) throws IOException, InterruptedException {

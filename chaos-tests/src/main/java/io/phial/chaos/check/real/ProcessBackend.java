@@ -147,6 +147,22 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   @Override
+  public void count(int node) {
+    long askedMillis = nowMillis();
+    nodes.askSoon(
+        nodes.all().get(node),
+        "/v1/expectations",
+        answer -> {
+          Map<String, Boolean> met = new HashMap<>();
+          answer
+              .path("expectations")
+              .forEach(row -> met.put(row.path("id").asText(), row.path("met").asBoolean()));
+          boolean isPartial = answer.path("partial").asBoolean();
+          history.add(new History.Count(node, askedMillis, nowMillis(), isPartial, met));
+        });
+  }
+
+  @Override
   public void inject(NodeFault fault, Runnable onRecovered) {
     chores.add(
         () -> {

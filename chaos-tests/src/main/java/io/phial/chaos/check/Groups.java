@@ -1,0 +1,76 @@
+package io.phial.chaos.check;
+
+import static io.phial.chaos.check.History.seconds;
+
+import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.History.Count;
+import io.phial.chaos.check.Result.Finding;
+import io.phial.chaos.check.Result.Rule;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Compares what the nodes said about an expected group with the stories of its members. */
+final class Groups {
+  /** A node that has missed the news of an expectation reads it from the store within 10 s. */
+  private static final long SPREAD_MILLIS = 12_000;
+
+  /** A node reuses a count for a moment, and a first beat may still be on its way. */
+  private static final long AGE_MILLIS = 5_000;
+
+  private static final Set<NodeFault.Kind> RESTARTS =
+      Set.of(NodeFault.Kind.KILL, NodeFault.Kind.STOP);
+
+  private Groups() {}
+
+  /**
+   * Returns the first wrong answer. One that is marked as partial may repeat the last complete one.
+   */
+  static Optional<Finding> check(History history, String group, List<Checker> members) {
+    Act declared = history.acts(group).get(0);
+    Map<Integer, Count> complete = new HashMap<>();
+    for (Count count : history.counts()) {
+      if (!count.isPartial()) {
+        complete.put(count.node(), count);
+      } else if (!mustRemember(history, complete.get(count.node()), count, group)) {
+        continue;
+      }
+      long fromMillis = complete.getOrDefault(count.node(), count).askedMillis() - AGE_MILLIS;
+      long untilMillis = count.answeredMillis();
+      long least = members.stream().filter(m -> m.isSurelyLive(fromMillis, untilMillis)).count();
+      long most = members.stream().filter(m -> !m.isSurelyGone(fromMillis, untilMillis)).count();
+      Boolean isMet = count.met().get(group);
+      String wrong = "";
+      if (isMet == null) {
+        boolean isKnown =
+            declared.isAcknowledged()
+                && declared.endMillis() + SPREAD_MILLIS < count.askedMillis()
+                && history.outages(count.askedMillis() - SPREAD_MILLIS, untilMillis).isEmpty();
+        wrong = isKnown ? "not expected" : "";
+      } else if (isMet && most < Story.GROUP_MIN) {
+        wrong = "met with at most " + most + " live members";
+      } else if (!isMet && least >= Story.GROUP_MIN) {
+        wrong = "not met with at least " + least + " live members";
+      }
+      if (!wrong.isEmpty()) {
+        String where = " on " + Backend.name(count.node()) + " at " + seconds(untilMillis);
+        return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** True if the same process has lately given a complete answer in which the group was met. */
+  private static boolean mustRemember(
+      History history, @Nullable Count complete, Count partial, String group) {
+    return complete != null
+        && complete.met().getOrDefault(group, false)
+        && partial.answeredMillis() - complete.askedMillis() < Checker.BOUND_MILLIS
+        && history.outages(complete.askedMillis(), partial.answeredMillis()).stream()
+            .map(History.Outage::fault)
+            .noneMatch(fault -> fault.node() == partial.node() && RESTARTS.contains(fault.kind()));
+  }
+}

@@ -1,0 +1,119 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
+
+import io.phial.chaos.check.History;
+import io.phial.chaos.check.Link.Kind;
+import io.phial.chaos.check.Story;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.Shard;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * One node's expectations, as {@code Expectations}, {@code ExpectationsApi} and {@code
+ * ExpectationCounts} handle them. The real owners decide who is missing and who is live.
+ */
+final class SimExpectations {
+  private static final long BRIDGE_MILLIS = 30_000;
+
+  private final SimProcess process;
+
+  /** The last change of each id, in the store and in this node's copy. */
+  private final Map<String, Kind> stored;
+
+  private Map<String, Kind> copy = Map.of();
+  private boolean wasRead;
+  private Map<String, Integer> complete = Map.of();
+  private long completeMillis;
+
+  SimExpectations(SimProcess process, Map<String, Kind> stored) {
+    this.process = process;
+    this.stored = stored;
+    process.inbox.every(SECOND, this::tick);
+  }
+
+  private void tick() {
+    if (process.store.isUsable()) {
+      process.store.call(() -> new TreeMap<>(stored)).onSuccess(this::adopt);
+    }
+    tellShards();
+  }
+
+  private void adopt(Map<String, Kind> table) {
+    copy = table;
+    wasRead = true;
+  }
+
+  private void tellShards() {
+    for (SimShard shard : process.shards) {
+      Set<String> ids =
+          copy.keySet().stream()
+              .filter(id -> copy.get(id) == Kind.EXPECT)
+              .filter(id -> process.shardOf(Slots.slotOf(id)).equals(shard))
+              .collect(Collectors.toCollection(TreeSet::new));
+      shard.run((owner, now) -> owner.expect(ids, Story.WITHIN_MILLIS * MILLI, now));
+    }
+  }
+
+  /** Stores a change, and retires a DEAD client that is forgotten. May never answer. */
+  void change(String id, Kind kind, Inbox.Source socket, Consumer<Boolean> onDone) {
+    process
+        .store
+        .call(() -> stored.put(id, kind))
+        .onSuccess(
+            before -> {
+              if (kind == Kind.FORGET) {
+                process.routing.request(
+                    Report.Goodbye.retire(id),
+                    socket,
+                    reply -> onDone.accept(reply instanceof Reply.Applied));
+              } else {
+                onDone.accept(true);
+              }
+            });
+  }
+
+  /** Counts the live members of all groups on the nodes that answer. */
+  History.Count count() {
+    boolean isPartial = !wasRead || !process.store.isUsable() || process.isPartial(false);
+    Map<String, Integer> live = new HashMap<>();
+    int slots = 0;
+    for (String node : process.nodesAsked()) {
+      SimProcess other = process.reach(node);
+      if (other == null) {
+        isPartial = true;
+        continue;
+      }
+      slots += other.shards.stream().mapToInt(each -> each.owner.loadedSlots()).min().orElse(0);
+      for (SimShard each : other.shards) {
+        isPartial |= each.owner.isLoading();
+        Shard shard = each.owner.shard();
+        shard.forEachRow(
+            row ->
+                live.merge(Story.groupOf(shard.id(row)), shard.isLive(row) ? 1 : 0, Integer::sum));
+      }
+    }
+    isPartial |= slots != Slots.COUNT;
+    long nowMillis = process.run.nowMillis();
+    if (!isPartial) {
+      complete = live;
+      completeMillis = nowMillis;
+    } else if (nowMillis - completeMillis < BRIDGE_MILLIS) {
+      complete.forEach((id, members) -> live.merge(id, members, Math::max));
+    }
+    Map<String, Boolean> met = new HashMap<>();
+    copy.keySet().stream()
+        .filter(id -> copy.get(id) == Kind.GROUP)
+        .forEach(id -> met.put(id, live.getOrDefault(id, 0) >= Story.GROUP_MIN));
+    return new History.Count(process.node.index, nowMillis, nowMillis, isPartial, met);
+  }
+}
