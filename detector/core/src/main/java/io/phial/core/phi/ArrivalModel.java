@@ -3,7 +3,7 @@ package io.phial.core.phi;
 /**
  * Models the arrival times of a client's beats. The caller stores each client's state in {@link
  * #WORDS} longs, so a million clients fit in a flat array. The model holds the statistics that
- * clients share. Not thread-safe. Only {@link #exported} allocates.
+ * clients share. Not thread-safe. Only {@link #exported} and gaps with a missing beat allocate.
  *
  * <p>Times are nanoseconds on any monotonic clock, compared by subtraction. For every state:
  *

@@ -114,17 +114,18 @@ public final class CalibratedModel implements ArrivalModel {
     if (usual && learn && (state[at + 3] & EstimateLayout.MARKS) == 0) {
       // The common case: one beat, about when it was due.
       float deviation = EstimateLayout.deviation(timing);
-      LossRunSurvival runs = cohort.runs(state[at + 3]);
-      LatenessSurvival lateness = cohort.lateness(length, deviation);
+      CohortStatistics peers = cohort.of(state[at + 3]);
+      LossRunSurvival runs = peers.runs(state[at + 3]);
+      LatenessSurvival lateness = peers.lateness(length, deviation);
       float z = past / deviation;
       if (lateness.isUsual(z)) {
-        cohort.usual(runs, lateness, z, nowNanos);
+        peers.usual(runs, lateness, z, interval, nowNanos);
       } else {
-        cohort.arrived(state, at, 0, past, nowNanos);
+        peers.arrived(state, at, 0, past, nowNanos);
       }
       schedule.usual(state, at, nowNanos, late, past, 0.5f * length);
       if (isAtRest(state, at)) {
-        cohort.rests(runs, lateness, interval);
+        peers.rests(runs, lateness, interval);
       }
     } else {
       onOther(state, at, nowNanos, beats, learn);
@@ -143,9 +144,13 @@ public final class CalibratedModel implements ArrivalModel {
     }
     long interval = EstimateLayout.interval(state, at);
     long window = window(pastDue(state, at, nowNanos), interval);
-    double phi = cohort.runs(state[at + 3]).phi(window);
+    double phi = cohort.of(state[at + 3]).runs(state[at + 3]).phi(window);
     if (IntervalChangeDetector.isFoundOut(state, at, nowNanos, beats, window, phi)) {
       schedule.follow(state, at, nowNanos);
+      if (window > 0 && beats <= 0) {
+        // Without sequence numbers, heavy loss can pass for a longer interval.
+        cohort.separate(state, at);
+      }
     } else if (nowNanos - EstimateLayout.last(state, at) < EstimateUpdater.BURST * interval) {
       // A burst from a draining queue is one event, already counted with its first beat.
       onQueued(state, at, nowNanos, beats);
@@ -167,9 +172,9 @@ public final class CalibratedModel implements ArrivalModel {
     long interval = EstimateLayout.interval(state, at);
     long lateNanos = pastDue(state, at, nowNanos) - window * interval;
     if (window > learnedWindowsMax(interval)) {
-      cohort.outage(state, at, learnedWindowsMax(interval), nowNanos);
+      cohort.of(state[at + 3]).outage(state, at, learnedWindowsMax(interval), nowNanos);
     } else {
-      cohort.arrived(state, at, window, (double) lateNanos, nowNanos);
+      cohort.of(state[at + 3]).arrived(state, at, window, (double) lateNanos, nowNanos);
     }
   }
 
@@ -193,7 +198,9 @@ public final class CalibratedModel implements ArrivalModel {
       learnGap(state, at, nowNanos, window);
     } else {
       long reached = window(pastDue(state, at, lastNanos + limit), interval);
-      cohort.outage(state, at, Math.min(reached, learnedWindowsMax(interval)), nowNanos);
+      cohort
+          .of(state[at + 3])
+          .outage(state, at, Math.min(reached, learnedWindowsMax(interval)), nowNanos);
     }
   }
 
@@ -234,12 +241,12 @@ public final class CalibratedModel implements ArrivalModel {
       return phiAroundDue(state, at, interval, past, deviation);
     }
     long window = window(past, interval);
-    LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
+    LatenessSurvival lateness = cohort.of(state[at + 3]).lateness((float) interval, deviation);
     double perDeviation = 1.0 / deviation;
     double start = lateness.at(-half * perDeviation);
     double end = lateness.at((interval - half) * perDeviation);
     double survival = lateness.at((past - window * interval) * perDeviation);
-    LossRunSurvival runs = cohort.runs(state[at + 3]);
+    LossRunSurvival runs = cohort.of(state[at + 3]).runs(state[at + 3]);
     double intervalsLeft = 0.5 - (double) (past - window * interval) / interval;
     double offSchedule = runs.offSchedule(window) * intervalsLeft;
     double share = clamp(Math.max((survival - end) / (start - end), offSchedule), 0, 1);
@@ -249,14 +256,14 @@ public final class CalibratedModel implements ArrivalModel {
 
   /** Computes phi in the first window, which starts at the last beat and has no lost beats. */
   private double phiAroundDue(long[] state, int at, long interval, long past, float deviation) {
-    LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
+    LatenessSurvival lateness = cohort.of(state[at + 3]).lateness((float) interval, deviation);
     double perDeviation = 1.0 / deviation;
     double start = lateness.at(-(interval + base(state, at)) * perDeviation);
     double end = lateness.at((interval - (interval >>> 1)) * perDeviation);
     double survival = lateness.at(past * perDeviation);
     // 1 - P is usually small, so a short series gives the logarithm.
     double gone = (start - survival) / (start - end);
-    double step = cohort.runs(state[at + 3]).first();
+    double step = cohort.of(state[at + 3]).runs(state[at + 3]).first();
     double dead = (1 - step) * gone;
     if (dead < Log10.SMALL) {
       return dead <= 0 ? 0 : Log10.minusOfRest(dead);
@@ -270,7 +277,7 @@ public final class CalibratedModel implements ArrivalModel {
       return EstimateLayout.last(state, at);
     }
     long interval = EstimateLayout.interval(state, at);
-    LossRunSurvival runs = cohort.runs(state[at + 3]);
+    LossRunSurvival runs = cohort.of(state[at + 3]).runs(state[at + 3]);
     long window = runs.lastBelow(threshold);
     if (window + 2 > SILENCE_NANOS_MAX / interval) {
       return EstimateLayout.last(state, at) + SILENCE_NANOS_MAX;
@@ -289,13 +296,13 @@ public final class CalibratedModel implements ArrivalModel {
     long interval = EstimateLayout.interval(state, at);
     float deviation = EstimateLayout.deviation(state, at);
     long half = interval >>> 1;
-    LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
+    LatenessSurvival lateness = cohort.of(state[at + 3]).lateness((float) interval, deviation);
     double perDeviation = 1.0 / deviation;
     long before = window == 0 ? interval + base(state, at) : half;
     double start = lateness.at(-before * perDeviation);
     double end = lateness.at((interval - half) * perDeviation);
     double late = lateness.inverse(end + share * (start - end)) * deviation;
-    double offSchedule = cohort.runs(state[at + 3]).offSchedule(window);
+    double offSchedule = cohort.of(state[at + 3]).runs(state[at + 3]).offSchedule(window);
     if (offSchedule > share) {
       late = Math.max(late, (0.5 - share / offSchedule) * interval);
     }

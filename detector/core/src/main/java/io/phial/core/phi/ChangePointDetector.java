@@ -45,8 +45,7 @@ final class ChangePointDetector {
    * change says nothing about the others, so the caller must then skip {@link #isAlarmed}.
    */
   boolean isRepeat(long[] state, int at) {
-    // A reference would keep a page of the client table from being freed.
-    long client = (long) System.identityHashCode(state) << Integer.SIZE | at;
+    long client = EstimateLayout.identity(state, at);
     boolean isSame = isShared && client == latestOutlierClient;
     latestOutlierClient = client;
     return isSame;

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * what happened to clients with a similar estimate, even if that estimate is inaccurate, and the
  * worst clients of a mixed fleet do not dominate. Classes with little data fall back on the whole
  * cohort. A table is created on first use and rebuilt each time it grows by a sixteenth.
+ *
+ * <p>A client that keeps stalling while others do not is unsteady (see {@link RepeatedStalls}). It
+ * moves to separate statistics and takes its recent runs along, so it slows down no steady client.
  */
 public final class CohortStatistics {
   private static final int SPREAD_CLASSES = 8;
@@ -29,6 +32,9 @@ public final class CohortStatistics {
   private static final double POOL_WEIGHT = 24;
   private static final double LATENESS_WEIGHT = 10;
   private static final long POOL_NANOS = 1_000_000_000L;
+
+  // Limits the rebuilds when thousands of clients become unsteady together.
+  private static final long CORRECTION_NANOS = 2_000_000L;
 
   // The weight of an outage rises from 0 to 1 between these two numbers of earlier episodes.
   private static final double OUTAGES_RARE = 2;
@@ -49,6 +55,12 @@ public final class CohortStatistics {
   private final ChangePointDetector changePoints;
   private final EpisodeCounter outages;
   private final EpisodeCounter surges;
+  // Only the statistics of a shared cohort have recent runs and separate their clients. Those of
+  // the unsteady clients point back to them, and use them as a prior.
+  private final @Nullable RecentRuns recent;
+  private final CohortStatistics steady;
+  private @Nullable CohortStatistics unsteady;
+  private final RepeatedStalls stalls = new RepeatedStalls();
   // Settled classes sample their usual beats. "sample" is the distance between two counted beats,
   // "left" is how many remain, and "told" is how many the change point detector has seen.
   private int left = 1;
@@ -62,22 +74,85 @@ public final class CohortStatistics {
   private long beats;
   private boolean pooled;
   private long pooledNanos;
+  private boolean corrected;
 
   /** Creates a cohort that starts from its priors. */
   public CohortStatistics(PhiOptions options) {
-    this(options, true);
+    this(options, new RecentRuns());
   }
 
-  /** Creates a cohort. Pass false if it will only ever have one client. */
-  CohortStatistics(PhiOptions options, boolean isShared) {
-    this.changePoints = new ChangePointDetector(isShared);
+  /** Creates a cohort that keeps its recent runs here. Pass null if it has only one client. */
+  public CohortStatistics(PhiOptions options, @Nullable RecentRuns recent) {
+    this(options, recent, null);
+  }
+
+  private CohortStatistics(
+      PhiOptions options, @Nullable RecentRuns recent, @Nullable CohortStatistics steady) {
+    this.changePoints = new ChangePointDetector(recent != null || steady != null);
     // An incident that is much rarer than the promised mistakes cannot break the promise.
     double memoryBeats = Math.pow(10, options.learnPhi() + 1);
     this.outages = new EpisodeCounter(memoryBeats);
     this.surges = new EpisodeCounter(memoryBeats);
     this.options = options;
+    this.recent = recent;
+    this.steady = steady == null ? this : steady;
     this.deviationNanosMin = options.deviationNanosMin();
     pool();
+  }
+
+  /** Returns the statistics that judge a client with these packed counts. */
+  CohortStatistics of(long counts) {
+    if (!EstimateLayout.isUnsteady(counts) || recent == null) {
+      return this;
+    }
+    if (unsteady == null) {
+      unsteady = new CohortStatistics(options, null, this);
+    }
+    return unsteady;
+  }
+
+  /** Notes who caused a run that was just counted, and moves the client if it is unsteady. */
+  private void attribute(long[] state, int at, RecentRuns.Run run, boolean isStall, long nowNanos) {
+    if (recent == null) {
+      return;
+    }
+    RecentRuns.Client client = recent.client(EstimateLayout.identity(state, at), stalls);
+    boolean isUnsteady = EstimateLayout.isUnsteady(state[at + 3]);
+    if (!isUnsteady) {
+      recent.add(client, run);
+    }
+    long intervalNanos = EstimateLayout.interval(state, at);
+    if (isStall && (stalls.isAlarmed(client, intervalNanos, nowNanos) || isUnsteady)) {
+      separate(state, at);
+    }
+  }
+
+  /** Marks a client as unsteady, from now on or for longer, and moves its recent runs. */
+  void separate(long[] state, int at) {
+    if (recent == null) {
+      return;
+    }
+    EstimateLayout.unsteady(state, at);
+    CohortStatistics peers = of(state[at + 3]);
+    for (RecentRuns.Run run :
+        recent.take(recent.client(EstimateLayout.identity(state, at), stalls))) {
+      // A change point may have counted the run a second time, and a later one must not.
+      int times = run.alarms() == (int) alarms() ? 1 : 2;
+      changePoints.restart();
+      ofClass(run.lossClass()).correct(run.missing(), run.censored(), -times * run.weight());
+      peers.runs(state[at + 3]).correct(run.missing(), run.censored(), run.weight());
+      corrected = true;
+    }
+  }
+
+  /** Counts gaps towards the cohort's size, and rebuilds the tables if runs have moved. */
+  private void onGaps(int number, long gapNanos, long intervalNanos, long nowNanos) {
+    stalls.onGaps(number, gapNanos, intervalNanos, nowNanos);
+    if (corrected && nowNanos - pooledNanos >= CORRECTION_NANOS) {
+      corrected = false;
+      pooledNanos = nowNanos;
+      refresh();
+    }
   }
 
   private static int lossClass(long counts) {
@@ -93,7 +168,10 @@ public final class CohortStatistics {
 
   /** Returns the loss run table for a client's packed counts. */
   LossRunSurvival runs(long counts) {
-    int c = lossClass(counts);
+    return ofClass(lossClass(counts));
+  }
+
+  private LossRunSurvival ofClass(int c) {
     LossRunSurvival table = runs[c];
     return table == null ? newRuns(c) : table;
   }
@@ -166,13 +244,16 @@ public final class CohortStatistics {
   }
 
   /** Counts a beat with none missing before it, whose lateness z is usual. */
-  void usual(LossRunSurvival run, LatenessSurvival late, float z, long nowNanos) {
+  void usual(
+      LossRunSurvival run, LatenessSurvival late, float z, long intervalNanos, long nowNanos) {
     if (!run.isCalm() || !late.isCalm()) {
       changePoints.usual(run, late, 1);
       count(run, late, z, 1, nowNanos);
+      steady.onGaps(1, intervalNanos, intervalNanos, nowNanos);
     } else if (--left <= 0) {
       changePoints.usual(run, late, sample - told);
       count(run, late, z, sample, nowNanos);
+      steady.onGaps(sample, intervalNanos, intervalNanos, nowNanos);
       nextSample();
     }
   }
@@ -232,6 +313,7 @@ public final class CohortStatistics {
       run.freshness().hurry();
       late.freshness().hurry();
     }
+    int alarmsBefore = (int) alarms();
     boolean isRepeat = isOutlier && changePoints.isRepeat(state, at);
     if (!isRepeat && changePoints.isAlarmed(run, late, missing, z)) {
       if (surges.add(intervalNanos, beats, nowNanos) < SURGES_COMMON) {
@@ -240,6 +322,12 @@ public final class CohortStatistics {
       changePoints.restart();
     }
     settle(run, late, nowNanos);
+    steady.onGaps(1, (missing + 1) * intervalNanos, intervalNanos, nowNanos);
+    if (missing > 0) {
+      var counted =
+          new RecentRuns.Run(lossClass(state[at + 3]), (int) missing, false, 1, alarmsBefore);
+      steady.attribute(state, at, counted, missing >= RepeatedStalls.STALL, nowNanos);
+    }
   }
 
   /** Counts an outage longer than {@code missing} beats, weighted by how frequent outages are. */
@@ -255,6 +343,15 @@ public final class CohortStatistics {
         refreshDue(nowNanos);
       }
     }
+    steady.onGaps(1, nowNanos - EstimateLayout.last(state, at), intervalNanos, nowNanos);
+    var counted =
+        new RecentRuns.Run(
+            lossClass(state[at + 3]),
+            (int) missing,
+            true,
+            (float) Math.max(0, weight),
+            (int) alarms());
+    steady.attribute(state, at, counted, true, nowNanos);
   }
 
   private void refreshDue(long nowNanos) {
@@ -289,6 +386,9 @@ public final class CohortStatistics {
   /** Rebuilds all tables now. */
   public void refresh() {
     pool();
+    if (unsteady != null) {
+      unsteady.refresh();
+    }
     for (int c = 0; c < LOSS_CLASSES; c++) {
       LossRunSurvival run = runs[c];
       if (run != null) {
@@ -311,6 +411,9 @@ public final class CohortStatistics {
 
   private void poolRuns() {
     allRuns.clear();
+    if (steady != this) {
+      allRuns.addCounts(steady.allRuns);
+    }
     for (LossRunSurvival run : runs) {
       if (run != null) {
         allRuns.addCounts(run);

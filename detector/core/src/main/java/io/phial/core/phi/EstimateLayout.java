@@ -8,7 +8,7 @@ package io.phial.core.phi;
  *   <li>Word 1: interval in ns (50 bits) and the candidate for a new interval (14 bits of a float).
  *   <li>Word 2: lead (high float: mean offset minus last offset) and deviation (low float), in ns.
  *   <li>Word 3: loss rate (22 bits), share of gaps with a lost beat (22), number of learned gaps
- *       (8, saturating) and the marks.
+ *       (8, saturating) and the marks. The highest shares of gaps mean that the client is unsteady.
  * </ul>
  *
  * <p>The marks are: consecutive gaps that match the candidate (4 bits), beats that may be queued
@@ -19,6 +19,9 @@ final class EstimateLayout {
   static final int TELLING_MAX = 15;
   static final int HELD_MAX = 63;
   static final int SHARE_MAX = (1 << 22) - 1;
+
+  /** A client that stalls again just after this many beats still keeps the promise of phi 4. */
+  static final int UNSTEADY_BEATS = 4_096;
 
   private static final int SHARE_BITS = 22;
   private static final int COUNT_AT = 44;
@@ -142,13 +145,28 @@ final class EstimateLayout {
     long gaps = gapsWithLossBits(word);
     long full = ((word >>> COUNT_AT & COUNT_MAX) + 1) >>> COUNT_BITS;
     long lossLess = Math.min(loss, (loss + 2048) >>> 10);
-    long less = lossLess + (((gaps + 511) >>> 9) << SHARE_BITS);
+    long less = lossLess + ((isUnsteady(word) ? 1 : (gaps + 511) >>> 9) << SHARE_BITS);
     return word - less + ((1 - full) << COUNT_AT);
   }
 
   /** Returns the lower of the two shares as a fixed-point value. */
   static int lowerShareBits(long word) {
     return Math.min((int) word & SHARE_MAX, gapsWithLossBits(word));
+  }
+
+  /** True from {@link #unsteady} until {@value #UNSTEADY_BEATS} more beats have arrived. */
+  static boolean isUnsteady(long word) {
+    return gapsWithLossBits(word) > SHARE_MAX - UNSTEADY_BEATS;
+  }
+
+  /** Raises the share of lossy gaps to 1, where it counts beats down instead of decaying. */
+  static void unsteady(long[] s, int at) {
+    s[at + 3] |= (long) SHARE_MAX << SHARE_BITS;
+  }
+
+  /** Identifies a client. A reference would keep a page of the client table from being freed. */
+  static long identity(long[] s, int at) {
+    return (long) System.identityHashCode(s) << Integer.SIZE | at;
   }
 
   static long marks(long[] s, int at) {

@@ -150,7 +150,11 @@ final class EstimateUpdater {
     double missing = window > 0 ? 1 : 0;
     long marks = EstimateLayout.marks(state, at);
     double newLoss = lost + keep * (loss - lost);
-    EstimateLayout.counts(state, at, newLoss, gaps + decay * (missing - gaps), count + 1);
+    double change =
+        EstimateLayout.isUnsteady(state[at + 3])
+            ? -1.0 / EstimateLayout.SHARE_MAX
+            : decay * (missing - gaps);
+    EstimateLayout.counts(state, at, newLoss, gaps + change, count + 1);
     EstimateLayout.marks(state, at, marks);
   }
 

@@ -136,6 +136,15 @@ final class LossRunSurvival {
     settle();
   }
 
+  /** Adds to the count of a run, or takes from it if the weight is negative. */
+  void correct(long run, boolean isCensored, double weight) {
+    double[] counts = isCensored ? censored : ended;
+    counts[bin(run)] = Math.max(0, counts[bin(run)] + weight);
+    offSchedule[bin(run)] =
+        Math.min(offSchedule[bin(run)], OFF_SCHEDULE_WEIGHT_MAX * ended[bin(run)]);
+    freshness.spoil();
+  }
+
   TableRebuildPolicy freshness() {
     return freshness;
   }

@@ -40,7 +40,7 @@ final class PhiBetweenBeats {
 
   /** Returns phi for P = left * R(window), where P is between R(window + 1) and R(window). */
   double phi(long[] state, int at, long window, double left) {
-    LossRunSurvival runs = cohort.runs(state[at + 3]);
+    LossRunSurvival runs = cohort.of(state[at + 3]).runs(state[at + 3]);
     double step = runs.step(window);
     boolean isNext = left <= TOP * step;
     long j = isNext ? window + 1 : window;
@@ -66,7 +66,7 @@ final class PhiBetweenBeats {
   void find(long[] state, int at, long window, double left) {
     this.window = window;
     this.left = left;
-    LossRunSurvival runs = cohort.runs(state[at + 3]);
+    LossRunSurvival runs = cohort.of(state[at + 3]).runs(state[at + 3]);
     double step = runs.step(window);
     boolean isNext = left <= TOP * step;
     long j = isNext ? window + 1 : window;
@@ -106,7 +106,7 @@ final class PhiBetweenBeats {
     double before = runs.step(j - 1);
     float interval = EstimateLayout.interval(state, at);
     float deviation = EstimateLayout.deviation(state, at);
-    LatenessSurvival lateness = cohort.lateness(interval, deviation);
+    LatenessSurvival lateness = cohort.of(state[at + 3]).lateness(interval, deviation);
     double spread = interval / deviation;
     double end = lateness.at(0.5 * spread);
     double later = (lateness.at(QUARTER * spread) - end) / (lateness.at(-0.5 * spread) - end);

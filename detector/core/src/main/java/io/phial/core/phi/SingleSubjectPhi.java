@@ -34,7 +34,7 @@ public final class SingleSubjectPhi {
    * @param intervalNanos the agreed time between beats
    */
   public SingleSubjectPhi(PhiOptions options, long intervalNanos, long nowNanos) {
-    cohort = new CohortStatistics(options, false);
+    cohort = new CohortStatistics(options, null);
     model = new CalibratedModel(options, cohort);
     deviationNanosMin = options.deviationNanosMin();
     model.start(state, 0, intervalNanos, nowNanos);

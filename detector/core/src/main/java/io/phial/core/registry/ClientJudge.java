@@ -61,7 +61,7 @@ final class ClientJudge {
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
     this.commonCause =
         new CommonCauseDelays(
-            profiles, clients, CROWD_GRACES * options.reconnectGraceNanos(), heldNanos);
+            profiles, clients, marks, CROWD_GRACES * options.reconnectGraceNanos(), heldNanos);
     this.broker = new BrokerVisibility(CROWD_GRACES * options.reconnectGraceNanos());
     this.traces = new ClientTraces(clock, clients, this);
   }
@@ -519,6 +519,7 @@ final class ClientJudge {
         isJob(row)
             ? numbers(row, localNanos).phi()
             : model.phi(records.page(row), records.at(row), localNanos);
+    commonCause.onChange(row, from, to, localNanos);
     become(row, to, evidence);
     if (to == Verdict.SUSPECT) {
       commonCause.onSuspected(row, intervalNanos(row), localNanos);

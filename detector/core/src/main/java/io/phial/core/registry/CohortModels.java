@@ -3,6 +3,7 @@ package io.phial.core.registry;
 import io.phial.core.phi.CalibratedModel;
 import io.phial.core.phi.CohortStatistics;
 import io.phial.core.phi.PhiOptions;
+import io.phial.core.phi.RecentRuns;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -25,6 +26,7 @@ final class CohortModels {
   private final Profiles profiles;
   private final ClientTable clients;
   private final @Nullable CalibratedModel[] models = new CalibratedModel[COUNT];
+  private final RecentRuns recentRuns = new RecentRuns();
   private final Map<Key, TenantCohort> byTenant = new HashMap<>();
 
   /** Stays empty unless tenants are kept apart. */
@@ -113,6 +115,6 @@ final class CohortModels {
     double suspectPhi = profiles.of(RowFlags.profileOfCohort(cohort)).suspectPhi();
     PhiOptions options =
         PhiOptions.defaults().withLearnPhi(suspectPhi).withAnchored((cohort & 1) != 0);
-    return new CalibratedModel(options, new CohortStatistics(options));
+    return new CalibratedModel(options, new CohortStatistics(options, recentRuns));
   }
 }

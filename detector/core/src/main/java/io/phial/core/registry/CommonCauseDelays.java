@@ -6,7 +6,8 @@ import java.util.Arrays;
 /**
  * Applies the {@link CommonCauseDetector} to a shard's clients, except for jobs. If one tenant
  * alone explains why so many are silent, only its clients wait. A tenant could otherwise delay
- * everybody's DEAD verdicts by letting invented ids fall silent.
+ * everybody's DEAD verdicts by letting invented ids fall silent. Likewise, clients that keep
+ * failing and returning do not delay the verdicts of those that do not.
  */
 final class CommonCauseDelays {
   /** Tenants are counted by hash. Two that share a counter count as one. */
@@ -15,10 +16,18 @@ final class CommonCauseDelays {
   /** A client of a crowd waits for a busy node for at most this many pauses. */
   private static final int PAUSES_MAX = 4;
 
+  /** A client's return is remembered for one to two of these periods. */
+  private static final long PERIOD_NANOS = 600_000_000_000L;
+
   private final CommonCauseDetector detector;
   private final Profiles profiles;
   private final ClientTable clients;
+  private final RowMarks marks;
   private final long returnNanos;
+  private long periodStartNanos;
+
+  /** SUSPECT clients by group that came back from another silence a short while ago. */
+  private final int[] relapsed = new int[CommonCauseDetector.GROUPS];
 
   /** SUSPECT clients by group and tenant. A group's counters are allocated on first use. */
   private final int[][] silent = new int[CommonCauseDetector.GROUPS][0];
@@ -26,11 +35,14 @@ final class CommonCauseDelays {
   /** When each group last lost a client as one of a crowd. */
   private final long[] crowdNanos = new long[CommonCauseDetector.GROUPS];
 
-  CommonCauseDelays(Profiles profiles, ClientTable clients, long returnNanos, long longAgoNanos) {
+  CommonCauseDelays(
+      Profiles profiles, ClientTable clients, RowMarks marks, long returnNanos, long longAgoNanos) {
     Arrays.fill(crowdNanos, longAgoNanos);
     this.detector = new CommonCauseDetector(profiles);
     this.profiles = profiles;
     this.clients = clients;
+    this.marks = marks;
+    this.periodStartNanos = longAgoNanos;
     this.returnNanos = returnNanos;
   }
 
@@ -48,10 +60,32 @@ final class CommonCauseDelays {
     detector.count(cohort(row), zone, verdict, change);
     if (verdict == Verdict.SUSPECT) {
       int tenant = tenant(row);
+      if (change > 0) {
+        marks.relapsed.set(row, marks.returned.get(row) || marks.returnedEarlier.get(row));
+      }
+      int again = marks.relapsed.get(row) ? change : 0;
       silentIn(cohort(row))[tenant] += change;
+      relapsed[cohort(row)] += again;
       if (zone != 0) {
+        relapsed[CommonCauseDetector.ofZone(zone)] += again;
         silentIn(CommonCauseDetector.ofZone(zone))[tenant] += change;
       }
+    }
+  }
+
+  /** A client's verdict is about to change. */
+  void onChange(int row, Verdict from, Verdict to, long localNanos) {
+    long periods = (localNanos - periodStartNanos) / PERIOD_NANOS;
+    if (periods > 0) {
+      periodStartNanos = localNanos;
+      marks.returnedEarlier.clear();
+      if (periods == 1) {
+        marks.returnedEarlier.or(marks.returned);
+      }
+      marks.returned.clear();
+    }
+    if (to == Verdict.ALIVE && (from == Verdict.SUSPECT || from == Verdict.DEAD)) {
+      marks.returned.set(row);
     }
   }
 
@@ -126,7 +160,11 @@ final class CommonCauseDelays {
       largest = Math.max(largest, count);
     }
     double bound = detector.bound(group, 1);
-    return all > bound / 2 && all - largest <= bound && counts[tenant(row)] < largest;
+    boolean isOtherTenant = all - largest <= bound && counts[tenant(row)] < largest;
+    int steady = all - relapsed[group];
+    boolean isAmongFewSteady =
+        steady <= bound && steady < relapsed[group] && !marks.relapsed.get(row);
+    return all > bound / 2 && (isOtherTenant || isAmongFewSteady);
   }
 
   private int[] silentIn(int group) {

@@ -10,7 +10,17 @@ final class RowMarks {
   /** The same for DEAD. */
   final BitSet deadAtCeiling = new BitSet();
 
-  private final BitSet[] all = {suspectAtCeiling, deadAtCeiling};
+  /** The client came back from SUSPECT or DEAD, in this period or in the one before. */
+  final BitSet returned = new BitSet();
+
+  final BitSet returnedEarlier = new BitSet();
+
+  /** The client is SUSPECT again after such a return. */
+  final BitSet relapsed = new BitSet();
+
+  private final BitSet[] all = {
+    suspectAtCeiling, deadAtCeiling, returned, returnedEarlier, relapsed
+  };
 
   void moved(int from, int to) {
     for (BitSet marks : all) {
