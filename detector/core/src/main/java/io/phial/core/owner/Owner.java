@@ -241,16 +241,21 @@ public final class Owner {
   }
 
   /**
-   * Whether a report lists a client that only this node would know until the fence ends. If the
-   * node pauses again before that, the next owner misses the client. A statement waits for the
-   * store anyway.
+   * Whether a report starts a run that only this node would know until the fence ends. If the node
+   * pauses again before that, the next owner misses the run. A statement waits for the store
+   * anyway.
    */
   private boolean mayGetLost(Report report, long nowNanos) {
     boolean isFirstBeat =
         report instanceof Report.Open open
             ? !open.spec().isJob() && !open.from().isAnonymous()
             : report instanceof Report.Declaring && !report.isKept();
-    return isFirstBeat && isFenced(nowNanos) && reports.rowOf(report.from()) == Shard.NONE;
+    if (!isFirstBeat || !isFenced(nowNanos)) {
+      return false;
+    }
+    // Any other client must be heard at once, or it could be declared DEAD meanwhile.
+    int row = reports.rowOf(report.from());
+    return row == Shard.NONE || shard.verdict(row).isOver();
   }
 
   private void apply(Delivery delivery, boolean mayBeKnown, long nowNanos) {

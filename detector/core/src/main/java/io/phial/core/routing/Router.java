@@ -510,7 +510,7 @@ public final class Router {
         request.answer(NOT_REACHED);
       }
       if (request.sentTo == null) {
-        if (request.delivery.report() instanceof Report.Failure) {
+        if (request.delivery.report() instanceof Report.Failure && !request.isHeld) {
           // A new owner must know which run has failed, or the client's next try would revive it.
           repeatOpen(request.reopening, nowNanos);
         }

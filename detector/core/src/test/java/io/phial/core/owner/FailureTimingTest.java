@@ -76,6 +76,16 @@ class FailureTimingTest {
   }
 
   @Test
+  void shouldNotAcknowledgeARestartThatTheNextPauseWouldLose() {
+    f.n3.connect(tcp(1)).fail();
+    pauseOwner();
+    f.n3.request(http(udp(2)));
+    f.kill(f.n1);
+    f.pass(15_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD, ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
   void shouldLeaveAWithheldVerdictToTheOwnerThatRelievesAPausingNode() {
     var client = f.n3.connect(tcp(1));
     pauseOwner();
