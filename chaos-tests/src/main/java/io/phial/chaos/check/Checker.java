@@ -343,9 +343,18 @@ public final class Checker {
     }
     List<Event> deaths =
         reports.stream().filter(e -> e.is(DEAD) && e.atMillis() >= deadFrom(act)).toList();
-    if (deaths.size() > 1 && !wasPartitioned(deaths)) {
+    if (deaths.size() > 1 + failuresUnderWay(act) && !wasPartitioned(deaths)) {
       find(Rule.COMPLETENESS, "reported " + deaths.size() + " times: " + act);
     }
+  }
+
+  /** Counts the earlier runs whose own failure had not been reported when this act began. */
+  private long failuresUnderWay(Act act) {
+    return acts.stream()
+        .filter(
+            other -> other.action() == Action.FAILURE && other.beginMillis() < act.beginMillis())
+        .filter(other -> between(other.beginMillis(), act.beginMillis(), e -> e.is(DEAD)).isEmpty())
+        .count();
   }
 
   private boolean wasPartitioned(List<Event> deaths) {

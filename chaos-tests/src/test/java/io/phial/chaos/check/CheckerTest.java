@@ -193,6 +193,17 @@ class CheckerTest {
   }
 
   @Test
+  void shouldAllowTwoReportsForTwoRunsThatFailedDuringOneFault() {
+    nearFault(FAILURE, 0, UNANSWERED)
+        .starts(12)
+        .does(13, CRASH)
+        .event(19, "DEAD")
+        .event(19, "ALIVE")
+        .event(20, "DEAD")
+        .breaks();
+  }
+
+  @Test
   void shouldCountTheBoundFromTheThirdPauseOfANode() {
     running().fault(PAUSES, 9, 69).does(10, CRASH).event(40, "DEAD").breaks();
     running().fault(PAUSES, 9, 69).does(10, CRASH).event(75, "DEAD").breaks(DETECTION_TIME);
