@@ -1,0 +1,52 @@
+package io.phial.core.alert;
+
+import java.util.List;
+
+/**
+ * Something that is wrong, or was until it closed. Unknown texts are empty.
+ *
+ * @param key stays the same while the alert is open; with {@code openedAtMillis} it names one
+ *     episode
+ * @param subject a client's id, the prefix of all ids that the alert stands for, or a node's id
+ * @param group the prefix of the group that the subject belongs to
+ * @param count how many clients the alert stands for
+ * @param examples a few of their ids, if the subject is a prefix
+ * @param details the client's last payload, such as the end of a job's log
+ * @param closedAtMillis 0 while the alert is open
+ */
+public record Alert(
+    String key,
+    Kind kind,
+    String subject,
+    String group,
+    int count,
+    List<String> examples,
+    String reason,
+    String details,
+    String zone,
+    String machine,
+    long openedAtMillis,
+    long closedAtMillis) {
+
+  /** What an alert is about. */
+  public enum Kind {
+    /** One named client is DEAD or keeps restarting. */
+    CLIENT,
+    /** A group has fewer live members than its minimum. */
+    GROUP,
+    /** Many clients are DEAD or keep restarting. */
+    MANY,
+    /** Phial itself has a problem. */
+    PHIAL
+  }
+
+  /** Copies the examples. */
+  public Alert {
+    examples = List.copyOf(examples);
+  }
+
+  /** Returns whether the alert has not closed yet. */
+  public boolean isOpen() {
+    return closedAtMillis == 0;
+  }
+}
