@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalApi {
   /** Each stream occupies a thread of the server. Half of them stay free for other requests. */
+  private static final int BODY_BYTES_MAX = 1 << 16;
+
   private static final int STREAMS_MAX = 8;
 
   private final AgentConfig config;
@@ -107,16 +109,12 @@ final class LocalApi {
   }
 
   private static String body(HttpExchange exchange) throws IOException {
-    byte[] bytes = exchange.getRequestBody().readNBytes(BeatLine.PAYLOAD_CHARACTERS_MAX + 3);
+    byte[] bytes = exchange.getRequestBody().readNBytes(BODY_BYTES_MAX);
     return new String(bytes, StandardCharsets.UTF_8).strip();
   }
 
-  private Answer beat(String payload) {
-    if (!BeatLine.isPayload(payload)) {
-      throw new IllegalArgumentException(
-          "payload must be at most 64 printable characters without spaces");
-    }
-    reporter.push(payload);
+  private Answer beat(String body) {
+    reporter.push(BeatLine.shortened(body).replaceAll("[^!-~]", "_"));
     return self();
   }
 

@@ -101,7 +101,10 @@ class AgentTest {
           send("PUT", port, "/v1/beat", "load=4");
           assertThat(lines.readLine()).isEqualTo("HEARTBEAT payload=load=4");
           connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
-          assertThat(send("PUT", port, "/v1/beat", "two words").statusCode()).isEqualTo(400);
+          send("PUT", port, "/v1/beat", "x".repeat(500) + " two words");
+          assertThat(lines.readLine())
+              .isEqualTo("HEARTBEAT payload=" + "x".repeat(54) + "_two_words");
+          connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
           shouldListTheLivingFirst(port);
           assertThat(send("GET", port, "/v1/self", "").body())
               .contains("\"verdict\":\"ALIVE\"", "\"stale\":false", "\"problem\":\"\"");

@@ -142,7 +142,7 @@ class ProfilesOverSocketsTest {
   }
 
   @Test
-  void shouldTellAnHttpClientItsIntervalAndRefuseTooLongAPayload() throws Exception {
+  void shouldTellAnHttpClientItsIntervalAndShortenTooLongAPayload() throws Exception {
     HttpResponse<String> answer = put("http-1?interval=1s&profile=im", "x");
     assertThat(answer.statusCode()).isEqualTo(200);
     assertThat(new ObjectMapper().readTree(answer.body()).get("intervalMs").asLong())
@@ -150,8 +150,8 @@ class ProfilesOverSocketsTest {
     assertThat(client("http-1").get("profile").asText()).isEqualTo("im");
     assertThat(client("http-1").get("transport").asText()).isEqualTo("TCP");
     HttpResponse<String> tooLong = put("http-2?interval=1s&profile=game", "x".repeat(65));
-    assertThat(tooLong.statusCode()).isEqualTo(413);
-    assertThat(tooLong.body()).contains("64 bytes");
+    assertThat(tooLong.statusCode()).isEqualTo(200);
+    assertThat(client("http-2").get("payload").asText()).hasSize(64);
     assertThat(put("http-2?profile=GAME", "").statusCode()).isEqualTo(400);
   }
 

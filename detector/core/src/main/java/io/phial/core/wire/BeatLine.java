@@ -47,6 +47,11 @@ public record BeatLine(
         && text.chars().allMatch(c -> c > ' ' && c < 127);
   }
 
+  /** Returns as much of a text's end as a payload can hold. */
+  public static String shortened(String text) {
+    return text.substring(Math.max(0, text.length() - PAYLOAD_CHARACTERS_MAX));
+  }
+
   /** Maximum number of words in a line: {@value}. */
   public static final int WORDS_MAX = 16;
 
@@ -147,9 +152,9 @@ public record BeatLine(
         }
         incarnation = Long.parseLong(word.substring(equals + 1));
       } else if (word.startsWith("payload=")) {
-        payload = word.substring(equals + 1);
+        payload = shortened(word.substring(equals + 1));
         if (payload.isEmpty() || !isPayload(payload)) {
-          return bad("payload must be 1 to " + PAYLOAD_CHARACTERS_MAX + " printable characters");
+          return bad("payload must be printable ASCII, and not empty");
         }
       } else if (word.startsWith("can=")) {
         can = List.of(word.substring(equals + 1).split(",", -1));

@@ -77,6 +77,13 @@ class LineParserTest {
   }
 
   @Test
+  void shouldKeepTheEndOfALongPayload() {
+    BeatLine line = BeatLine.parse("a payload=start" + "x".repeat(64)).line();
+
+    assertThat(line.payload()).isEqualTo("x".repeat(64));
+  }
+
+  @Test
   void shouldEndWithTheWordOfWhoWatched() {
     Recorder recorder = new Recorder();
     LineParser parser = new LineParser(8);

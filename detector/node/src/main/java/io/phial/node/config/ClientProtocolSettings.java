@@ -30,9 +30,9 @@ public record ClientProtocolSettings(
    * @param bytesMax maximum payload size; at least 256
    */
   public record Payloads(int bytesMax) {
-    /** Maximum number of stored payloads. The oldest is evicted first. */
-    public int clientsMax() {
-      return DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES / bytesMax;
+    /** Returns the size of all stored payloads together. The oldest is evicted first. */
+    public int totalBytesMax() {
+      return DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES;
     }
   }
 

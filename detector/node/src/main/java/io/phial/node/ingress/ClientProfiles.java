@@ -33,7 +33,6 @@ public final class ClientProfiles {
   private final Profiles profiles;
   private final IntUnaryOperator firstBeats;
   private final Counter unknownProfiles;
-  private final Counter payloadsRefused;
   private final Counter silenceExceeded;
 
   /** Creates the configured profiles, and registers the counters of what they refuse. */
@@ -46,7 +45,6 @@ public final class ClientProfiles {
     this.firstBeats = firstBeats;
     this.profiles = CoreOptionsMapper.shard(limits).allProfiles();
     this.unknownProfiles = meters.counter("phial.profiles.unknown");
-    this.payloadsRefused = meters.counter("phial.profiles.payloads.refused");
     this.silenceExceeded = meters.counter("phial.profiles.silence.exceeded");
   }
 
@@ -110,15 +108,6 @@ public final class ClientProfiles {
   /** Returns the longest payload of a profile in bytes. The node-wide limit also applies. */
   public int payloadBytesMax(String profile) {
     return profiles.of(profile).payloadBytesMax();
-  }
-
-  /** Returns whether a payload fits the profile's limit. Counts oversized payloads. */
-  public boolean isPayloadWithin(String profile, int bytes) {
-    if (bytes <= payloadBytesMax(profile)) {
-      return true;
-    }
-    payloadsRefused.increment();
-    return false;
   }
 
   /** Clamps an interval to the configured bounds, in milliseconds. 0 or less gives the default. */

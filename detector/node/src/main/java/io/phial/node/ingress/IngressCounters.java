@@ -43,7 +43,7 @@ public final class IngressCounters extends Counters {
   /** Datagrams or lines that could not be parsed. */
   public final Counter malformed = counter("malformed");
 
-  /** Datagrams or lines that are too long. */
+  /** Messages that are too long, and payloads that were shortened. */
   public final Counter oversized = counter("oversized");
 
   /** Datagrams with an invalid MAC. They are never acknowledged. */
@@ -109,6 +109,14 @@ public final class IngressCounters extends Counters {
         shown,
         "refused " + transport + " client \"" + shown + "\" from " + address + ": " + reason,
         System.nanoTime());
+  }
+
+  /** Returns {@link Payloads#end}, and counts a payload that was too long. */
+  public byte[] shortened(byte[] payload, int bytesMax) {
+    if (payload.length > bytesMax) {
+      oversized.increment();
+    }
+    return Payloads.end(payload, bytesMax);
   }
 
   /** Counts and logs a connection that access control turned away. */

@@ -17,10 +17,14 @@ import org.jspecify.annotations.Nullable;
 public final class LatestPayloads {
   private static final int SWEPT_AT_ONCE = 4096;
 
+  /** A shorter payload counts as this long, which bounds the number of entries. */
+  private static final int BYTES_MIN = 256;
+
   private final LinkedHashMap<String, Payload> payloads = new LinkedHashMap<>();
-  private final int clientsMax;
+  private final int bytesMax;
   private final Counter forgotten;
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
+  private int bytes;
 
   /**
    * A client's latest payload.
@@ -31,18 +35,25 @@ public final class LatestPayloads {
    */
   public record Payload(String protocol, byte[] bytes, long atNanos) {}
 
-  LatestPayloads(int clientsMax, MeterRegistry meters) {
-    this.clientsMax = clientsMax;
+  LatestPayloads(int bytesMax, MeterRegistry meters) {
+    this.bytesMax = bytesMax;
     this.forgotten = Counter.builder("phial.payloads.forgotten").register(meters);
   }
 
   void put(String id, String protocol, byte[] payload, long nowNanos) {
     // Remove first to keep the map in arrival order.
-    if (payloads.remove(id) == null && payloads.size() >= clientsMax) {
-      payloads.remove(payloads.keySet().iterator().next());
+    remove(id);
+    bytes += Math.max(BYTES_MIN, payload.length);
+    while (bytes > bytesMax && !payloads.isEmpty()) {
+      remove(payloads.keySet().iterator().next());
       forgotten.increment();
     }
     payloads.put(id, new Payload(protocol, payload, nowNanos));
+  }
+
+  private void remove(String id) {
+    Payload removed = payloads.remove(id);
+    bytes -= removed == null ? 0 : Math.max(BYTES_MIN, removed.bytes().length);
   }
 
   /** Returns a client's latest payload, or null. */
@@ -62,7 +73,7 @@ public final class LatestPayloads {
     for (int i = 0; i < SWEPT_AT_ONCE && !toSweep.isEmpty(); i++) {
       String id = toSweep.remove();
       if (!isHere.test(id)) {
-        payloads.remove(id);
+        remove(id);
       }
     }
   }

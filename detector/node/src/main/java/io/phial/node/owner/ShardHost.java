@@ -62,9 +62,7 @@ final class ShardHost implements Owner.Actions {
     this.admission = admission;
     this.outputs = outputs;
     int shards = config.node().eventLoops();
-    payloads =
-        new LatestPayloads(
-            Math.max(1, config.protocols().payloads().clientsMax() / shards), meters);
+    payloads = new LatestPayloads(config.protocols().payloads().totalBytesMax() / shards, meters);
     histories =
         new VerdictHistories(
             Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / shards, meters);

@@ -273,7 +273,9 @@ paths:
         The first beat registers the client, whose id must not begin with `tcp:`. A beat is safe to
         retry. Any node accepts it and forwards it to the node that monitors the client.
       requestBody: &payload
-        description: The payload, of any content type. An empty body keeps the previous payload.
+        description: >-
+          The payload, of any content type. Only the end of a long body is kept. An empty body keeps
+          the previous payload.
         content: {application/octet-stream: {}}
       responses: &beatResponses
         '200':
@@ -283,7 +285,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/SlowBody'}
-        '413': {$ref: '#/components/responses/LongBody'}
         '503': {$ref: '#/components/responses/Unavailable'}
     post:
       operationId: postBeat
@@ -602,9 +603,6 @@ components:
       content: *problem
     SlowBody:
       description: The body took over 10 s to arrive.
-      content: *problem
-    LongBody:
-      description: The payload exceeds the limit of the node or of the client's profile.
       content: *problem
     Unavailable:
       description: The node is starting, is busy or cannot reach another node. Try again.

@@ -105,8 +105,8 @@ Client:
     payload:
       type: string
       description: >-
-        The latest payload, as text or as Base64 after `base64:`. Payloads do not survive a
-        takeover.
+        The latest payload, as text or as Base64 after `base64:`. It survives a takeover or
+        restart only if it is the log of an expected job that is DEAD.
     duplicateAddresses:
       type: array
       items: {type: string}

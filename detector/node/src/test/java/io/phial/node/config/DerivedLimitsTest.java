@@ -41,13 +41,6 @@ class DerivedLimitsTest {
   }
 
   @Test
-  void shouldKeepFewerPayloadsWhenTheyMayBeLonger() throws Exception {
-    int usual = with("node.id", "n1").protocols().payloads().clientsMax();
-    assertThat(with("profiles.iot.payload-bytes-max", "4096").protocols().payloads().clientsMax())
-        .isEqualTo(usual / 16);
-  }
-
-  @Test
   void shouldLetOperatorsLimitConnections() throws Exception {
     assertThat(with("clients.connections-max", "7").clients().connectionsMax()).isEqualTo(7);
     assertThat(with("node.id", "n1").clients().connectionsMax())

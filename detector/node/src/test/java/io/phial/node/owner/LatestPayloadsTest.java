@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class LatestPayloadsTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-  private final LatestPayloads payloads = new LatestPayloads(2, meters);
+  private final LatestPayloads payloads = new LatestPayloads(512, meters);
 
   @Test
   void shouldForgetWhoSpokeLongestAgo() {
@@ -19,6 +19,18 @@ class LatestPayloadsTest {
     assertThat(payloads.of("a").bytes()).containsExactly(3);
     assertThat(payloads.size()).isEqualTo(2);
     assertThat(meters.get("phial.payloads.forgotten").counter().count()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldKeepFewerPayloadsWhenTheyAreLonger() {
+    payloads.put("a", "http", new byte[1], 1);
+    payloads.put("b", "http", new byte[1], 2);
+    payloads.put("c", "http", new byte[300], 3);
+    assertThat(payloads.size()).isEqualTo(1);
+    payloads.sweep(id -> false);
+    payloads.put("a", "http", new byte[1], 4);
+    payloads.put("b", "http", new byte[1], 5);
+    assertThat(payloads.size()).isEqualTo(2);
   }
 
   @Test

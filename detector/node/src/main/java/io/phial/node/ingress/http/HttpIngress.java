@@ -14,6 +14,7 @@ import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.IngressCounters;
+import io.phial.node.ingress.Payloads;
 import io.phial.node.ingress.Problem;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ConnectionCloser;
@@ -35,7 +36,7 @@ import java.util.regex.Pattern;
  * {@code DELETE}. The response waits for the reply of the client's owner. Runs on the API's event
  * loop.
  *
- * <p>The body is the payload. An oversized body is rejected without being buffered.
+ * <p>The body is the payload. Only the end of a long body is kept, and only that takes memory.
  */
 public final class HttpIngress {
   /** A client without a profile that declares at least this interval is a job. */
@@ -59,7 +60,7 @@ public final class HttpIngress {
   /**
    * Creates the ingress.
    *
-   * @param payloadBytesMax longer bodies are rejected
+   * @param payloadBytesMax longer bodies are shortened, unless they are the log of a job
    */
   public HttpIngress(
       Vertx vertx,
@@ -101,7 +102,7 @@ public final class HttpIngress {
     String failure = parameters.get("failure");
     if (request.method().equals(HttpMethod.DELETE) && failure == null) {
       Report goodbye = new Report.Goodbye(new Sender.Named(id), "");
-      body(request, ignored -> report(request, id, goodbye, sinceNanos));
+      body(request, 0, ignored -> report(request, id, goodbye, sinceNanos));
       return;
     }
     ClientSpec spec =
@@ -112,6 +113,7 @@ public final class HttpIngress {
     Caller caller = Caller.of(address(request), rights.subject());
     body(
         request,
+        bytesMax(spec),
         payload -> {
           var beat = new Report.DeclaredBeat(spec, caller, "http", payload, quietMillis);
           if (failure != null) {
@@ -161,13 +163,12 @@ public final class HttpIngress {
       problem(request, 400, tooLong);
       return false;
     }
-    int bytesMax = profiles.payloadBytesMax(profile);
-    if (beat.payload().length > bytesMax) {
-      counters.oversized.increment();
-      problem(request, 413, "payload must be at most " + bytesMax + " bytes for this profile");
-      return false;
-    }
     return true;
+  }
+
+  private int bytesMax(ClientSpec spec) {
+    int ofProfile = Math.min(payloadBytesMax, profiles.payloadBytesMax(spec.profile()));
+    return spec.isJob() ? Math.max(Payloads.LOG_BYTES, ofProfile) : ofProfile;
   }
 
   private void report(HttpServerRequest request, String id, Report report, long sinceNanos) {
@@ -248,68 +249,63 @@ public final class HttpIngress {
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 
-  private void body(HttpServerRequest request, Consumer<byte[]> whole) {
-    long declaredBytes = declaredLength(request);
-    if (declaredBytes == 0 && request.getHeader(HttpHeaders.TRANSFER_ENCODING) == null) {
+  /** Reads a body of any length, and passes on at most its last {@code bytesMax} bytes. */
+  private void body(HttpServerRequest request, int bytesMax, Consumer<byte[]> then) {
+    if (declaredLength(request) == 0 && request.getHeader(HttpHeaders.TRANSFER_ENCODING) == null) {
       // Most beats have no body, and need neither a buffer nor a timer.
-      whole.accept(NO_PAYLOAD);
+      then.accept(NO_PAYLOAD);
       return;
     }
-    Buffer body = Buffer.buffer();
-    boolean[] isDropped = {declaredBytes > payloadBytesMax};
-    if (isDropped[0]) {
-      tooLong(request);
-    } else if (request.version() != HttpVersion.HTTP_1_0
+    if (request.version() != HttpVersion.HTTP_1_0
         && "100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
       request.response().writeContinue().onFailure(failure -> counters.unsent.increment());
     }
+    Buffer[] end = {Buffer.buffer()};
+    boolean[] isOver = {false};
     request.handler(
         chunk -> {
-          if (!isDropped[0] && body.length() + chunk.length() > payloadBytesMax) {
-            isDropped[0] = true;
-            tooLong(request);
-          } else if (!isDropped[0]) {
-            body.appendBuffer(chunk);
-          }
+          // One byte more shows that the body was too long.
+          int length = end[0].appendBuffer(chunk).length();
+          end[0] = end[0].getBuffer(Math.max(0, length - bytesMax - 1), length);
         });
+    Runnable finish =
+        () -> {
+          if (!isOver[0]) {
+            isOver[0] = true;
+            then.accept(counters.shortened(end[0].getBytes(), bytesMax));
+          }
+        };
     long timer =
         vertx.setTimer(
             BODY_MILLIS_MAX,
             late -> {
-              isDropped[0] = true;
               counters.connectionsExpelled.increment();
-              if (!request.response().headWritten()) {
+              // Otherwise the connection would wait for the rest of the body.
+              request.response().endHandler(sent -> ConnectionCloser.evict(request.connection()));
+              if (end[0].length() > bytesMax) {
+                finish.run();
+              } else {
+                isOver[0] = true;
                 problem(request, 408, "request body must arrive within 10 s");
               }
-              // Close after a rejection too, or the connection would wait for the rest of the body.
-              request.connection().close().onFailure(failure -> counters.unsent.increment());
             });
     request.endHandler(
-        end -> {
+        ended -> {
           vertx.cancelTimer(timer);
-          if (!isDropped[0]) {
-            whole.accept(body.getBytes());
-          }
+          finish.run();
         });
     // The connection is gone, so no response is possible.
     request.exceptionHandler(
         failure -> {
           vertx.cancelTimer(timer);
           // A complete body may still be queued, if the request waited for its token check.
-          isDropped[0] |= !(failure instanceof HttpClosedException);
+          isOver[0] |= !(failure instanceof HttpClosedException);
         });
   }
 
   private static long declaredLength(HttpServerRequest request) {
     String length = request.getHeader("content-length");
     return length != null && LENGTH.matcher(length).matches() ? Long.parseLong(length) : 0;
-  }
-
-  private void tooLong(HttpServerRequest request) {
-    counters.oversized.increment();
-    // Skip the rest of the body.
-    ConnectionCloser.afterAnswer(request);
-    problem(request, 413, "payload must be at most " + payloadBytesMax + " bytes");
   }
 
   private static String address(HttpServerRequest request) {

@@ -39,7 +39,6 @@ final class MqttConnection extends AnsweringConnection {
   // How often to check a connection until its CONNECT sets the keep-alive.
   private static final long STRANGER_NANOS = 500_000_000L;
   private static final int CODE_NOT_AUTHORIZED = 0x87;
-  private static final int CODE_QUOTA = 0x97;
   private static final int CODE_PAYLOAD_INVALID = 0x99;
 
   private final MqttIngress ingress;
@@ -253,7 +252,6 @@ final class MqttConnection extends AnsweringConnection {
   }
 
   private int payload(String topic, MqttPublishMessage publish) {
-    int bytes = publish.payload().readableBytes();
     if (hasClient() && clientId.equals(Topics.silenceOf(topic))) {
       return silence(publish);
     }
@@ -269,14 +267,9 @@ final class MqttConnection extends AnsweringConnection {
       beat(NO_PAYLOAD);
       return CODE_NOT_AUTHORIZED;
     }
-    if (bytes > ingress.options().payloadBytesMax()) {
-      counters().oversized.increment();
-      beat(NO_PAYLOAD);
-      return CODE_QUOTA;
-    }
-    boolean fits =
-        ingress.profiles().isPayloadWithin(Objects.requireNonNull(terms).profile(), bytes);
-    beat(fits ? ByteBufUtil.getBytes(publish.payload()) : NO_PAYLOAD);
+    int ofProfile = ingress.profiles().payloadBytesMax(Objects.requireNonNull(terms).profile());
+    int bytesMax = Math.min(ingress.options().payloadBytesMax(), ofProfile);
+    beat(counters().shortened(ByteBufUtil.getBytes(publish.payload()), bytesMax));
     return 0;
   }
 

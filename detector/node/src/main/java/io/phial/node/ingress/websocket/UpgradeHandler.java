@@ -176,11 +176,10 @@ final class UpgradeHandler extends NettyConnection {
   }
 
   private void upgrade(FullHttpRequest request, WebSocketConnection.Claim claim) {
-    int messageBytesMax = ingress.messageBytesMax();
     WebSocketDecoderConfig limits =
         WebSocketDecoderConfig.newBuilder()
             .allowExtensions(false)
-            .maxFramePayloadLength(messageBytesMax)
+            .maxFramePayloadLength(WebSocketIngress.MESSAGE_BYTES_MAX)
             .build();
     // Netty would log the offered subprotocols, and so the token, if it supports none of them.
     boolean isOffered = subprotocols(request.headers()).anyMatch(SUBPROTOCOL::equals);
@@ -197,15 +196,15 @@ final class UpgradeHandler extends NettyConnection {
                 () -> {
                   ingress.opening(-1);
                   if (sent.isSuccess()) {
-                    onUpgraded(claim, messageBytesMax);
+                    onUpgraded(claim);
                   } else {
                     reset();
                   }
                 }));
   }
 
-  private void onUpgraded(WebSocketConnection.Claim claim, int messageBytesMax) {
-    ChannelHandler wholeMessages = new WebSocketFrameAggregator(messageBytesMax);
+  private void onUpgraded(WebSocketConnection.Claim claim) {
+    ChannelHandler wholeMessages = new WebSocketFrameAggregator(WebSocketIngress.MESSAGE_BYTES_MAX);
     ChannelPipeline pipeline = channel().pipeline();
     pipeline.addBefore(pipeline.context(this).name(), "messages", wholeMessages);
     WebSocketConnection connection =

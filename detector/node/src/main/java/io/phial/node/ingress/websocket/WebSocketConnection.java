@@ -189,16 +189,9 @@ final class WebSocketConnection extends ClientConnection {
   }
 
   private void onPayload(byte[] payload) {
-    int most = ingress.options().payloadBytesMax();
-    if (payload.length > most) {
-      counters().oversized.increment();
-      beat(NO_PAYLOAD);
-      answer("ERR payload must be at most " + most + " bytes");
-    } else {
-      boolean fits = ingress.profiles().isPayloadWithin(claim.spec().profile(), payload.length);
-      beat(fits ? payload : NO_PAYLOAD);
-      answer("ACK");
-    }
+    int ofProfile = ingress.profiles().payloadBytesMax(claim.spec().profile());
+    beat(counters().shortened(payload, Math.min(ingress.options().payloadBytesMax(), ofProfile)));
+    answer("ACK");
   }
 
   private void beat(byte[] payload) {

@@ -47,7 +47,7 @@ public final class WebSocketIngress
       new TreeSet<>(
           Set.of(
               "id", "interval", "incarnation", "grace", "count", "profile", "mode", "nat", "zone"));
-  private static final int FRAME_BYTES_SPARE = 256;
+  static final int MESSAGE_BYTES_MAX = 8192;
   private static final long STOP_MILLIS = 500;
   private static final int STRANGERS_SPARE = 100;
 
@@ -116,10 +116,6 @@ public final class WebSocketIngress
 
   OriginPolicy origins() {
     return origins;
-  }
-
-  int messageBytesMax() {
-    return options().payloadBytesMax() + FRAME_BYTES_SPARE;
   }
 
   ByteBuf page() {

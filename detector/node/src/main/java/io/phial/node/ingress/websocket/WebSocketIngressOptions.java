@@ -9,7 +9,7 @@ import io.phial.node.ingress.ConnectionIngress;
  * @param port 0 for any free one
  * @param connectionsMax connection limit; further connections get a 503
  * @param intervalNanos ping interval for clients that declare none
- * @param payloadBytesMax longer payloads are rejected, but the message still counts as a beat
+ * @param payloadBytesMax longer payloads are shortened
  * @param beatGapNanosMin beats closer together than this are acknowledged but skipped
  */
 public record WebSocketIngressOptions(

@@ -8,16 +8,9 @@ import io.phial.node.api.ApiFixture;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.Await;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.RecordingSink;
 import io.phial.node.metrics.Metrics;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpClientRequest;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpServer;
-import io.vertx.core.http.HttpVersion;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -30,7 +23,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -122,7 +114,7 @@ class HttpIngressTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"16, HTTP/1.1 100", "17, HTTP/1.1 413"})
+  @CsvSource({"16, HTTP/1.1 100", "100000, HTTP/1.1 100"})
   void shouldAnswerAClientThatWaitsBeforeSendingItsBody(int length, String status)
       throws Exception {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -226,7 +218,6 @@ class HttpIngressTest {
 
   @Test
   void shouldRefuseWhatItCannotTake() throws Exception {
-    assertThat(send("PUT", "/v1/clients/a/beat", "x".repeat(17)).statusCode()).isEqualTo(413);
     assertThat(send("PUT", "/v1/clients/a%0Ab/beat", "").statusCode()).isEqualTo(400);
     assertThat(send("PUT", "/v1/clients/tcp:a/beat", "").statusCode()).isEqualTo(400);
     assertThat(send("PUT", "/v1/clients/a/beat?interval=1", "").statusCode()).isEqualTo(400);
@@ -241,33 +232,33 @@ class HttpIngressTest {
     assertThat(full.headers().firstValue("retry-after")).contains("2");
   }
 
-  @ParameterizedTest
-  @CsvSource({"HTTP_1_1, close", "HTTP_2,"})
-  void shouldCloseTheConnectionAfterARefusalOnlyInHttp1(HttpVersion version, String expected)
-      throws Exception {
-    // The API's plain port has no HTTP/2.
-    HttpServer server =
-        vertx
-            .createHttpServer()
-            .requestHandler(
-                beat -> {
-                  try {
-                    ingress().take(beat, Map.of("id", "a"), Rights.ALL, 0);
-                  } catch (Unreadable e) {
-                    throw new AssertionError(e);
-                  }
-                });
-    int otherPort = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
-    HttpClientOptions options = new HttpClientOptions().setProtocolVersion(version);
-    HttpClientRequest request =
-        Await.completed(
-            vertx
-                .createHttpClient(options)
-                .request(HttpMethod.PUT, otherPort, "127.0.0.1", "/v1/clients/a/beat"));
-    HttpClientResponse refused = Await.completed(request.send("x".repeat(17)));
-    assertThat(refused.version()).isEqualTo(version);
-    assertThat(refused.statusCode()).isEqualTo(413);
-    assertThat(refused.getHeader("connection")).isEqualTo(expected);
+  @Test
+  void shouldKeepTheEndOfALongBodyInWholeCharacters() throws Exception {
+    send("PUT", "/v1/clients/a/beat", "€".repeat(1_000_000) + "ok");
+    send("PUT", "/v1/clients/b/beat", "x".repeat(16));
+
+    assertThat(sink.calls).containsExactly("a 0 http €€€€ok", "b 0 http " + "x".repeat(16));
+    var oversized = metrics.registry().counter("phial_ingress_oversized", "transport", "http");
+    assertThat(oversized.count()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldKeepMoreOfTheLogOfAJob() throws Exception {
+    send("PUT", "/v1/clients/a/beat?interval=1h", "a".repeat(100_000) + "x".repeat(1024));
+
+    assertThat(sink.calls).containsExactly("a 3600000 http " + "x".repeat(1024));
+  }
+
+  @Test
+  void shouldCountABeatWhoseLongBodyDoesNotEndInTime() throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(40_000);
+      String head = "PUT /v1/clients/a/beat HTTP/1.1\r\ncontent-length: 100000\r\n\r\n";
+      socket.getOutputStream().write((head + "x".repeat(99)).getBytes(StandardCharsets.US_ASCII));
+
+      assertThat(socket.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 200 ");
+    }
+    assertThat(sink.calls).containsExactly("a 0 http " + "x".repeat(16));
   }
 
   private HttpResponse<String> send(String method, String path, String body) throws Exception {

@@ -194,9 +194,9 @@ class MqttIngressTest {
     client.read(4);
     client.send(publish("some/where", 1, "lost"));
     client.read(4);
-    client.send(publish("phial/beats/dev", 1, "x".repeat(17)));
+    client.send(publish("phial/beats/dev", 1, "a" + "x".repeat(16)));
     client.read(4);
-    Await.until(() -> sink.payloads, List.of("hot"));
+    Await.until(() -> sink.payloads, List.of("hot", "x".repeat(16)));
     assertThat(count("refused")).isEqualTo(2);
     assertThat(count("oversized")).isEqualTo(1);
   }

@@ -131,18 +131,17 @@ class WebSocketIngressTest {
   void shouldKeepPayloadsWithinTheirBound() throws Exception {
     Talk talk = connect("id=page");
     talk.socket.sendText("{\"x\":1}", true).join();
-    talk.socket.sendText("x".repeat(17), true).join();
+    talk.socket.sendText("a".repeat(5000) + "x".repeat(16), true).join();
     talk.socket.sendBinary(ByteBuffer.wrap("bin".getBytes(StandardCharsets.US_ASCII)), true).join();
-    String error = "ERR payload must be at most 16 bytes";
-    Await.until(() -> talk.heard, List.of("ACK", error, "ACK"));
-    assertThat(sink.payloads).containsExactly("{\"x\":1}", "bin");
+    Await.until(() -> talk.heard, List.of("ACK", "ACK", "ACK"));
+    assertThat(sink.payloads).containsExactly("{\"x\":1}", "x".repeat(16), "bin");
     assertThat(sink.beats.get()).isEqualTo(3);
   }
 
   @Test
   void shouldCloseAfterTooLongAMessage() throws Exception {
     Talk talk = connect("id=page");
-    talk.socket.sendText("x".repeat(5000), true).join();
+    talk.socket.sendText("x".repeat(8193), true).join();
     Await.isTrue(() -> sink.calls.contains("lost page"));
   }
 
