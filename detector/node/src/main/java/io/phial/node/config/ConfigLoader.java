@@ -173,6 +173,9 @@ public final class ConfigLoader {
     }
     if (values.get(name) instanceof Duration duration) {
       shown = DurationText.exact(duration);
+    } else if (values.get(name) instanceof List<?> urls
+        && urls.stream().anyMatch(SecretUrl.class::isInstance)) {
+      shown = String.join(",", urls.stream().map(String::valueOf).toList());
     }
     return new EffectiveSetting(name, shown, source);
   }

@@ -269,7 +269,8 @@ public record NodeConfig(
    * @param timeout request timeout
    * @param pauseMax longest delay between retries
    */
-  public record Webhooks(List<String> urls, Secret secret, Duration timeout, Duration pauseMax) {}
+  public record Webhooks(
+      List<SecretUrl> urls, Secret secret, Duration timeout, Duration pauseMax) {}
 
   /**
    * Logging settings.

@@ -369,9 +369,11 @@ public final class Settings {
               "Events kept in the log, the same on all nodes. More: readers can be away "
                   + "longer. Fewer: less memory (500 bytes per event and copy).");
 
-  static final Setting<List<String>> WEBHOOKS_URLS =
+  static final Setting<List<SecretUrl>> WEBHOOKS_URLS =
       option("webhooks.urls", ValueTypes.urls(16), "")
-          .help("URLs that get every event at least once. Give all nodes the " + "same list.");
+          .help(
+              "URLs that get every event at least once, with an optional `user:password@`. Give"
+                  + " all nodes the same list.");
   static final Setting<byte[]> WEBHOOKS_SECRET =
       option("webhooks.secret", ValueTypes.hex(), "")
           .secret()

@@ -202,13 +202,20 @@ final class ValueTypes {
         all -> each(all, host -> endpoint(host, 1)).size() == all.size());
   }
 
-  /** HTTP or HTTPS URLs. */
-  static ValueType<List<String>> urls(int max) {
+  /** HTTP or HTTPS URLs that may hold secrets. Neither errors nor listings show those. */
+  static ValueType<List<SecretUrl>> urls(int max) {
     return list(
-        max,
-        "http or https addresses, separated by commas",
-        text -> itemsWithUrls(text, max, ValueTypes::httpUrl),
-        all -> true);
+        max, "http or https addresses, separated by commas", text -> urls(text, max), all -> true);
+  }
+
+  private static List<SecretUrl> urls(String text, int max) {
+    try {
+      return itemsWithUrls(text, max, SecretUrl::parse);
+    } catch (IllegalArgumentException e) {
+      // Nobody knows where the secret of a malformed URL is, and the cause quotes it.
+      String character = AddressCharacterException.hint(e).replaceFirst("(?s) at position .*", "");
+      throw new InvalidListItemException(Secret.MASK + character, new IllegalArgumentException());
+    }
   }
 
   /** A place to read public keys from. Over plain HTTP, others could replace them. */

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * journal resumes at the exact position. Another journal resumes at the first event that follows
  * entry 17 or is not logged yet, so a reader that switches nodes may get duplicates but misses
  * nothing. The checksum detects a log reset. The place comes from the second-to-last read, which
- * all nodes have reached by now.
+ * all nodes have reached by now. While that place is 0, the checksum is that of the first event.
  */
 public final class EventJournal {
   /** The position of the first event after the initial read of the log. */
@@ -85,6 +85,10 @@ public final class EventJournal {
   private LogMark newest = LogMark.NONE;
   private LogMark atLastReading = LogMark.NONE;
   private LogMark complete = LogMark.NONE;
+
+  /** Stands for the start of the log in ids. Its checksum tells this log from a later one. */
+  private LogMark beginning = LogMark.NONE;
+
   private long readNanos;
   private long awaitedSinceNanos;
   private long awaitedBelow;
@@ -218,6 +222,7 @@ public final class EventJournal {
    * @return false if the event is not here or already has a position
    */
   public synchronized boolean place(long logPosition, VerdictEvent event) {
+    noteBeginning(originOf(event));
     JournalItem told = awaited.remove(originOf(event));
     if (told == null && event.kind() == VerdictEvent.Kind.NODE) {
       told = sightOf(event);
@@ -337,6 +342,7 @@ public final class EventJournal {
     newest = LogMark.NONE;
     atLastReading = LogMark.NONE;
     complete = LogMark.NONE;
+    beginning = LogMark.NONE;
   }
 
   /**
@@ -355,10 +361,19 @@ public final class EventJournal {
     if (kept.event != null && kept.event.kind() == VerdictEvent.Kind.CLIENT) {
       newestEpochMillis.merge(kept.event.id(), kept.event.atEpochMillis(), Math::max);
     }
+    if (kept.event != null) {
+      noteBeginning(originOf(kept.event));
+    }
     kept.position = position;
     ring[index(count)] = kept;
     count++;
     position += weight;
+  }
+
+  private void noteBeginning(EventOrigin key) {
+    if (beginning.equals(LogMark.NONE) && !key.isSight()) {
+      beginning = new LogMark(0, LogMark.awaited(key).check());
+    }
   }
 
   /** Returns the start position for a reader that wants only new events. */
@@ -368,7 +383,11 @@ public final class EventJournal {
 
   /** Returns the id from which a reader at this position resumes, or null if it is behind. */
   public synchronized @Nullable String idAtEnd(long next) {
-    return next == position ? complete.id(life, next - 1) : null;
+    return next == position ? id(complete, next - 1) : null;
+  }
+
+  private String id(LogMark seen, long at) {
+    return (seen.place() == 0 ? beginning : seen).id(life, at);
   }
 
   /** Whether the text is a well-formed id, or "0" for all retained events. */
@@ -384,7 +403,8 @@ public final class EventJournal {
   public Start after(String lastId) {
     Matcher id = ID.matcher(lastId);
     if (!id.matches()) {
-      return beyond(lastId.equals("0") ? LogMark.NONE : new LogMark(-1, 0));
+      Start all = beyond(LogMark.NONE);
+      return new Start(all.position, lastId.equals("0") ? Math.max(0, all.missed) : Start.UNKNOWN);
     }
     if (life.equals(id.group(3))) {
       long told = Long.parseLong(id.group(4), RADIX);
@@ -415,14 +435,16 @@ public final class EventJournal {
       // The log may begin with a node verdict that this journal has from another source.
       lowest = Math.min(lowest, nodeEntries.element().place());
     }
-    isFound |= (oldest() == 0 || lowest <= seen.place()) && nodeEntries.contains(seen);
-    if (isFound || (seen.place() == 0 && lowest == AWAITED)) {
+    isFound |=
+        (oldest() == 0 || lowest <= seen.place())
+            && nodeEntries.stream().anyMatch(entry -> entry.isNamedBy(seen));
+    long missed = lowest == AWAITED ? 0 : lowest - 1 - seen.place();
+    if (isFound && (seen.place() > 0 || missed == 0)) {
       return new Start(start, 0);
     }
-    long missed = lowest - 1 - seen.place();
-    boolean isKnown = seen.place() >= 0 && lowest != AWAITED && missed >= 0;
+    // Only an entry that is found proves that the id is of this log, and that nothing is missing.
     return new Start(
-        count == 0 ? position : kept(oldest()).position, isKnown ? missed : Start.UNKNOWN);
+        count == 0 ? position : kept(oldest()).position, missed > 0 ? missed : Start.UNKNOWN);
   }
 
   /**
@@ -470,7 +492,9 @@ public final class EventJournal {
     long missed = kept(at).position - begin;
     List<Item> items = new ArrayList<>();
     while (at < count && items.size() < max) {
-      items.add(kept(at).toItem(life));
+      JournalItem kept = kept(at);
+      String id = kept.event == null ? "" : id(kept.seen, kept.position);
+      items.add(new Item(id, kept.event, kept.missed, kept.late));
       at++;
     }
     return new Page(missed, items, at == count ? position : kept(at).position);

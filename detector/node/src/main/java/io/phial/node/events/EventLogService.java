@@ -6,8 +6,10 @@ import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Verdict;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.SecretUrl;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.sockets.HttpReceiver;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.ClusterStore;
 import io.phial.node.view.SlotOwners;
@@ -15,9 +17,9 @@ import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpClientOptions;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -152,17 +154,12 @@ public final class EventLogService {
       return;
     }
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
-    HttpClientOptions options =
-        new HttpClientOptions().setMaxRedirects(0).setDecompressionSupported(false);
-    var client =
-        vertx.createHttpClient(options.setConnectTimeout((int) settings.timeout().toMillis()));
-    List<Webhook> hooks =
-        settings.urls().stream()
-            .map(
-                url ->
-                    new Webhook(
-                        url, settings, client, journal, new StoreMarks(store, url), random, meters))
-            .toList();
+    List<Webhook> hooks = new ArrayList<>();
+    for (SecretUrl url : settings.urls()) {
+      var receiver = new HttpReceiver(vertx, url, settings.timeout());
+      var marks = new StoreMarks(store, url.url().uri() + url.authorization());
+      hooks.add(new Webhook(receiver, settings, journal, marks, random, meters));
+    }
     vertx.setPeriodic(
         WEBHOOKS_MILLIS,
         id -> hooks.forEach(hook -> hook.step(isCoordinator(), System.nanoTime())));

@@ -29,10 +29,4 @@ final class JournalItem {
         && Objects.requireNonNull(event.origin()).isSight()
         && event.id().equals(nodeId);
   }
-
-  EventJournal.Item toItem(String journalId) {
-    return event == null
-        ? new EventJournal.Item("", null, missed, false)
-        : new EventJournal.Item(seen.id(journalId, position), event, 0, late);
-  }
 }

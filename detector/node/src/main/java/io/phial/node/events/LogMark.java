@@ -20,7 +20,8 @@ record LogMark(long place, int check) {
 
   /** Whether a reader's mark names this event. Its node may have read further in the log. */
   boolean isNamedBy(LogMark seen) {
-    return equals(seen) || (place == AWAITED && check != 0 && check == seen.check);
+    boolean isPlaceOpen = place == AWAITED || seen.place == 0;
+    return check == seen.check && (isPlaceOpen ? check != 0 : place == seen.place);
   }
 
   /** Formats the id of a position in a journal. */

@@ -3,19 +3,15 @@ package io.phial.node.events;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.sockets.UnpooledRequest;
+import io.phial.node.sockets.HttpReceiver;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientAgent;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.RequestOptions;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * sender. The position is saved in the shared store after each delivery. The next sender resumes
  * there and may repeat the latest events.
  *
- * <p>A request without a timely 2xx response is retried with exponential backoff and full jitter.
- * Events wait in the journal. Those that it overwrites are counted and reported to the receiver as
- * {@code missed}. All methods run on one context.
+ * <p>A request without a timely 2xx response is retried with exponential backoff and full jitter. A
+ * longer {@code Retry-After} takes precedence. Events wait in the journal. Those that it overwrites
+ * are counted and reported to the receiver as {@code missed}. All methods run on one context.
  */
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);
@@ -34,10 +30,9 @@ public final class Webhook {
   private static final long PAUSE_MILLIS_MIN = 500;
   private static final int DOUBLINGS_MAX = 20;
 
-  private final String url;
+  private final HttpReceiver receiver;
   private final byte[] secret;
   private final NodeConfig.Webhooks settings;
-  private final HttpClientAgent client;
   private final EventJournal journal;
   private final Marks marks;
   private final RandomGenerator random;
@@ -75,24 +70,17 @@ public final class Webhook {
     Future<Void> write(byte[] mark);
   }
 
-  /**
-   * Creates the webhook for one receiver. It is idle until this node becomes the sender.
-   *
-   * @param url where to send
-   * @param client shared by all receivers; must not follow redirects
-   */
+  /** Creates the webhook for one receiver. It is idle until this node becomes the sender. */
   public Webhook(
-      String url,
+      HttpReceiver receiver,
       NodeConfig.Webhooks settings,
-      HttpClientAgent client,
       EventJournal journal,
       Marks marks,
       RandomGenerator random,
       MeterRegistry meters) {
-    this.url = url;
+    this.receiver = receiver;
     this.secret = settings.secret().bytes();
     this.settings = settings;
-    this.client = client;
     this.journal = journal;
     this.marks = marks;
     this.random = random;
@@ -136,8 +124,9 @@ public final class Webhook {
                 stage = Stage.RESTING;
                 return;
               }
+              // Without a mark, the receiver may be new, or the store has lost the mark and events.
               String last =
-                  read.result().map(m -> new String(m, StandardCharsets.US_ASCII)).orElse("0");
+                  read.result().map(m -> new String(m, StandardCharsets.US_ASCII)).orElse("lost");
               EventJournal.Start start = journal.after(last);
               position = start.position();
               missedBefore = start.missed();
@@ -157,16 +146,16 @@ public final class Webhook {
     long lost = lost(page);
     Buffer body = Buffer.buffer(body(page, lost));
     post(body)
-        .onComplete(
+        .onSuccess(
             answer -> {
               if (turn != sent) {
                 return;
               }
               stage = Stage.READY;
-              if (answer.succeeded()) {
+              if (answer.isOk()) {
                 onDelivered(page, lost);
               } else {
-                onFailure(answer.cause());
+                onFailure(answer);
               }
             });
   }
@@ -190,41 +179,22 @@ public final class Webhook {
     return body.toString();
   }
 
-  private Future<Void> post(Buffer body) {
+  private Future<HttpReceiver.Answer> post(Buffer body) {
     String timestamp = Long.toString(System.currentTimeMillis() / 1_000);
-    RequestOptions options =
-        new RequestOptions()
-            .setMethod(HttpMethod.POST)
-            .setAbsoluteURI(url)
-            .setFollowRedirects(false)
-            .putHeader("content-type", "application/json")
-            .putHeader(WebhookSignature.TIMESTAMP_HEADER, timestamp)
-            .putHeader(
-                WebhookSignature.SIGNATURE_HEADER,
-                WebhookSignature.of(secret, timestamp, body.getBytes()));
-    return UnpooledRequest.send(
-        client,
-        options,
-        settings.timeout().toMillis(),
-        request -> request.send(body).compose(Webhook::check));
-  }
-
-  private static Future<Void> check(HttpClientResponse response) {
-    int status = response.statusCode();
-    // Discard the response body.
-    response.handler(ignored -> {});
-    return response
-        .end()
-        .compose(
-            ended ->
-                status / 100 == 2
-                    ? Future.succeededFuture()
-                    : Future.failedFuture("HTTP status " + status));
+    return receiver.post(
+        Map.of(
+            "content-type",
+            "application/json",
+            WebhookSignature.TIMESTAMP_HEADER,
+            timestamp,
+            WebhookSignature.SIGNATURE_HEADER,
+            WebhookSignature.of(secret, timestamp, body.getBytes())),
+        body);
   }
 
   private void onDelivered(EventJournal.Page page, long lost) {
     if (failures > 0) {
-      LOG.info("webhook recovered url={} failures={}", url, failures);
+      LOG.info("webhook recovered url={} failures={}", receiver, failures);
     }
     failures = 0;
     position = page.next();
@@ -253,16 +223,17 @@ public final class Webhook {
                     "cannot save the webhook position; retrying after the next delivery", cause));
   }
 
-  private void onFailure(@Nullable Throwable cause) {
+  private void onFailure(HttpReceiver.Answer answer) {
     failed.increment();
     failures++;
     long doubled = PAUSE_MILLIS_MIN << Math.min(DOUBLINGS_MAX, failures - 1);
-    long pauseMillis = random.nextLong(Math.min(settings.pauseMax().toMillis(), doubled) + 1);
+    long backoffMillis = random.nextLong(Math.min(settings.pauseMax().toMillis(), doubled) + 1);
+    long pauseMillis = Math.max(backoffMillis, answer.retryAfterMillis());
     notBeforeNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
     if (failures == 1) {
-      LOG.warn("webhook failed url={}, retrying: {}", url, String.valueOf(cause));
+      LOG.warn("webhook failed url={}, retrying: {}", receiver, answer.text());
     } else {
-      LOG.debug("webhook failed url={} failures={}", url, failures);
+      LOG.debug("webhook failed url={} failures={}", receiver, failures);
     }
   }
 }

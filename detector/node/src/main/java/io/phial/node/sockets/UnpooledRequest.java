@@ -19,11 +19,11 @@ public final class UnpooledRequest {
    *
    * @param timeoutMillis for the exchange; the client limits the time to connect
    */
-  public static Future<Void> send(
+  public static <T> Future<T> send(
       HttpClientAgent client,
       RequestOptions options,
       long timeoutMillis,
-      Function<HttpClientRequest, Future<Void>> exchange) {
+      Function<HttpClientRequest, Future<T>> exchange) {
     return client
         .connect(options.setConnectTimeout(timeoutMillis))
         .compose(

@@ -113,7 +113,7 @@ class HttpEventsTest {
       api.append(EventJournalTest.event(2));
 
       assertThat(next(lines, "event: ")).isEqualTo("event: verdict");
-      assertThat(lines.readLine()).matches("id: 0-00000000-[0-9a-z]+-[0-9a-z]+");
+      assertThat(lines.readLine()).matches("id: 0-[0-9a-f]{8}-[0-9a-z]+-[0-9a-z]+");
       assertThat(lines.readLine())
           .isEqualTo("data: " + EventLine.encode(EventJournalTest.event(2)));
       assertThat(lines.readLine()).isEmpty();

@@ -8,12 +8,14 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AddressSettingsTest {
   @Test
   void shouldAcceptUnderscoresInHostsAndCommasInPaths() {
     assertThat(Settings.JOIN.kind().parse("app_node_1:7946,b_2")).hasSize(2);
     assertThat(Settings.WEBHOOKS_URLS.kind().parse("http://a_b:90/x?to=c,d,https://[::1]/y,"))
+        .extracting(url -> url.url().uri().toString())
         .containsExactly("http://a_b:90/x?to=c,d", "https://[::1]/y");
     assertThat(
             Settings.PROBE_TARGETS
@@ -33,6 +35,38 @@ class AddressSettingsTest {
   void shouldNameTheWrongCharacter(String setting, String value, String character) {
     assertThatThrownBy(() -> ConfigLoader.load(null, Map.of(), Map.of(setting, value)))
         .hasMessageContainingAll(setting, "character '" + character + "'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "https://hooks.slack.com/services/hush,https://******.slack.com/******",
+    "https://hush.m.example.net,https://******.example.net",
+    "http://10.0.0.1:90/?key=hush,http://10.0.0.1:90/******",
+    "http://hush:hush@chat/,http://******@chat"
+  })
+  void shouldListAUrlWithoutItsSecret(String url, String shown) throws ConfigException {
+    var loaded =
+        ConfigLoader.load(
+            null,
+            Map.of("PHIAL_WEBHOOKS_SECRET", "ab".repeat(32)),
+            Map.of("node.id", "n1", "webhooks.urls", url));
+    assertThat(loaded.settings()).contains(new EffectiveSetting("webhooks.urls", shown, "flag"));
+    assertThat(loaded.config().webhooks().toString()).doesNotContain("hush");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ftp://a/hush",
+        "a/hush",
+        "http://a/hush^",
+        "http://u:hush/@a",
+        "http://u:hush%@a"
+      })
+  void shouldRefuseAUrlWithoutQuotingIt(String url) {
+    assertThatThrownBy(() -> ConfigLoader.load(null, Map.of(), Map.of("webhooks.urls", url)))
+        .hasMessageContaining("webhooks.urls must be")
+        .hasMessageNotContaining("hush");
   }
 
   @Test

@@ -226,7 +226,8 @@ class ConfigLoaderTest {
     assertThat(problems(Map.of(name, "!\0!")))
         .singleElement()
         .asString()
-        .startsWith(name + " must be " + Settings.byName(name).orElseThrow().bound() + ", was !");
+        .startsWith(name + " must be " + Settings.byName(name).orElseThrow().bound() + ", was ")
+        .containsAnyOf(", was !", ", was " + Secret.MASK);
   }
 
   @Test

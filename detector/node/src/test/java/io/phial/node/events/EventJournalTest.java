@@ -145,6 +145,25 @@ public class EventJournalTest {
     assertThat(here.awaited()).isEqualTo(2);
   }
 
+  /** Such an id names no log entry, because its node had read the log only while it was empty. */
+  @Test
+  void shouldTellARestartFromASwitchOfNodesByAnIdFromTheFirstSeconds() {
+    EventJournal here = journal(8);
+    String beforeAnyEvent = here.idAtEnd(here.end());
+    here.tell(event(1));
+    EventJournal there = journal(8);
+    there.append(0, event(1), false);
+    there.append(1, event(2), false);
+    assertThat(resumed(there, lastId(here))).containsExactly(1L, 2L);
+
+    EventJournal restarted = journal(8);
+    assertThat(restarted.after(lastId(here)).missed()).isEqualTo(Start.UNKNOWN);
+    restarted.append(0, event(7), false);
+    assertThat(restarted.after(lastId(here)).missed()).isEqualTo(Start.UNKNOWN);
+    assertThat(restarted.after(beforeAnyEvent).missed()).isEqualTo(Start.UNKNOWN);
+    assertThat(resumed(restarted, "0")).containsExactly(7L);
+  }
+
   /** Otherwise a reader that switches nodes would receive all later events again. */
   @Test
   void shouldGiveUpWhatTheLogNeverGets() {

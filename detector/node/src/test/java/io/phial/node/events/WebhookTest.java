@@ -9,6 +9,7 @@ import io.phial.node.api.ApiFixture;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.sockets.HttpReceiver;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -43,6 +44,8 @@ class WebhookTest {
   private final List<String> wrong = new CopyOnWriteArrayList<>();
   private final AtomicInteger failing = new AtomicInteger();
   private final AtomicInteger hanging = new AtomicInteger();
+  private final List<Long> askedNanos = new CopyOnWriteArrayList<>();
+  private volatile String retryAfter = "";
   private Vertx vertx;
   private NodeConfig.Webhooks settings;
   private Context loop;
@@ -67,6 +70,8 @@ class WebhookTest {
                                   request.headers().get("phial-timestamp"),
                                   body.getBytes(),
                                   request.headers().get("phial-signature"));
+                              askedNanos.add(System.nanoTime());
+                              request.response().putHeader("retry-after", retryAfter);
                               if (hanging.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
                                 return;
                               }
@@ -83,6 +88,8 @@ class WebhookTest {
     second = hook();
     mine = first;
     journal.caughtUp(0);
+    // A receiver without a mark would first get a request without events.
+    mark.set(journal.idAtEnd(journal.end()).getBytes(StandardCharsets.US_ASCII));
     loop.runOnContext(v -> vertx.setPeriodic(5, id -> step()));
   }
 
@@ -118,9 +125,8 @@ class WebhookTest {
           }
         };
     return new Webhook(
-        settings.urls().get(0),
+        new HttpReceiver(vertx, settings.urls().get(0), settings.timeout()),
         settings,
-        vertx.createHttpClient(),
         journal,
         marks,
         new SplittableRandom(1),
@@ -192,7 +198,28 @@ class WebhookTest {
     assertThat(received()).containsExactly(1L, 2L, 3L);
     assertThat(count("phial.webhooks.requests.failed")).isEqualTo(3);
     assertThat(wrong).isEmpty();
-    assertThat(mark.get()).isNotNull();
+    assertThat(journal.after(new String(mark.get(), StandardCharsets.US_ASCII)).missed()).isZero();
+  }
+
+  @Test
+  void shouldWaitAsLongAsTheReceiverAsks() throws Exception {
+    retryAfter = "2";
+    failing.set(1);
+    append(1);
+    until(() -> count("phial.webhooks.events.delivered") == 1);
+    assertThat(Duration.ofNanos(askedNanos.get(1) - askedNanos.get(0)))
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(2));
+  }
+
+  @Test
+  void shouldSayOnceThatItDoesNotKnowWhatWasMissedWhenTheMarkIsLost() throws Exception {
+    mark.set(null);
+    mine = second;
+    until(() -> !bodies.isEmpty());
+    append(1);
+    until(() -> count("phial.webhooks.events.delivered") == 1);
+    assertThat(bodies.get(0)).startsWith("{\"missed\":null,");
+    assertThat(bodies.get(bodies.size() - 1)).startsWith("{\"missed\":0,");
   }
 
   @Test

@@ -1,0 +1,97 @@
+package io.phial.node.sockets;
+
+import io.netty.handler.codec.DateFormatter;
+import io.phial.node.config.SecretUrl;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.RequestOptions;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Posts to a URL that may hold a secret. Each request has its own connection and follows no
+ * redirect. Thread-safe.
+ */
+public final class HttpReceiver {
+  private static final long RETRY_AFTER_MILLIS_MAX = 3_600_000;
+
+  private final SecretUrl url;
+  private final long timeoutMillis;
+  private final HttpClientAgent client;
+
+  /**
+   * How a request ended.
+   *
+   * @param status 0 if there was no answer
+   * @param text the status or the failure in words, without secrets
+   * @param retryAfterMillis the pause that the receiver asks for, 0 to one hour
+   */
+  public record Answer(int status, String text, long retryAfterMillis) {
+    /** Whether the receiver took the request. */
+    public boolean isOk() {
+      return status / 100 == 2;
+    }
+  }
+
+  /**
+   * Creates a receiver without connecting.
+   *
+   * @param timeout for connecting, and again for the answer
+   */
+  public HttpReceiver(Vertx vertx, SecretUrl url, Duration timeout) {
+    this.url = url;
+    this.timeoutMillis = timeout.toMillis();
+    this.client =
+        vertx.createHttpClient(new HttpClientOptions().setConnectTimeout((int) timeoutMillis));
+  }
+
+  /** Posts a body and discards that of the answer. The future never fails. */
+  public Future<Answer> post(Map<String, String> headers, Buffer body) {
+    RequestOptions options =
+        new RequestOptions().setMethod(HttpMethod.POST).setAbsoluteURI(url.url().uri().toString());
+    if (!url.authorization().isEmpty()) {
+      options.putHeader("authorization", url.authorization());
+    }
+    headers.forEach(options::putHeader);
+    return UnpooledRequest.send(
+            client,
+            options,
+            timeoutMillis,
+            request -> request.send(body).compose(HttpReceiver::read))
+        .otherwise(
+            cause ->
+                new Answer(0, cause.toString().replace(url.url().host(), url.maskedHost()), 0));
+  }
+
+  private static Future<Answer> read(HttpClientResponse response) {
+    int status = response.statusCode();
+    String retryAfter = Objects.requireNonNullElse(response.getHeader("retry-after"), "");
+    long pauseMillis = pauseMillis(retryAfter, System.currentTimeMillis());
+    response.handler(discarded -> {});
+    return response.end().map(new Answer(status, "HTTP status " + status, pauseMillis));
+  }
+
+  /** Reads seconds or a date (RFC 9110, section 10.2.3). Anything else asks for no pause. */
+  static long pauseMillis(String retryAfter, long nowMillis) {
+    long millis =
+        retryAfter.matches("[0-9]{1,15}")
+            ? 1_000 * Long.parseLong(retryAfter)
+            : Optional.ofNullable(DateFormatter.parseHttpDate(retryAfter))
+                .map(date -> date.toInstant().toEpochMilli() - nowMillis)
+                .orElse(0L);
+    return Math.max(0, Math.min(millis, RETRY_AFTER_MILLIS_MAX));
+  }
+
+  /** Returns the URL without its secrets. */
+  @Override
+  public String toString() {
+    return url.toString();
+  }
+}
