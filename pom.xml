@@ -48,6 +48,7 @@
     <jctools.version>4.0.7</jctools.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <xz.version>1.12</xz.version>
@@ -222,6 +223,11 @@
         <groupId>org.jctools</groupId>
         <artifactId>jctools-core</artifactId>
         <version>${jctools.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.cronutils</groupId>
+        <artifactId>cron-utils</artifactId>
+        <version>${cron-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

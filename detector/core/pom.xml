@@ -18,6 +18,12 @@
 
   <dependencies>
     <dependency>
+      <!-- Only nodes read cron expressions, so the SDK and the agent do without it. -->
+      <groupId>com.cronutils</groupId>
+      <artifactId>cron-utils</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
       <scope>test</scope>

@@ -60,7 +60,7 @@ final class SimExpectations {
               .filter(id -> copy.get(id) == Kind.EXPECT)
               .filter(id -> process.shardOf(Slots.slotOf(id)).equals(shard))
               .collect(Collectors.toCollection(TreeSet::new));
-      shard.run((owner, now) -> owner.expect(ids, Story.WITHIN_MILLIS * MILLI, now));
+      shard.run((owner, now) -> owner.expect(ids, Map.of(), Story.WITHIN_MILLIS * MILLI, now));
     }
   }
 

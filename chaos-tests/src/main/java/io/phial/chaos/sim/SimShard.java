@@ -116,7 +116,7 @@ final class SimShard implements Owner.Actions {
     if (process.run.isTraced(Slots.slotOf(change.id()))) {
       process.log("decides " + change.id() + " " + change.to() + ": " + change.reason());
     }
-    if (!change.isHandover()) {
+    if (!change.isHandover() && !change.isRoutine()) {
       long atMillis = epochMillisAt(change.atNanos());
       PastVerdict verdict =
           new PastVerdict(atMillis, change.to(), change.evidence(), change.reason());

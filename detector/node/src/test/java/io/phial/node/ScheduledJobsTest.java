@@ -35,20 +35,7 @@ class ScheduledJobsTest {
 
   @BeforeEach
   void start() throws Exception {
-    node =
-        new PhialNode(
-            config(
-                "n1",
-                Map.of(
-                    "node.data-dir",
-                    directory.toString(),
-                    "profiles.custom",
-                    "monthly",
-                    "profiles.monthly.ids",
-                    "m,t,u",
-                    "profiles.monthly.silence-max",
-                    "62d")),
-            "test");
+    node = new PhialNode(config("n1", Map.of("node.data-dir", directory.toString())), "test");
     await(node.start());
   }
 
@@ -87,8 +74,7 @@ class ScheduledJobsTest {
     put("a", "?interval=24h&grace=1h");
     put("a", "");
     assertDeadAfterHours("a", 25);
-    assertThat(put("a", "?interval=7d&profile=monthly")).isEqualTo(400);
-    assertDeadAfterHours("a", 25);
+
     put("m", "?interval=31d&grace=31d&profile=game");
     assertDeadAfterHours("m", 62 * 24);
     assertThat(put("a", "?interval=32d")).isEqualTo(400);

@@ -8,6 +8,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.SharedCapacity;
@@ -170,6 +171,7 @@ public final class Owner {
   private final Map<String, Long> missingSinceNanos = new HashMap<>();
 
   private Set<String> expected = Set.of();
+  private Map<String, Schedule> scheduled = Map.of();
   private boolean isShared;
   private boolean isLoading = true;
   private boolean isImpaired;
@@ -203,6 +205,7 @@ public final class Owner {
           }
         };
     this.shard = new Shard(options, capacity, sink, nowNanos);
+    shard.timeOfDay(actions::epochMillisAt);
     this.reports =
         new ReportHandler(shard, options.allProfiles(), random, precedence, changed, actions);
     this.markChanged = row -> changed.add(shard.id(row));
@@ -292,6 +295,7 @@ public final class Owner {
         || report instanceof Report.Failure
         || report instanceof Report.Quiet
         || report instanceof Report.Will
+        || report instanceof Report.Run
         || (report instanceof Report.DeclaredBeat beat && beat.quietMillis() > 0);
   }
 
@@ -407,16 +411,32 @@ public final class Owner {
    * itself.
    *
    * @param ids valid ids that belong to this shard, whichever node owns them; immutable
+   * @param schedules for those of the ids that are jobs, each with an interval or a cron
+   *     expression; immutable. They replace what the jobs declare. A job that has never run is
+   *     UNKNOWN until its first run is overdue. One that loses its schedule is LEFT, unless it is
+   *     DEAD.
    */
-  public void expect(Set<String> ids, long waitNanos, long nowNanos) {
+  public void expect(
+      Set<String> ids, Map<String, Schedule> schedules, long waitNanos, long nowNanos) {
     // The record of a DEAD or LEFT client expires only while the client is not expected.
     ids.stream().filter(id -> !expected.contains(id)).forEach(changed::add);
     expected.stream().filter(id -> !ids.contains(id)).forEach(changed::add);
     expected = ids;
     shard.keepListed(ids);
     missingSinceNanos.keySet().retainAll(ids);
+    shard.schedules(schedules);
+    for (String id : scheduled.keySet()) {
+      int row = schedules.containsKey(id) ? Shard.NONE : shard.rowOf(id);
+      if (row != Shard.NONE && !shard.verdict(row).isOver()) {
+        shard.onGoodbye(row, "its schedule is no longer expected", nowNanos);
+      }
+    }
+    scheduled = schedules;
     for (String id : ids) {
-      if (isImpaired
+      Schedule schedule = schedules.get(id);
+      if (schedule != null) {
+        expectJob(id, schedule, nowNanos);
+      } else if (isImpaired
           || slots[Slots.slotOf(id)] != SlotState.OWNED
           || shard.rowOf(id) != Shard.NONE) {
         missingSinceNanos.remove(id);
@@ -430,6 +450,17 @@ public final class Owner {
       }
     }
     saveChanges(nowNanos);
+  }
+
+  /** Lists a job at once, so that its record keeps the time from which its first run is due. */
+  private void expectJob(String id, Schedule schedule, long nowNanos) {
+    int row = shard.rowOf(id);
+    if (row != Shard.NONE) {
+      shard.reschedule(row, schedule, nowNanos);
+    } else if (slots[Slots.slotOf(id)] == SlotState.OWNED && !mayHaveLostSlots(nowNanos)) {
+      Runnable list = () -> shard.declareJob(ClientSpec.of(id), nowNanos);
+      actions.withinQuotas(id, Caller.UNKNOWN, false, list, nowNanos);
+    }
   }
 
   /** Lists a client as missing without an event, because its last owner has published that. */

@@ -17,6 +17,7 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
+import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
@@ -103,6 +104,8 @@ final class ReportHandler {
       return Status.OUTDATED;
     } else if (report instanceof Report.DeclaredBeat beat) {
       return onDeclaredBeat(delivery, beat, row, mayBeKnown, nowNanos);
+    } else if (report instanceof Report.Run run) {
+      return onRun(delivery, run, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.Register register) {
       return onRegister(delivery, register, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.BrokerMessage message) {
@@ -298,7 +301,10 @@ final class ReportHandler {
       return shard.verdict(row) == end ? Reply.APPLIED : Status.OUTDATED;
     }
     int sequence = sequence(delivery);
-    if (report instanceof Report.Failure failure) {
+    if (report instanceof Report.Failure failure && isOfNewRun(failure, row, nowNanos)) {
+
+      shard.runs().onFailure(row, failure.reason(), nowNanos);
+    } else if (report instanceof Report.Failure failure) {
       if (failure.from() instanceof Sender.Named
           && (shard.verdict(row) == Verdict.LEFT || shard.hasNeverCome(row))) {
         // A new run has failed before its first beat. Other protocols would have registered it.
@@ -315,6 +321,62 @@ final class ReportHandler {
       return Status.OUTDATED;
     }
     precedence.onStatement(shard.id(row), delivery);
+    return Reply.APPLIED;
+  }
+
+  /** Whether a failure ends a job's run, or follows its last statement too late to be a repeat. */
+  private boolean isOfNewRun(Report.Failure failure, int row, long nowNanos) {
+    return failure.from() instanceof Sender.Named
+        && (shard.runs().isRunning(row)
+            || (shard.jobs().contains(row)
+                && shard.verdict(row) == Verdict.DEAD
+                && precedence.statementAgeNanos(shard.id(row), nowNanos) < 0));
+  }
+
+  private Reply onRun(
+      Delivery delivery, Report.Run run, int listedRow, boolean mayBeKnown, long nowNanos) {
+    ClientSpec spec = run.spec();
+    boolean isEnd = run.step() == Step.SUCCESS || run.step() == Step.FAILURE;
+    ClientSpec known = listedRow == Shard.NONE ? null : shard.spec(listedRow);
+    if (known == null && mayBeKnown && (!isEnd || spec.intervalNanos() == 0)) {
+      // The record may have a failure that a start must not end, or the job's schedule.
+      return Status.NOT_NOW;
+    } else if (known != null
+        && known.isJob()
+        && spec.incarnation() != 0
+        && spec.incarnation() == known.incarnation()
+        && !shard.runs().isRunning(listedRow)
+        && precedence.statementAgeNanos(spec.id(), nowNanos) >= 0) {
+      // This run has just ended, so the report is a copy or was overtaken.
+      return Reply.APPLIED;
+    } else if (isOutdated(delivery, Weight.JOB_BEAT, listedRow, nowNanos)) {
+      return Status.OUTDATED;
+    }
+    Holder holder = holder(listedRow);
+    Reply.Refused refusal = known == null && !mayBeKnown ? actions.admit(spec.id()) : null;
+    if (refusal == null) {
+      Runnable list = () -> shard.declareJob(spec, nowNanos);
+      refusal = actions.withinQuotas(spec.id(), run.caller(), mayBeKnown, list, nowNanos);
+    }
+    if (refusal != null) {
+      return refusal;
+    }
+    replace(holder, known, run.caller(), spec, nowNanos);
+    actions.onPayload(
+        spec.id(), spec.transport() == Transport.TCP ? "tcp" : "http", run.payload(), nowNanos);
+    int row = shard.rowOf(spec.id());
+    if (run.step() == Step.START) {
+      shard.runs().onStart(row, nowNanos);
+    } else if (run.step() == Step.SUCCESS) {
+      shard.runs().onSuccess(row, nowNanos);
+    } else if (run.step() == Step.FAILURE) {
+      boolean hasOnlyCode = run.reason().isEmpty() && run.exitCode() != 0;
+      shard
+          .runs()
+          .onFailure(row, hasOnlyCode ? "exit code " + run.exitCode() : run.reason(), nowNanos);
+    }
+    precedence.onStatement(spec.id(), delivery);
+    changed.add(spec.id());
     return Reply.APPLIED;
   }
 
@@ -494,6 +556,10 @@ final class ReportHandler {
       boolean mayBeKnown,
       long nowNanos) {
     ClientSpec spec = beat.spec();
+    if (listedRow != Shard.NONE && shard.runs().isRunning(listedRow) && beat.quietMillis() == 0) {
+      var success = new Report.Run(spec, beat.caller(), Step.SUCCESS, 0, beat.payload());
+      return onRun(delivery, success, listedRow, mayBeKnown, nowNanos);
+    }
     boolean isListed = listedRow != Shard.NONE && isListedAs(listedRow, spec);
     boolean changesMore = !isListed || beat.quietMillis() > 0 || holder(listedRow) != null;
     if (isOutdated(

@@ -1,7 +1,9 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides a shard's verdicts: their deadlines, allowed transitions and reasons. All times use the
@@ -37,6 +39,7 @@ final class ClientJudge {
   private final RowMarks marks = new RowMarks();
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private Set<String> expected = Set.of();
+  private Map<String, Schedule> schedules = Map.of();
   private boolean impaired;
   private long holdNanos;
 
@@ -261,6 +264,16 @@ final class ClientJudge {
     expected = ids;
   }
 
+  void schedules(Map<String, Schedule> value) {
+    schedules = value;
+  }
+
+  /** An operator's schedule replaces the one that a client declares. */
+  ClientSpec scheduled(ClientSpec spec) {
+    Schedule schedule = schedules.get(spec.id());
+    return schedule == null || schedule.isOf(spec) ? spec : spec.withSchedule(schedule);
+  }
+
   private boolean isExpected(int row) {
     return !expected.isEmpty() && expected.contains(clients.id(row));
   }
@@ -364,7 +377,7 @@ final class ClientJudge {
   private void worsen(int row, Verdict verdict, boolean closed, long localNanos, long nowNanos) {
     ClientReasonText.Numbers numbers = numbers(row, localNanos);
     Evidence evidence = closed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
-    String reason = closed ? ClientReasonText.notBack(numbers) : ClientReasonText.silence(numbers);
+    String reason = closed ? ClientReasonText.notBack(numbers) : silence(row, numbers);
     if (!closed && !isJob(row)) {
       double threshold =
           verdict == Verdict.SUSPECT ? profile(row).deadPhi() : profile(row).suspectPhi();
@@ -430,7 +443,8 @@ final class ClientJudge {
   private long usualDueNanos(int row, Verdict verdict) {
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return job.dueNanos(verdict, intervalNanos(row), silenceNanosMax(row)) - clock.stalledNanos();
+      return job.dueNanos(verdict, job.waitNanos(intervalNanos(row), clock), silenceNanosMax(row))
+          - clock.stalledNanos();
     }
     long[] page = records.page(row);
     int at = records.at(row);
@@ -463,9 +477,14 @@ final class ClientJudge {
         + Math.min(due - last, longest == Long.MAX_VALUE ? longest : Math.min(ceiling, longest));
   }
 
-  /** The operator declares the schedules of the broker's topics, so they need no ceiling. */
+  /** The operator's schedules, such as those of the broker's topics, need no ceiling. */
   private long silenceNanosMax(int row) {
-    boolean exempt = isBehindBroker(row) && (isJob(row) || clients.is(row, RowFlags.DECLARED));
+    if (isJob(row)) {
+      boolean exempt =
+          isBehindBroker(row) || (!schedules.isEmpty() && schedules.containsKey(clients.id(row)));
+      return exempt ? Long.MAX_VALUE : profile(row).jobSilenceNanosMax();
+    }
+    boolean exempt = isBehindBroker(row) && clients.is(row, RowFlags.DECLARED);
     return exempt ? Long.MAX_VALUE : profile(row).silenceNanosMax();
   }
 
@@ -511,7 +530,8 @@ final class ClientJudge {
       int row, Verdict to, Evidence evidence, String reason, long localNanos, long nowNanos) {
     Verdict from = verdict(row);
     Evidence before = RowFlags.evidence(records.flags(row));
-    if (!from.mayBecome(to)) {
+    boolean isNextRun = from == to && evidence == Evidence.REPORTED && isJob(row);
+    if (!from.mayBecome(to) && !isNextRun) {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
     ArrivalModel model = model(row);
@@ -539,7 +559,7 @@ final class ClientJudge {
   ClientReasonText.Numbers numbers(int row, long localNanos) {
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return job.numbers(intervalNanos(row), origin(row), profile(row).deadPhi(), clock.nowNanos());
+      return job.numbers(intervalNanos(row), origin(row), profile(row).deadPhi(), clock);
     }
     long[] page = records.page(row);
     int at = records.at(row);
@@ -568,6 +588,12 @@ final class ClientJudge {
       return probes.explain(row, ClientReasonText.neverCame());
     }
     int flags = records.flags(row);
+    String ofJob = jobReason(row, false);
+    if (isJob(row) && verdict(row) == Verdict.UNKNOWN && !isBehindBroker(row)) {
+      return "has not run yet" + (ofJob == null ? "" : "; " + ofJob);
+    } else if (ofJob != null && verdict(row) == Verdict.ALIVE) {
+      return ofJob;
+    }
     return switch (RowFlags.verdict(flags)) {
       case UNKNOWN ->
           RowFlags.evidence(flags) == Evidence.BROKER_AWAY
@@ -580,22 +606,32 @@ final class ClientJudge {
               : ClientReasonText.alive(numbers);
       case LEFT -> ClientReasonText.goodbye();
       case SUSPECT ->
-          probes.explain(row, sinceSuspected(flags, numbers))
+          probes.explain(row, sinceSuspected(row, numbers))
               + ceilingReason(row, Verdict.SUSPECT)
               + sightReason(row)
               + commonCause.reason(row);
       case DEAD ->
           isReported(row)
               ? probes.explain(row, ClientReasonText.gone(""))
-              : probes.explain(row, sinceSuspected(flags, numbers))
+              : probes.explain(row, sinceSuspected(row, numbers))
                   + ceilingReason(row, Verdict.DEAD)
                   + sightReason(row);
     };
   }
 
-  private static String sinceSuspected(int flags, ClientReasonText.Numbers numbers) {
-    return RowFlags.evidence(flags) == Evidence.CONNECTION_CLOSED
+  private @Nullable String jobReason(int row, boolean isLate) {
+    Job job = clients.jobs().of(row);
+    return job == null ? null : job.reason(isLate, clock);
+  }
+
+  private String silence(int row, ClientReasonText.Numbers numbers) {
+    String ofJob = jobReason(row, true);
+    return ofJob != null ? ofJob : ClientReasonText.silence(numbers);
+  }
+
+  private String sinceSuspected(int row, ClientReasonText.Numbers numbers) {
+    return RowFlags.evidence(records.flags(row)) == Evidence.CONNECTION_CLOSED
         ? ClientReasonText.closedSince(numbers)
-        : ClientReasonText.silence(numbers);
+        : silence(row, numbers);
   }
 }

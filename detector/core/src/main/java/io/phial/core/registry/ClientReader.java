@@ -44,8 +44,9 @@ final class ClientReader {
       deadIn = records.deadline(row) - clock.localNanos();
     }
     boolean suspected = verdict == Verdict.SUSPECT || isFinal;
+    ClientSpec spec = clients.spec(row, numbers.intervalNanos());
     return new ClientSnapshot(
-        clients.spec(row, numbers.intervalNanos()),
+        spec,
         verdict,
         numbers.phi(),
         numbers.silenceNanos(),
@@ -54,7 +55,7 @@ final class ClientReader {
         suspected ? Math.min(suspectIn, -1) : suspectIn,
         isFinal ? Math.min(deadIn, -1) : deadIn,
         judge.explain(row, numbers),
-        pacing.explain(row, numbers.lossRate()));
+        spec.cron() != null ? spec.cron().toString() : pacing.explain(row, numbers.lossRate()));
   }
 
   ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
@@ -83,7 +84,10 @@ final class ClientReader {
         List.of(),
         0,
         0,
-        !judge.verdict(row).isOver() && judge.probes().neverAnswered(row));
+        !judge.verdict(row).isOver() && judge.probes().neverAnswered(row),
+        job != null && job.isRunning
+            ? nowEpochMillis - (nowNanos - job.startedNanos) / 1_000_000
+            : 0);
   }
 
   long silenceToHandOverMillis(int row, long nowNanos) {
@@ -95,7 +99,7 @@ final class ClientReader {
     if (verdict.isOver()) {
       return 0;
     } else if (job != null) {
-      return job.isHeldByTakeover(interval, nowNanos) ? 1 + job.heldNanos() / 1_000_000 : 0;
+      return job.isHeldByTakeover(interval, clock) ? 1 + job.heldNanos() / 1_000_000 : 0;
     }
     long silence = clock.localNanos() - judge.lastArrivalNanos(row);
     boolean isOverdue = verdict != Verdict.ALIVE || silence > 2 * interval;

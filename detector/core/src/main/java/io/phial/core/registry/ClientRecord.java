@@ -19,6 +19,7 @@ import java.util.List;
  * @param silenceMillis the silence that the next owner goes on counting, or 0. For a job, the
  *     silence before which the next owner gives no verdict.
  * @param neverAnswered true if only failed checks have listed the client so far
+ * @param startedEpochMillis the start of a job's run that has not ended, or 0
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -31,12 +32,13 @@ public record ClientRecord(
     List<PastVerdict> history,
     long statedEpochMillis,
     long silenceMillis,
-    boolean neverAnswered) {
+    boolean neverAnswered,
+    long startedEpochMillis) {
 
   /** Creates a record without any of the optional parts. */
   public ClientRecord(
       ClientSpec spec, String home, Verdict verdict, long lastSeenEpochMillis, byte[] estimator) {
-    this(spec, home, verdict, lastSeenEpochMillis, estimator, 0, 0, List.of(), 0, 0, false);
+    this(spec, home, verdict, lastSeenEpochMillis, estimator, 0, 0, List.of(), 0, 0, false, 0);
   }
 
   /** Returns a copy with the given history. */
@@ -57,7 +59,8 @@ public record ClientRecord(
         past,
         stated,
         silence,
-        neverAnswered && to != Verdict.ALIVE);
+        neverAnswered && to != Verdict.ALIVE,
+        startedEpochMillis);
   }
 
   /** Returns the time of the last beat, statement or verdict that this record knows of. */
@@ -68,9 +71,16 @@ public record ClientRecord(
 
   /** Returns whether this record of a job has a later beat than the other, or the job's end. */
   public boolean supersedes(ClientRecord other) {
+    if (awaitsFirstRun() || other.awaitsFirstRun()) {
+      return spec.isJob() && !awaitsFirstRun();
+    }
     // Two records of the same beat differ by rounding and by the clocks of their nodes.
     long laterSeconds = (lastSeenEpochMillis - other.lastSeenEpochMillis) / 1000;
     return spec.isJob() && (laterSeconds > 0 || (laterSeconds == 0 && isOver() && !other.isOver()));
+  }
+
+  private boolean awaitsFirstRun() {
+    return spec.isJob() && verdict == Verdict.UNKNOWN && !spec.terms().viaBroker();
   }
 
   /** Returns whether the client is DEAD or LEFT. */

@@ -1,7 +1,6 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
-import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.OptionalFields;
 import io.phial.core.wire.WirePrimitives;
@@ -19,7 +18,11 @@ import java.util.Arrays;
 public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
   private static final int FIXED_BYTES_MAX =
-      64 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + ArrivalModel.EXPORT_BYTES_MAX;
+      80
+          + ClientSpecCodec.BYTES_MAX
+          + ClientSpecCodec.OPTIONAL_BYTES_MAX
+          + HOME_CHARS_MAX
+          + ArrivalModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
   public static final int BYTES_MAX = FIXED_BYTES_MAX + HistoryCodec.BYTES_MAX;
@@ -32,6 +35,7 @@ public final class ClientRecordCodec {
   private static final int STATED = 5;
   private static final int SILENCE = 6;
   private static final int NEVER_ANSWERED = 7;
+  private static final int STARTED = 8;
 
   private ClientRecordCodec() {}
 
@@ -55,6 +59,8 @@ public final class ClientRecordCodec {
     OptionalFields.write(STATED, record.statedEpochMillis(), out);
     OptionalFields.write(SILENCE, record.silenceMillis(), out);
     OptionalFields.write(NEVER_ANSWERED, record.neverAnswered() ? 1 : 0, out);
+    OptionalFields.write(STARTED, record.startedEpochMillis(), out);
+    ClientSpecCodec.writeOptional(record.spec(), out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -89,7 +95,7 @@ public final class ClientRecordCodec {
     HistoryCodec.atMost("estimator", estimator.length, ArrivalModel.EXPORT_BYTES_MAX);
     fields.bytes(ESTIMATOR).get(estimator);
     return new ClientRecord(
-        spec,
+        ClientSpecCodec.readOptional(spec, fields),
         home,
         EnumCodes.verdict(verdict),
         lastSeenEpochMillis,
@@ -98,8 +104,9 @@ public final class ClientRecordCodec {
         (int) fields.number(SEQUENCE, 0xFFFF),
         HistoryCodec.read(fields.bytes(HISTORY)),
         fields.number(STATED, Long.MAX_VALUE),
-        fields.number(SILENCE, ClientIds.JOB_MILLIS_MAX),
-        fields.number(NEVER_ANSWERED, 1) == 1);
+        fields.number(SILENCE, 2 * Schedule.INTERVAL_NANOS_MAX / 1_000_000),
+        fields.number(NEVER_ANSWERED, 1) == 1,
+        fields.number(STARTED, Long.MAX_VALUE));
   }
 
   private static MalformedRecordException malformed(String what) {

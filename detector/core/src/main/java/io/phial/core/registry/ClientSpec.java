@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * What a client declares when it registers.
  *
@@ -17,6 +19,8 @@ package io.phial.core.registry;
  * @param terms the preferences used to choose its interval
  * @param graceNanos above 0 for a job, which is DEAD once it has been silent for its interval plus
  *     this time; 0 for a client that phi judges
+ * @param cron the times of a job's runs, or null. Its interval is then their longest distance.
+ * @param runNanosMax the longest run time of a job, or 0 for the default
  */
 public record ClientSpec(
     String id,
@@ -28,15 +32,20 @@ public record ClientSpec(
     String profile,
     String zone,
     IntervalPreferences terms,
-    long graceNanos) {
+    long graceNanos,
+    @Nullable Cron cron,
+    long runNanosMax) {
   /** The highest profile number. */
   public static final int PROFILE_MAX = 15;
 
   /** Maximum length of a zone name. */
   public static final int ZONE_CHARS_MAX = 64;
 
-  /** The longest interval and the longest grace of a job: 31 days. */
+  /** The longest grace and run time of a job, and the longest interval that it declares. */
   public static final long JOB_NANOS_MAX = 31 * 86_400_000_000_000L;
+
+  /** Limits a run of a job that has no schedule and declares nothing else. */
+  private static final long UNSCHEDULED_GRACE_NANOS = 86_400_000_000_000L;
 
   private static final long DEAD_JOB_NANOS_MIN = 30 * 86_400_000_000_000L;
 
@@ -76,6 +85,8 @@ public record ClientSpec(
         profile,
         zone,
         IntervalPreferences.NONE,
+        0,
+        null,
         0);
   }
 
@@ -108,6 +119,35 @@ public record ClientSpec(
     return with(session, incarnation, intervalNanos, profile, zone, terms, nanos);
   }
 
+  /** Returns a copy that is a job with this schedule. */
+  public ClientSpec withSchedule(Schedule schedule) {
+    Cron times = schedule.cron().isEmpty() ? null : new Cron(schedule.cron(), schedule.zone());
+    return withProfile(profile, times == null ? schedule.intervalNanos() : times.gapNanosMax())
+        .withGrace(schedule.graceNanos())
+        .withRuns(times, schedule.runNanosMax());
+  }
+
+  /** Returns this spec as that of a job, even if it has no grace. */
+  ClientSpec asJob() {
+    return isJob() ? this : withGrace(UNSCHEDULED_GRACE_NANOS);
+  }
+
+  ClientSpec withRuns(@Nullable Cron times, long nanosMax) {
+    return new ClientSpec(
+        id,
+        session,
+        incarnation,
+        transport,
+        intervalNanos,
+        anonymous,
+        profile,
+        zone,
+        terms,
+        graceNanos,
+        times,
+        nanosMax);
+  }
+
   private ClientSpec with(
       int session,
       long life,
@@ -117,7 +157,18 @@ public record ClientSpec(
       IntervalPreferences terms,
       long grace) {
     return new ClientSpec(
-        id, session, life, transport, interval, anonymous, profile, zone, terms, grace);
+        id,
+        session,
+        life,
+        transport,
+        interval,
+        anonymous,
+        profile,
+        zone,
+        terms,
+        grace,
+        cron,
+        runNanosMax);
   }
 
   /** Returns whether a grace replaces phi for this client. */

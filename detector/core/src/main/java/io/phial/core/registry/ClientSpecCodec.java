@@ -9,19 +9,30 @@ import static io.phial.core.wire.WirePrimitives.writeString;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.MalformedFrameException;
+import io.phial.core.wire.OptionalFields;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Encodes a {@link ClientSpec} inside records and reports. Stateless and thread-safe.
  *
  * <p>Layout: id, zone, flags (1 = anonymous, 2 = has a connection), profile name, session,
  * incarnation, interval, grace, and the three numbers of the interval preferences. Numbers are
- * varints.
+ * varints. A cron expression and a longest run time are {@link OptionalFields} of the enclosing
+ * format.
  */
 public final class ClientSpecCodec {
   /** Maximum size of an encoded spec. */
   public static final int BYTES_MAX =
       64 + ClientTraits.PROFILE_CHARS_MAX + ClientIds.LENGTH_MAX + ClientSpec.ZONE_CHARS_MAX;
+
+  /** Maximum size of a spec's optional fields. */
+  public static final int OPTIONAL_BYTES_MAX = 16 + 2 * Cron.CHARS_MAX;
+
+  // These tags are reserved in records.
+  private static final int CRON = 64;
+  private static final int TIME_ZONE = 65;
+  private static final int RUN_MAX = 66;
 
   private static final int ANONYMOUS = 1;
   private static final int CONNECTED = 2;
@@ -82,5 +93,33 @@ public final class ClientSpecCodec {
       throw new MalformedFrameException(String.valueOf(e.getMessage()));
     }
     return spec;
+  }
+
+  /** Writes the optional fields of a spec. */
+  public static void writeOptional(ClientSpec spec, ByteBuffer out) {
+    Cron cron = spec.cron();
+    if (cron != null) {
+      OptionalFields.write(CRON, cron.expression().getBytes(StandardCharsets.UTF_8), out);
+      OptionalFields.write(TIME_ZONE, cron.zone().getBytes(StandardCharsets.UTF_8), out);
+    }
+    OptionalFields.write(RUN_MAX, spec.runNanosMax(), out);
+  }
+
+  /**
+   * Adds the optional fields to a spec.
+   *
+   * @throws MalformedFrameException when one is invalid
+   */
+  public static ClientSpec readOptional(ClientSpec spec, OptionalFields fields)
+      throws MalformedFrameException {
+    String cron = StandardCharsets.UTF_8.decode(fields.bytes(CRON)).toString();
+    String zone = StandardCharsets.UTF_8.decode(fields.bytes(TIME_ZONE)).toString();
+    try {
+      return spec.withRuns(
+          cron.isEmpty() ? null : new Cron(cron, zone),
+          fields.number(RUN_MAX, ClientSpec.JOB_NANOS_MAX));
+    } catch (IllegalArgumentException e) {
+      throw new MalformedFrameException(String.valueOf(e.getMessage()));
+    }
   }
 }

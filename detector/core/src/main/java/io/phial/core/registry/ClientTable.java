@@ -319,6 +319,7 @@ final class ClientTable {
 
   /** What the client declared, with the given interval. */
   ClientSpec spec(int row, long intervalNanos) {
+    Job job = jobs.of(row);
     return new ClientSpec(
         id(row),
         records.session(row),
@@ -329,7 +330,9 @@ final class ClientTable {
         profiles.name(RowFlags.profile(records.flags(row))),
         zones.name(zone(row)),
         terms(row),
-        jobs.graceNanos(row));
+        jobs.graceNanos(row),
+        job == null ? null : job.cron,
+        job == null ? 0 : job.runNanosMax);
   }
 
   static void check(ClientSpec spec) {
@@ -346,7 +349,7 @@ final class ClientTable {
     checkNanos(
         "intervalNanos",
         spec.intervalNanos(),
-        spec.isJob() ? ClientSpec.JOB_NANOS_MAX : ArrivalModel.INTERVAL_NANOS_MAX);
+        spec.isJob() ? Schedule.INTERVAL_NANOS_MAX : ArrivalModel.INTERVAL_NANOS_MAX);
   }
 
   private static void checkZone(String text) {

@@ -103,7 +103,7 @@ public final class ClientTraces {
   private long riseNanos(int row) {
     Job job = clients.jobs().of(row);
     return job != null
-        ? job.lastNanos + judge.intervalNanos(row)
+        ? job.lastNanos + job.waitNanos(judge.intervalNanos(row), clock)
         : judge.model(row).deadlineNanos(records.page(row), records.at(row), FLAT_PHI)
             + clock.stalledNanos();
   }
@@ -111,7 +111,8 @@ public final class ClientTraces {
   private double phi(int row, long atNanos) {
     Job job = clients.jobs().of(row);
     return job != null
-        ? job.phi(judge.intervalNanos(row), judge.profile(row).deadPhi(), atNanos)
+        ? job.phi(
+            job.waitNanos(judge.intervalNanos(row), clock), judge.profile(row).deadPhi(), atNanos)
         : Math.max(
             judge
                 .model(row)

@@ -12,7 +12,7 @@ public enum Evidence {
   CONNECTION_CLOSED,
   /** The client said goodbye. */
   GOODBYE,
-  /** The client or its agent reported a failure. */
+  /** The client or its agent reported a failure. For ALIVE: a job reported a success. */
   REPORTED,
   /** This node took over an ALIVE client from a dead node and gave it a full grace period. */
   TAKEOVER,

@@ -63,11 +63,13 @@ public final class JobTable {
 
   /** A job keeps its schedule when it registers again without an interval. */
   ClientSpec completed(int row, ClientSpec spec) {
-    if (spec.intervalNanos() > 0 || intervalNanos(row) == 0) {
+    Job job = of(row);
+    if (spec.intervalNanos() > 0 || job == null || job.intervalNanos == 0) {
       return spec;
     }
-    return spec.withProfile(spec.profile(), intervalNanos(row))
-        .withGrace(spec.isJob() ? spec.graceNanos() : graceNanos(row));
+    return spec.withProfile(spec.profile(), job.intervalNanos)
+        .withGrace(spec.isJob() ? spec.graceNanos() : job.graceNanos)
+        .withRuns(job.cron, spec.runNanosMax() > 0 ? spec.runNanosMax() : job.runNanosMax);
   }
 
   void declare(int row, ClientSpec spec) {
@@ -76,9 +78,7 @@ public final class JobTable {
       return;
     }
     rows.set(row);
-    Job job = jobs.computeIfAbsent(row, absent -> new Job());
-    job.intervalNanos = spec.intervalNanos();
-    job.graceNanos = spec.graceNanos();
+    jobs.computeIfAbsent(row, absent -> new Job()).declare(spec);
   }
 
   void beat(int row, long atNanos) {

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import java.util.function.LongUnaryOperator;
+
 /**
  * A monotonic clock that stops while the shard stalls, so that pauses do not count as client
  * silence. Every input updates the clock first. A tick that is overdue by more than the limit
@@ -23,6 +25,8 @@ final class PauseAwareClock {
 
   private final long[] stallLengths = new long[STALLS_KEPT];
   private int nextStall;
+
+  private LongUnaryOperator timeOfDay = nanos -> nanos / 1_000_000;
 
   PauseAwareClock(long tickNanos, long stallNanos, long nowNanos) {
     this.tickNanos = tickNanos;
@@ -62,6 +66,15 @@ final class PauseAwareClock {
       return false;
     }
     return true;
+  }
+
+  void timeOfDay(LongUnaryOperator epochMillisAt) {
+    timeOfDay = epochMillisAt;
+  }
+
+  /** Returns the Unix time of an instant of the real monotonic clock. */
+  long epochMillisAt(long nanos) {
+    return timeOfDay.applyAsLong(nowNanos) + (nanos - nowNanos) / 1_000_000;
   }
 
   /** The instant of the last input. */

@@ -51,6 +51,9 @@ public record Profile(
   /** A ceiling that allows the longest interval together with the longest grace. */
   static final long SILENCE_NANOS_MAX = 2 * ClientSpec.JOB_NANOS_MAX;
 
+  /** The default of {@code clients.silence-max}. */
+  private static final long USUAL_NANOS_MAX = 2 * 86_400_000_000_000L;
+
   // Recordings of real networks justify these two; see docs/qos.md.
   private static final long CEILING_INTERVALS = 100;
   private static final long CEILING_NANOS_MIN = 30_000_000_000L;
@@ -99,6 +102,14 @@ public record Profile(
   /** True when the node chooses the interval of its clients. */
   public boolean isAdaptive() {
     return detectionNanos > 0;
+  }
+
+  /**
+   * Returns the longest silence of a job. Jobs may be weekly or monthly, unless the operator has
+   * set this profile's ceiling or lowered the default one.
+   */
+  public long jobSilenceNanosMax() {
+    return fixedCeiling || silenceNanosMax < USUAL_NANOS_MAX ? silenceNanosMax : SILENCE_NANOS_MAX;
   }
 
   /** Returns the shortest silence before DEAD at this interval. */

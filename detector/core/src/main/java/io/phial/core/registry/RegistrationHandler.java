@@ -127,6 +127,46 @@ final class RegistrationHandler {
     }
   }
 
+  /** Implements {@link Shard#declareJob} for a validated spec. */
+  int declareJob(ClientSpec declared) {
+    int known = clients.rowOf(declared.id());
+    boolean wasJob = known != NONE && judge.isJob(known);
+    boolean keepsSchedule = wasJob && judge.verdict(known) != Verdict.LEFT;
+    ClientSpec spec =
+        (keepsSchedule ? clients.jobs().completed(known, declared) : declared).asJob();
+    int row = known == NONE ? add(spec) : known;
+    if (row == NONE) {
+      return NONE;
+    } else if (known == NONE) {
+      start(row, spec);
+    } else {
+      declareAgain(row, spec);
+    }
+    if (!wasJob) {
+      clients.jobs().beat(row, clock.nowNanos());
+    }
+    if (!judge.verdict(row).isOver()) {
+      judge.arm(row);
+    }
+    return row;
+  }
+
+  /** Implements {@link Shard#reschedule}. */
+  void reschedule(int row, Schedule schedule) {
+    ClientSpec known = clients.spec(row, clients.jobs().intervalNanos(row));
+    if (schedule.isOf(known)) {
+      return;
+    }
+
+    declareJob(known.withSchedule(schedule));
+    Job job = Objects.requireNonNull(clients.jobs().of(row));
+    if (!job.isRunning && !judge.verdict(row).isOver()) {
+      // The job cannot have missed a time that nobody had asked for.
+      clients.jobs().beat(row, clock.nowNanos());
+      judge.arm(row);
+    }
+  }
+
   /** Implements {@link Shard#onMissing}. */
   void missing(ClientSpec spec) {
     int row = clients.rowOf(spec.id()) == NONE ? add(spec) : NONE;
@@ -237,11 +277,7 @@ final class RegistrationHandler {
   private void restoreSchedule(int row, ClientRecord record, long nowEpochMillis) {
     Objects.requireNonNull(clients.jobs().of(row))
         .restore(
-            record,
-            judge.intervalNanos(row),
-            options.reconnectGraceNanos(),
-            clock.nowNanos(),
-            nowEpochMillis);
+            record, judge.intervalNanos(row), options.reconnectGraceNanos(), clock, nowEpochMillis);
   }
 
   /** Replaces a job's state with a newer record, and withdraws a verdict that it disproves. */

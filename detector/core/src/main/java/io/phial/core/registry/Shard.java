@@ -3,8 +3,10 @@ package io.phial.core.registry;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.FailedCheck;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +56,7 @@ public final class Shard {
   private final JobStallCorrection jobStalls;
   private final RegistrationHandler registrations;
   private final ClientReader reader;
+  private final JobRuns runs;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
 
@@ -76,6 +79,7 @@ public final class Shard {
     this.broker = new BrokerClients(clock, clients, judge, beats);
     this.reader = new ClientReader(clock, clients, judge, pacing);
     this.onMoved = judge::moved;
+    this.runs = new JobRuns(clock, clients, judge, beats);
     this.jobStalls = new JobStallCorrection(clients.jobs(), judge, clock);
   }
 
@@ -94,7 +98,7 @@ public final class Shard {
   public int register(ClientSpec spec, long nowNanos) {
     ClientTable.check(spec);
     clock.input(nowNanos);
-    return registrations.register(spec);
+    return registrations.register(judge.scheduled(spec));
   }
 
   /**
@@ -133,6 +137,42 @@ public final class Shard {
   /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
   public void keepListed(Set<String> ids) {
     judge.keepListed(ids);
+  }
+
+  /**
+   * Sets the clock of cron expressions, which gives the Unix milliseconds of the present instant.
+   */
+  public void timeOfDay(LongUnaryOperator epochMillisAt) {
+    clock.timeOfDay(epochMillisAt);
+  }
+
+  /** Sets the schedules that replace those which clients declare from now on. */
+  public void schedules(Map<String, Schedule> byId) {
+    judge.schedules(byId);
+  }
+
+  /** Gives a client this schedule, unless it has it already. It counts from now. */
+  public void reschedule(int row, Schedule schedule, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    registrations.reschedule(row, schedule);
+  }
+
+  /**
+   * Lists a job or changes what it declares, without a beat. A new job is UNKNOWN, and its schedule
+   * counts from now.
+   *
+   * @return the row, or {@link #NONE} if the shard is full
+   */
+  public int declareJob(ClientSpec spec, long nowNanos) {
+    ClientTable.check(spec);
+    clock.input(nowNanos);
+    return registrations.declareJob(judge.scheduled(spec));
+  }
+
+  /** Returns the input for the runs of jobs. */
+  public JobRuns runs() {
+    return runs;
   }
 
   /** Lists an expected client as DEAD, unless it is listed already or the shard is full. */

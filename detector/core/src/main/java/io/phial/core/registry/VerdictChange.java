@@ -5,7 +5,7 @@ package io.phial.core.registry;
  *
  * @param id the client
  * @param from the previous verdict
- * @param to the new verdict; differs from {@code from}
+ * @param to the new verdict; equals {@code from} only at the end of a job's run
  * @param evidence the evidence for the new verdict
  * @param before the evidence for the previous verdict
  * @param phi suspicion at this moment, finite, 0 or more
@@ -26,6 +26,11 @@ public record VerdictChange(
 
   /** Begins every reason of a probed client that has never answered. */
   static final String NEVER_ANSWERED = "no probe has succeeded yet";
+
+  /** Returns whether a healthy job has had another good run. Only its history shows that. */
+  public boolean isRoutine() {
+    return from == Verdict.ALIVE && to == Verdict.ALIVE;
+  }
 
   /**
    * Returns whether this change only reflects the takeover of a healthy client: ALIVE to UNKNOWN,

@@ -9,6 +9,7 @@ import static io.phial.core.wire.WirePrimitives.writeBytes;
 import static io.phial.core.wire.WirePrimitives.writeNumber;
 import static io.phial.core.wire.WirePrimitives.writeString;
 
+import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.ClientSpecCodec;
 import io.phial.core.report.Message.Answer;
 import io.phial.core.report.Message.Delivery;
@@ -20,6 +21,7 @@ import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.OptionalFields;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -50,6 +52,7 @@ public final class MessageCodec {
   private static final int BROKER_STATE = 15;
   private static final int HANDOVER = 16;
   private static final int AGENT_CHECK_FAILED = 17;
+  private static final int RUN = 18;
 
   private static final int NAMED = 1;
   private static final int CONNECTED = 2;
@@ -61,6 +64,8 @@ public final class MessageCodec {
   private static final List<Reply.Status> STATUSES = List.of(Reply.Status.values());
   private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
   private static final List<FailedCheck.State> STATES = List.of(FailedCheck.State.values());
+
+  private static final List<Report.Run.Step> STEPS = List.of(Report.Run.Step.values());
 
   private MessageCodec() {}
 
@@ -121,6 +126,15 @@ public final class MessageCodec {
       writeString(beat.protocol(), out);
       writeBytes(beat.payload(), out);
       writeNumber(beat.quietMillis(), out);
+    } else if (report instanceof Report.Run run) {
+      write(run.caller(), head(RUN, run, out));
+      writeNumber(STEPS.indexOf(run.step()), out);
+      writeNumber(run.exitCode(), out);
+      writeBytes(run.payload(), out);
+      writeString(run.reason(), out);
+      ByteBuffer fields = ByteBuffer.allocate(ClientSpecCodec.OPTIONAL_BYTES_MAX);
+      ClientSpecCodec.writeOptional(run.spec(), fields);
+      writeBytes(Arrays.copyOf(fields.array(), fields.position()), out);
     } else if (report instanceof Report.Open open) {
       ClientSpecCodec.write(open.spec(), head(OPEN, open, out));
       write(open.details().caller(), out);
@@ -183,6 +197,7 @@ public final class MessageCodec {
       case DECLARED_BEAT ->
           new Report.DeclaredBeat(
               ClientSpecCodec.read(in), caller(in), readString(in), readBytes(in), millis(in));
+      case RUN -> run(in);
       case OPEN -> open(in);
       case REGISTER -> new Report.Register(ClientSpecCodec.read(in), caller(in));
       case PAYLOAD -> new Report.Payload(sender(in), readBytes(in));
@@ -201,6 +216,17 @@ public final class MessageCodec {
       case HANDOVER -> new Report.Handover(readNumber(in, Long.MAX_VALUE));
       default -> throw unknown("report");
     };
+  }
+
+  private static Report run(ByteBuffer in) throws MalformedFrameException {
+    ClientSpec spec = ClientSpecCodec.read(in);
+    Caller caller = caller(in);
+    Report.Run.Step step = STEPS.get((int) readNumber(in, STEPS.size() - 1));
+    int exitCode = (int) readNumber(in, 255);
+    byte[] payload = readBytes(in);
+    String reason = readString(in);
+    spec = ClientSpecCodec.readOptional(spec, OptionalFields.read(ByteBuffer.wrap(readBytes(in))));
+    return new Report.Run(spec, caller, step, exitCode, payload, reason);
   }
 
   private static FailedCheck check(ByteBuffer in) throws MalformedFrameException {

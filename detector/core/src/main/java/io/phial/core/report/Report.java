@@ -102,6 +102,35 @@ public sealed interface Report {
     }
   }
 
+  /**
+   * A step of a job's run, which lists the job if necessary. A statement.
+   *
+   * @param spec with {@link ClientSpec#withSchedule}, or without a schedule to keep the job's. An
+   *     incarnation names the run, so that a repeated step counts once.
+   * @param exitCode of a failure, 1 to 255; 0 if unknown
+   * @param payload empty to keep the previous one
+   * @param reason of a failure; may be empty
+   */
+  record Run(ClientSpec spec, Caller caller, Step step, int exitCode, byte[] payload, String reason)
+      implements Declaring {
+    /** What has happened. The order gives the codes on the wire, so only append. */
+    public enum Step {
+      /** The run has begun. That ends no failure. */
+      START,
+      /** The run has ended well. */
+      SUCCESS,
+      /** The run has failed. */
+      FAILURE,
+      /** Only replaces the payload. */
+      LOG
+    }
+
+    /** A step without a reason. */
+    public Run(ClientSpec spec, Caller caller, Step step, int exitCode, byte[] payload) {
+      this(spec, caller, step, exitCode, payload, "");
+    }
+  }
+
   /** Replaces the payload of a connected client. Not a beat. */
   record Payload(Sender from, byte[] payload) implements Report {}
 

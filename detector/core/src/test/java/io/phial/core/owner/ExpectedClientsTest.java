@@ -13,6 +13,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +23,9 @@ class ExpectedClientsTest {
   private void expectFor(int seconds, ClusterFixture.Node... nodes) {
     f.everySecond(
         seconds,
-        () -> List.of(nodes).forEach(node -> node.owner.expect(Set.of(ID), 5 * SECOND, f.now)));
+        () ->
+            List.of(nodes)
+                .forEach(node -> node.owner.expect(Set.of(ID), Map.of(), 5 * SECOND, f.now)));
   }
 
   @Test
@@ -57,7 +60,7 @@ class ExpectedClientsTest {
   void shouldKeepAClientListedOnlyWhileItIsExpected() {
     expectFor(700, f.n1);
     assertThat(f.verdicts()).containsExactly(DEAD);
-    f.n1.owner.expect(Set.of(), SECOND, f.now);
+    f.n1.owner.expect(Set.of(), Map.of(), SECOND, f.now);
     f.pass(61_000);
     assertThat(f.verdict()).isNull();
   }

@@ -52,7 +52,8 @@ class ClientRecordCodecTest {
           List.of(new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x")),
           0,
           0,
-          false);
+          false,
+          0);
 
   private static ClientRecord decode(String hex) throws MalformedRecordException {
     return ClientRecordCodec.decode(HexFormat.of().parseHex(hex));
@@ -85,7 +86,9 @@ class ClientRecordCodecTest {
             "p".repeat(16),
             "z".repeat(64),
             new IntervalPreferences(true, true, 86_400_000, true, 65_535),
-            nanos);
+            nanos,
+            null,
+            0);
     ByteBuffer bytes = ByteBuffer.allocate(ClientSpecCodec.BYTES_MAX);
     ClientSpecCodec.write(spec, bytes);
     assertThat(ClientSpecCodec.read(bytes.flip())).isEqualTo(spec);
@@ -109,7 +112,18 @@ class ClientRecordCodecTest {
     ClientSpec spec = new ClientSpec(id, session, incarnation, transport, interval, anonymous);
     ClientRecord record =
         new ClientRecord(
-            spec, home, verdict, lastSeen, estimator, 0, sequence, List.of(), 0, 0, neverAnswered);
+            spec,
+            home,
+            verdict,
+            lastSeen,
+            estimator,
+            0,
+            sequence,
+            List.of(),
+            0,
+            0,
+            neverAnswered,
+            0);
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Transport;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply.Status;
@@ -50,7 +51,15 @@ class MessageCodecTest {
           new Report.BrokerMessage(SPEC, true),
           new Report.Will(NAMED, true),
           new Report.BrokerState(true, -6),
-          new Report.Handover(300));
+          new Report.Handover(300),
+          new Report.Run(
+              SPEC.withSchedule(
+                  new Schedule("0 3 * * 1-5", "Europe/Berlin", 0, 0, 60_000_000_000L)),
+              CALLER,
+              Report.Run.Step.FAILURE,
+              3,
+              new byte[] {4},
+              "oom"));
 
   private static List<Message> messages() {
     List<Message> all = new ArrayList<>();

@@ -79,8 +79,8 @@ final class ProfileSettings {
           "silence-max",
           ValueTypes.duration("0s", "62d"),
           List.of("0s", "0s", "0s", "0s"),
-          "Replaces `clients.silence-max` and the ceiling of 100 intervals, unless 0s."
-              + " Longer: allows rarer jobs and longer outages, but only for"
+          "Replaces `clients.silence-max` and the ceiling of 100 intervals, also for jobs, unless 0s."
+              + " Longer: allows longer outages, but only for"
               + " the profile's `ids`. Shorter: one heartbeat cannot hide a death for as long.");
   static final Key<Duration> BACKGROUND =
       key(

@@ -135,16 +135,26 @@ public final class ClientProfiles {
   public @Nullable String scheduleProblem(ClientSpec spec) {
     // Without a grace, a client must be able to lose one beat.
     long lateNanos = spec.isJob() ? spec.graceNanos() : spec.intervalNanos();
-    if (!exceeds(spec.profile(), spec.intervalNanos() + lateNanos)) {
+    long nanos = spec.intervalNanos() + lateNanos;
+    if (!exceeds(limitNanos(spec), Math.max(nanos, spec.runNanosMax()))) {
       return null;
     }
-    return (spec.isJob() ? "interval plus grace is " : "twice the interval is ")
-        + above(spec.profile());
+    String what = nanos < spec.runNanosMax() ? "max-run is " : "interval plus grace is ";
+    return (spec.isJob() || spec.runNanosMax() > 0 ? what : "twice the interval is ") + above(spec);
+  }
+
+  private long limitNanos(ClientSpec spec) {
+    Profile profile = profiles.of(spec.profile());
+    return spec.isJob() || spec.runNanosMax() > 0
+        ? profile.jobSilenceNanosMax()
+        : profile.silenceNanosMax();
   }
 
   /** Returns why the profile forbids this quiet time, or null. */
   public @Nullable String quietProblem(String profile, int millis) {
-    return exceeds(profile, millis * MILLI) ? "quiet is " + above(profile) : null;
+    return exceeds(profiles.of(profile).silenceNanosMax(), millis * MILLI)
+        ? "quiet is " + above(profile)
+        : null;
   }
 
   /** Returns the longest quiet time that a profile allows, in milliseconds. */
@@ -159,15 +169,21 @@ public final class ClientProfiles {
 
   /** Returns {@link #scheduleProblem} as a refusal that is short enough for a datagram, or null. */
   public @Nullable Refused refuseDatagrams(ClientSpec spec) {
-    return scheduleProblem(spec) == null ? null : new Refused(above(spec.profile()), RETRY_MILLIS);
+    return scheduleProblem(spec) == null ? null : new Refused(above(spec), RETRY_MILLIS);
   }
 
-  private boolean exceeds(String profile, long nanos) {
-    boolean isAbove = nanos > profiles.of(profile).silenceNanosMax();
+  private boolean exceeds(long limitNanos, long nanos) {
+    boolean isAbove = nanos > limitNanos;
     if (isAbove) {
       silenceExceeded.increment();
     }
     return isAbove;
+  }
+
+  private String above(ClientSpec spec) {
+    return limitNanos(spec) > profiles.of(spec.profile()).silenceNanosMax()
+        ? "above " + DurationText.exact(limitNanos(spec)) + "; such a job needs an expectation"
+        : above(spec.profile());
   }
 
   private String above(String name) {

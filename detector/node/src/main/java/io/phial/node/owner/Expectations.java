@@ -363,7 +363,8 @@ public final class Expectations {
     long waitNanos = settings.within().toNanos();
     for (ShardLoop shard : shards.all()) {
       shard.offer(
-          (own, now) -> own.owner().expect(ids.getOrDefault(own, Set.of()), waitNanos, now));
+          (own, now) ->
+              own.owner().expect(ids.getOrDefault(own, Set.of()), Map.of(), waitNanos, now));
     }
   }
 }

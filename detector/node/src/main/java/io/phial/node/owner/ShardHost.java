@@ -89,17 +89,23 @@ final class ShardHost implements Owner.Actions {
     // Not the time of the batch, which may be before that of the report behind this verdict.
     long atEpochMillis = System.currentTimeMillis();
     VerdictEvent event = VerdictEvent.of(change, atEpochMillis, incarnation);
-    TransitionLogger.log(event);
+    if (!change.isRoutine()) {
+      TransitionLogger.log(event);
+    }
     // The handovers of a dead node's clients would flood the event log.
     if (change.isHandover()) {
       return;
     }
-    Objects.requireNonNull(published.get(change.to())).increment();
+
     if (loop.shard().rowOf(change.id()) != Shard.NONE) {
       histories.add(
           change.id(),
           new PastVerdict(atEpochMillis, change.to(), change.evidence(), change.reason()));
     }
+    if (change.isRoutine()) {
+      return;
+    }
+    Objects.requireNonNull(published.get(change.to())).increment();
     if (change.to() == Verdict.LEFT) {
       crashLoops.forget(change.id());
     } else if (incarnation == 0

@@ -90,6 +90,7 @@ public final class VerdictHistories {
       // A healthy client that changes nodes gets no new entry.
       if (all.isEmpty()
           || past.verdict() != Verdict.ALIVE
+          || past.evidence() == Evidence.REPORTED
           || last(all).verdict() != Verdict.ALIVE) {
         all.add(past);
       }

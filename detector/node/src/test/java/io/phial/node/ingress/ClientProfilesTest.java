@@ -8,6 +8,7 @@ import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.Profiles;
+import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Transport;
 import io.phial.core.report.Reply;
 import io.phial.core.wire.ClientTraits;
@@ -68,10 +69,15 @@ class ClientProfilesTest {
   }
 
   @Example
-  void shouldNotTurnAServiceIntoAWeeklyJob() throws Exception {
+  void shouldAllowAMonthlyJobUnlessItsProfileHasACeiling() throws Exception {
     ClientProfiles profiles = withCeilings();
-    assertThat(profiles.scheduleProblem(declared(profiles, "a", 7 * 86_400, "")))
-        .isEqualTo("interval plus grace is above clients.silence-max of 2d");
+    assertThat(profiles.scheduleProblem(declared(profiles, "a", 31 * 86_400, ""))).isNull();
+    assertThat(profiles.scheduleProblem(declared(profiles, "shop/a", 7 * 86_400, "")))
+        .isEqualTo("interval plus grace is above profiles.shop.silence-max of 10s");
+    assertThat(
+            profiles.scheduleProblem(
+                ClientSpec.of("a").withSchedule(new Schedule("@yearly", "", 0, 0, 0))))
+        .isEqualTo("interval plus grace is above 62d; such a job needs an expectation");
   }
 
   @Example

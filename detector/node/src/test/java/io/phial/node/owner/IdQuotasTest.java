@@ -110,7 +110,7 @@ class IdQuotasTest {
     node.pass(Duration.ofSeconds(1));
     for (int i = 0; i < 100; i++) {
       String id = "evil/" + i;
-      node.shards.ofId(id).owner().expect(Set.of(id), 0, node.nowNanos);
+      node.shards.ofId(id).owner().expect(Set.of(id), Map.of(), 0, node.nowNanos);
     }
     assertThat(node.shards.all().stream().mapToInt(loop -> loop.shard().size()).sum())
         .isEqualTo(89);

@@ -41,7 +41,8 @@ class StoredBytesFuzzTest {
           List.of(),
           0,
           0,
-          true);
+          true,
+          7);
   private static final VerdictEvent EVENT =
       new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "a", "ALIVE", "DEAD", "silent", 8.5, 3);
 

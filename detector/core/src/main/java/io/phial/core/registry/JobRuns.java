@@ -1,0 +1,96 @@
+package io.phial.core.registry;
+
+import io.phial.core.DurationText;
+import java.util.Objects;
+
+/**
+ * Applies the starts and ends of runs to the jobs of a shard. Only a success makes a DEAD job
+ * ALIVE. Use it only on the shard's thread.
+ */
+public final class JobRuns {
+  private final PauseAwareClock clock;
+  private final ClientTable clients;
+  private final ClientJudge judge;
+  private final BeatHandler beats;
+
+  JobRuns(PauseAwareClock clock, ClientTable clients, ClientJudge judge, BeatHandler beats) {
+    this.clock = clock;
+    this.clients = clients;
+    this.judge = judge;
+    this.beats = beats;
+  }
+
+  /** Returns whether the client is a job with a run that has started and not ended. */
+  public boolean isRunning(int row) {
+    Job job = clients.jobs().of(row);
+    return job != null && job.isRunning;
+  }
+
+  /** A run has started. */
+  public void onStart(int row, long nowNanos) {
+    clock.input(nowNanos);
+    Job job = job(row);
+    Verdict verdict = judge.verdict(row);
+    // If each start moved the deadline, a job whose runs all hang would stay ALIVE.
+    boolean keepsDeadline = job.isRunning && !verdict.isOver();
+    count(row);
+    if (!keepsDeadline) {
+      job.beat(nowNanos);
+    }
+    job.isRunning = true;
+    job.startedNanos = nowNanos;
+    if (verdict == Verdict.DEAD) {
+      judge.retire(row, clock.localNanos());
+    } else if (verdict == Verdict.ALIVE || keepsDeadline) {
+      judge.arm(row);
+    } else {
+      change(row, Verdict.ALIVE, Evidence.BEAT, "run started");
+    }
+  }
+
+  /** A run has succeeded. Without a schedule, the job is then LEFT. */
+  public void onSuccess(int row, long nowNanos) {
+    String reason = "run succeeded" + end(row, nowNanos);
+    if (job(row).intervalNanos > 0) {
+      change(row, Verdict.ALIVE, Evidence.REPORTED, reason);
+    } else {
+      change(row, Verdict.LEFT, Evidence.GOODBYE, reason + "; without a schedule, no run is due");
+    }
+  }
+
+  /** A run has failed, for a reason that may be empty. */
+  public void onFailure(int row, String how, long nowNanos) {
+    String failed = judge.verdict(row) == Verdict.DEAD ? "still failing: run failed" : "run failed";
+    String reason = failed + end(row, nowNanos) + (how.isEmpty() ? "" : ": " + how);
+    change(row, Verdict.DEAD, Evidence.REPORTED, reason);
+  }
+
+  /** Ends the run, and returns the words for its duration if it has reported its start. */
+  private String end(int row, long nowNanos) {
+    clock.input(nowNanos);
+    Job job = job(row);
+    long nanos = job.isRunning ? nowNanos - job.startedNanos : -1;
+    if (judge.verdict(row) == Verdict.LEFT) {
+      onStart(row, nowNanos);
+    } else {
+      count(row);
+    }
+    job.beat(nowNanos);
+    return nanos < 0 ? "" : " after " + DurationText.rounded(nanos);
+  }
+
+  private void count(int row) {
+    beats.observe(row, false);
+    beats.count(row);
+    clients.set(row, RowFlags.CLOSED, false);
+    clients.set(row, RowFlags.UNHEARD, false);
+  }
+
+  private Job job(int row) {
+    return Objects.requireNonNull(clients.jobs().of(row));
+  }
+
+  private void change(int row, Verdict to, Evidence evidence, String reason) {
+    judge.change(row, to, evidence, reason, clock.localNanos(), clock.nowNanos());
+  }
+}

@@ -1,0 +1,153 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static io.phial.core.registry.Verdict.LEFT;
+import static io.phial.core.registry.Verdict.SUSPECT;
+import static io.phial.core.registry.Verdict.UNKNOWN;
+import static io.phial.core.report.Report.Run.Step.FAILURE;
+import static io.phial.core.report.Report.Run.Step.LOG;
+import static io.phial.core.report.Report.Run.Step.START;
+import static io.phial.core.report.Report.Run.Step.SUCCESS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The fixture's time of day starts at 08:00:01 UTC on Friday, 15 January 2027. */
+class JobRunsTest {
+  private static final ClientSpec HOURLY =
+      ClientSpec.of(ID).withSchedule(new Schedule("@hourly", "", 0, 0, 30 * SECOND));
+  private static final Schedule SOON =
+      new Schedule("1 9 * * *", "Europe/Berlin", 0, 20 * SECOND, 0);
+
+  private final ClusterFixture f = new ClusterFixture();
+
+  private void report(ClientSpec spec, Report.Run.Step step) {
+    var run = new Report.Run(spec, Caller.UNKNOWN, step, step == FAILURE ? 3 : 0, new byte[0]);
+    assertThat(f.n3.request(run)).containsExactly(Reply.APPLIED);
+  }
+
+  private void expectFor(int seconds, Map<String, Schedule> schedules) {
+    f.everySecond(seconds, () -> f.owner().owner.expect(schedules.keySet(), schedules, 0, f.now));
+  }
+
+  private void killOwner() throws Exception {
+    f.records.put(ID, ClientRecordCodec.decode(ClientRecordCodec.encode(f.records.get(ID))));
+    f.kill(f.n1);
+  }
+
+  private List<String> reasons() {
+    return f.events.stream().map(event -> event.change().reason()).toList();
+  }
+
+  @Test
+  void shouldReportEveryFailedRunUntilOneSucceeds() throws Exception {
+    report(HOURLY, FAILURE);
+    report(HOURLY, START);
+    report(HOURLY, LOG);
+    killOwner();
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.pass(2_000);
+    report(HOURLY, FAILURE);
+    report(HOURLY, START);
+    f.pass(990);
+    report(ClientSpec.of(ID), SUCCESS);
+    assertThat(f.verdicts()).containsExactly(DEAD, DEAD, ALIVE);
+    assertThat(reasons())
+        .containsExactly(
+            "run failed: exit code 3",
+            "still failing: run failed after 2.03s: exit code 3",
+            "run succeeded after 1s");
+    assertThat(f.n2.snapshot().reason()).startsWith("next run at 2027-01-15 09:00 UTC");
+  }
+
+  @Test
+  void shouldEndARunThatHangsDespiteMoreStartsAndATakeover() throws Exception {
+    report(HOURLY, START);
+    f.pass(20_000);
+    report(HOURLY, START);
+    killOwner();
+    f.pass(9_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.pass(1_100);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().reason())
+        .endsWith("has not ended; its longest run time is 30s");
+    f.n3.request(ClusterFixture.http(ClientSpec.of(ID)));
+    assertThat(f.lastEvent().change().reason()).startsWith("run succeeded after 10.");
+  }
+
+  @Test
+  void shouldCountARepeatedStepOfOneRunOnce() {
+    ClientSpec run = ClusterFixture.job(ClusterFixture.udp(7));
+    report(run, FAILURE);
+    report(run, FAILURE);
+    report(run, START);
+    report(ClusterFixture.job(ClusterFixture.udp(8)), FAILURE);
+    assertThat(reasons())
+        .containsExactly("run failed: exit code 3", "still failing: run failed: exit code 3");
+  }
+
+  @Test
+  void shouldTellAPlainFailureOfTheNextRunFromARepeat() {
+    Report failure = new Report.Failure(new Sender.Named(ID), "disk full");
+    report(HOURLY, FAILURE);
+    f.n3.request(failure);
+    f.pass(90_000);
+    f.n3.request(failure);
+    assertThat(f.verdicts()).containsExactly(DEAD, DEAD);
+  }
+
+  @Test
+  void shouldExpectNoRunAfterASuccessWithoutASchedule() {
+    report(ClientSpec.of(ID), SUCCESS);
+    report(ClientSpec.of(ID), FAILURE);
+    assertThat(f.verdicts()).containsExactly(LEFT, ALIVE, DEAD);
+  }
+
+  @Test
+  void shouldMissTheFirstRunOfAnExpectedJobThatMovesAfterItsTime() throws Exception {
+    expectFor(65, Map.of(ID, SOON));
+    assertThat(f.verdict()).isEqualTo(UNKNOWN);
+    assertThat(f.n1.snapshot().reason())
+        .startsWith("has not run yet; next run at 2027-01-15 09:01");
+    killOwner();
+    expectFor(14, Map.of(ID, SOON));
+    assertThat(f.verdicts()).containsExactly(SUSPECT);
+    expectFor(2, Map.of(ID, SOON));
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.lastEvent().change().reason())
+        .isEqualTo("missed its run at 2027-01-15 09:01 Europe/Berlin, with a grace of 20s");
+  }
+
+  @Test
+  void shouldPreferAnyRecordToAJobThatHasNotRunYet() {
+    expectFor(1, Map.of(ID, SOON));
+    long beforeMillis = f.n1.epochMillisAt(f.now) - 9_000;
+    f.n1.owner.restore(
+        new ClientRecord(HOURLY, "n3", DEAD, beforeMillis, new byte[0]), null, 0, f.now);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldFollowTheOperatorsScheduleUntilItIsRemoved() {
+    report(HOURLY, SUCCESS);
+    expectFor(1, Map.of(ID, new Schedule("", "", 365 * 86_400 * SECOND, SECOND, 0)));
+    f.n3.request(ClusterFixture.http(ClusterFixture.job(ClusterFixture.udp(0))));
+    assertThat(f.n1.snapshot().deadInNanos() / SECOND / 86_400).isEqualTo(365);
+    expectFor(1, Map.of());
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+}
