@@ -7,6 +7,7 @@ import io.phial.node.config.Expectation;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.owner.Expectations;
+import io.phial.node.owner.ReplicatedTable;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
@@ -112,7 +113,7 @@ public final class ExpectationsApi {
         request,
         outcome.recover(
             cause ->
-                cause instanceof Expectations.RefusedException
+                cause instanceof ReplicatedTable.RefusedException
                     ? Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())))
                     : Future.failedFuture(cause)),
         done -> {

@@ -1,0 +1,353 @@
+package io.phial.node.owner;
+
+import io.phial.core.wire.ClientIds;
+import io.phial.node.config.Expectation;
+import io.phial.node.sockets.FairShares;
+import io.phial.node.store.ClusterBackend;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A small table that operators change through the API of any node. Thread-safe; no method blocks.
+ *
+ * <p>The table is one value in the store, and every node has a copy in memory and in its data
+ * directory. A node merges its copy with the store's and writes back what the store lacks. For each
+ * id the later change wins, so the same step repairs a restart and a partition.
+ *
+ * <p>A change names the prefixes of the caller's right as {@code granted}. Without {@code *}, a
+ * right may fill only one share of the table, for its tenant and the prefix together.
+ *
+ * @param <T> a row
+ */
+public final class ReplicatedTable<T> {
+
+  private static final int ROWS_MAX = Expectation.COUNT_MAX;
+  private static final long TICK_MILLIS = 1_000;
+
+  /** Changes are announced on the bus. Reading every so many ticks covers a lost message. */
+  private static final int TICKS_PER_SYNC = 10;
+
+  private static final int WAITING_MAX = 64;
+  private static final int WAITING_PER_RIGHT_MAX = 8;
+  private static final int ATTEMPTS_MAX = 8;
+
+  /** The limit for a caller whose right does not cover all ids. */
+  private static final int PER_TENANT_MAX = 100;
+
+  /** A change that breaks a rule. The message is for the caller. */
+  public static final class RefusedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    RefusedException(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  /** Describes the rows of one table. */
+  interface Format<T> {
+    /** Returns the fields to store, with the row's key as {@code id}. */
+    JsonObject write(T row);
+
+    /** Reads what {@link #write} wrote, or throws. */
+    T read(JsonObject fields);
+
+    /** Returns the text that a right must cover. */
+    String scope(T row);
+
+    /** Returns whether the row has expired. It then counts as removed. */
+    default boolean hasEnded(T row) {
+      return false;
+    }
+  }
+
+  /**
+   * The last change of an id. A removal stays, so that an old copy cannot undo it.
+   *
+   * @param by stands for the right with which the change was made
+   * @param json as it was written, with any fields that only a later version knows
+   */
+  private record Change<T>(
+      String id, T row, long atMillis, boolean isRemoval, int by, String json) {
+    static final Comparator<Change<?>> ORDER =
+        Comparator.<Change<?>>comparingLong(Change::atMillis).thenComparing(Change::json);
+
+    void addTo(Map<String, Change<T>> table) {
+      table.merge(id, this, (a, b) -> ORDER.compare(a, b) >= 0 ? a : b);
+    }
+  }
+
+  private final String name;
+  private final Format<T> format;
+  private final Vertx vertx;
+  private final ClusterBackend cluster;
+  private final WarmRestart warm;
+  private final @Nullable SnapshotFile file;
+  private final Consumer<List<T>> onRows;
+  private final List<List<String>> waiting = new CopyOnWriteArrayList<>();
+  private volatile Map<String, Change<T>> changes = Map.of();
+  private volatile Map<String, Change<T>> onDisk = Map.of();
+  private volatile boolean isCurrent;
+  private volatile boolean wasRead;
+  private Future<?> last = Future.succeededFuture();
+  private long ticks;
+
+  /**
+   * Creates an empty table.
+   *
+   * @param name the rows' name in the plural, for the store, the file and messages
+   * @param onRows gets all rows at the start and after each exchange, one call at a time
+   */
+  ReplicatedTable(
+      String name,
+      Format<T> format,
+      Vertx vertx,
+      String dataDir,
+      ClusterBackend cluster,
+      WarmRestart warm,
+      Consumer<List<T>> onRows) {
+    this.name = name;
+    this.format = format;
+    this.vertx = vertx;
+    this.cluster = cluster;
+    this.warm = warm;
+    this.onRows = onRows;
+    this.file =
+        dataDir.isEmpty()
+            ? null
+            : new SnapshotFile(Path.of(dataDir, name + ".snapshot"), Integer.MAX_VALUE);
+  }
+
+  /** Reads the data directory and starts to follow the store. Call it before the store starts. */
+  Future<Void> start() {
+    cluster.bus().listen(name, hint -> sync(List.of()));
+    return vertx.executeBlocking(
+        () -> {
+          Map<String, Change<T>> saved = new HashMap<>();
+          if (file != null) {
+            warm.read(file, (index, entry) -> parse(Buffer.buffer(entry).toString()))
+                .forEach(change -> change.addTo(saved));
+          }
+          onDisk = saved;
+          adopt(saved);
+          vertx.setPeriodic(TICK_MILLIS, timer -> tick());
+          return null;
+        });
+  }
+
+  /** Returns whether the last exchange with the store succeeded. */
+  boolean isCurrent() {
+    return isCurrent;
+  }
+
+  /** Returns whether any exchange with the store has succeeded. */
+  boolean wasRead() {
+    return wasRead;
+  }
+
+  /** Returns whether this node holds a row or a removal. */
+  boolean hasChanges() {
+    return !changes.isEmpty();
+  }
+
+  /**
+   * Stores a row, or fails with {@link RefusedException}.
+   *
+   * @param edit gets the id's present row or null, and returns the new one. It may throw {@link
+   *     RefusedException}, and runs again if another node wrote first.
+   */
+  Future<Void> put(String id, List<String> granted, Function<@Nullable T, T> edit) {
+    return update(
+        granted,
+        table -> {
+          Change<T> before = table.get(id);
+          T present = before == null || isGone(before) ? null : before.row();
+          T wanted = edit.apply(present);
+          if (present == null) {
+            checkRoom(table, format.scope(wanted), granted);
+          }
+          record(table, wanted, false, granted);
+        });
+  }
+
+  private void checkRoom(Map<String, Change<T>> table, String scope, List<String> granted) {
+    // A prefix such as team- covers any number of tenants.
+    List<String> used =
+        granted.stream().filter(prefix -> ClientIds.hasPrefix(scope, prefix)).toList();
+    Predicate<String> sharesLimit =
+        other ->
+            ClientIds.tenant(other).equals(ClientIds.tenant(scope))
+                || used.stream().anyMatch(prefix -> ClientIds.hasPrefix(other, prefix));
+    List<String> others =
+        table.values().stream()
+            .filter(change -> !isGone(change))
+            .map(change -> format.scope(change.row()))
+            .toList();
+    if (others.size() >= ROWS_MAX) {
+      throw new RefusedException("the cluster stores at most " + ROWS_MAX + " " + name);
+    } else if (!granted.contains("*")
+        && others.stream().filter(sharesLimit).count() >= PER_TENANT_MAX) {
+      throw new RefusedException("a tenant may have at most " + PER_TENANT_MAX + " " + name);
+    }
+  }
+
+  /** Removes the row with this row's id. */
+  Future<Void> remove(T unwanted, List<String> granted) {
+    return update(granted, table -> record(table, unwanted, true, granted));
+  }
+
+  private void record(
+      Map<String, Change<T>> table, T row, boolean isRemoval, List<String> granted) {
+    JsonObject json = format.write(row);
+    Change<T> before = table.get(json.getString("id"));
+    // The previous change may come from a node whose clock is ahead.
+    long at = Math.max(System.currentTimeMillis(), before == null ? 0 : before.atMillis() + 1);
+    json.put("at", at).put("removed", isRemoval).put("by", granted.hashCode());
+    parse(json.encode()).addTo(table);
+  }
+
+  private Change<T> parse(String json) {
+    try {
+      JsonObject fields = new JsonObject(json);
+      return new Change<>(
+          fields.getString("id"),
+          format.read(fields),
+          fields.getLong("at"),
+          fields.getBoolean("removed"),
+          fields.getInteger("by", 0),
+          json);
+    } catch (RuntimeException e) {
+      throw new IllegalArgumentException("malformed entry in the " + name, e);
+    }
+  }
+
+  private boolean isGone(Change<T> change) {
+    return change.isRemoval() || format.hasEnded(change.row());
+  }
+
+  /** Merges this node's copy with the store's, for a caller's right or for none. */
+  Future<Void> sync(List<String> granted) {
+    return update(granted, table -> {});
+  }
+
+  /** Runs one exchange with the store at a time. One tenant cannot fill the queue. */
+  private synchronized Future<Void> update(
+      List<String> granted, Consumer<Map<String, Change<T>>> edit) {
+    if (waiting.size() >= WAITING_MAX
+        || (!granted.contains("*")
+            && Collections.frequency(waiting, granted) >= WAITING_PER_RIGHT_MAX)) {
+      return Future.failedFuture("too many changes of " + name + " are waiting");
+    }
+    waiting.add(granted);
+    Future<Void> done =
+        last.transform(before -> exchange(edit, ATTEMPTS_MAX))
+            .andThen(
+                result -> {
+                  isCurrent = result.succeeded() || result.cause() instanceof RefusedException;
+                  wasRead = wasRead || isCurrent;
+                  waiting.remove(granted);
+                });
+    last = done;
+    return done;
+  }
+
+  private Future<Void> exchange(Consumer<Map<String, Change<T>>> edit, int attempts) {
+    if (attempts == 0) {
+      return Future.failedFuture("other nodes keep changing the " + name);
+    }
+    return cluster
+        .store()
+        .readMark(name)
+        .map(mark -> mark.map(Buffer::buffer).map(Buffer::toJsonObject).orElseGet(JsonObject::new))
+        .compose(stored -> merge(stored, edit))
+        .compose(isStored -> isStored ? save() : exchange(edit, attempts - 1));
+  }
+
+  /**
+   * Adopts the merged and edited table once the store has it. False if another node wrote first.
+   */
+  private Future<Boolean> merge(JsonObject stored, Consumer<Map<String, Change<T>>> edit) {
+    Map<String, Change<T>> inStore = new HashMap<>();
+    stored
+        .getJsonArray("changes", new JsonArray())
+        .forEach(json -> parse((String) json).addTo(inStore));
+    Map<String, Change<T>> next = new HashMap<>(inStore);
+    changes.values().forEach(change -> change.addTo(next));
+    edit.accept(next);
+    // Whoever has removed the most loses its oldest removals first.
+    FairShares<String> removals = new FairShares<>();
+    next.values().stream()
+        .filter(this::isGone)
+        .sorted(Change.ORDER)
+        .forEach(change -> removals.add(change.id(), Integer.toString(change.by())));
+    while (removals.size() > ROWS_MAX) {
+      String oldest = Objects.requireNonNull(removals.oldestOfLargest(0));
+      removals.remove(oldest);
+      next.remove(oldest);
+    }
+    if (next.equals(inStore)) {
+      adopt(next);
+      return Future.succeededFuture(true);
+    }
+    long version = stored.getLong("version", 0L) + 1;
+    List<String> entries = next.values().stream().map(Change::json).toList();
+    byte[] value = JsonObject.of("version", version, "changes", entries).toBuffer().getBytes();
+    return cluster
+        .store()
+        .swapMark(name, version, value)
+        .map(
+            isStored -> {
+              if (isStored) {
+                adopt(next);
+                cluster.bus().publish(name, Buffer.buffer());
+              }
+              return isStored;
+            });
+  }
+
+  private void adopt(Map<String, Change<T>> next) {
+    changes = next;
+    onRows.accept(next.values().stream().filter(row -> !isGone(row)).map(Change::row).toList());
+  }
+
+  /** A failed write shows as a problem, and the next exchange repeats it. */
+  private Future<Void> save() {
+    Map<String, Change<T>> now = changes;
+    SnapshotFile target = file;
+    if (target == null || now.equals(onDisk)) {
+      return Future.succeededFuture();
+    }
+    return vertx
+        .<Void>executeBlocking(
+            () -> {
+              var entries =
+                  now.values().stream().map(change -> Buffer.buffer(change.json()).getBytes());
+              target.write(System.currentTimeMillis(), entries.toList());
+              onDisk = now;
+              return null;
+            },
+            false)
+        .andThen(result -> warm.onWrite(name, result))
+        .otherwiseEmpty();
+  }
+
+  private void tick() {
+    if ((++ticks % TICKS_PER_SYNC == 0 || !isCurrent) && waiting.isEmpty()) {
+      sync(List.of());
+    }
+  }
+}
