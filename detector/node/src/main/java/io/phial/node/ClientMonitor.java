@@ -116,6 +116,7 @@ final class ClientMonitor {
   private List<String> problems() {
     List<String> problems = new ArrayList<>(gossip.problems());
     problems.addAll(routing.problems());
+    problems.addAll(events.problems());
     problems.addAll(warm.problems());
     problems.addAll(expectations.problems());
     problems.addAll(expectationCounts.problems());

@@ -129,6 +129,7 @@ public final class PhialNode implements NodeHandle {
   @Override
   public Future<Void> stop() {
     ingresses.drain(clients.queries().peers());
+    events.drain();
     // A failed start must not replace snapshots that this node has not restored.
     Future<Void> saved = isRestored ? clients.save() : Future.succeededFuture();
     return saved

@@ -57,6 +57,7 @@ public final class EventLogService {
   private final Context loop;
   private final EventBroadcast broadcast;
   private final EventOutbox outbox;
+  private final FloodLimit floods;
   private final LogFollower follower;
   private final NodeVerdictReconciler nodes;
   private final AtomicLong sights = new AtomicLong();
@@ -90,8 +91,11 @@ public final class EventLogService {
     journal = new EventJournal(config.events().capacity());
     broadcast = new EventBroadcast(id, cluster.bus(), meters);
     outbox = new EventOutbox(id, life, config.events().queueMax(), store, new OutboxHost(), meters);
+    floods =
+        new FloodLimit(
+            config.events().capacity(), config.events().queueMax(), this::publish, meters);
     follower = new LogFollower(store, store::isUsable, journal, outbox, meters);
-    nodes = new NodeVerdictReconciler(id, follower::nodeVerdict, e -> offer(e, false));
+    nodes = new NodeVerdictReconciler(id, follower::nodeVerdict, e -> publish(e, isPartial(false)));
   }
 
   /** Returns the last event of each client in this node's copy of the log. Reads all of it. */
@@ -146,6 +150,7 @@ public final class EventLogService {
 
   private void onNews(List<VerdictEvent> events) {
     events.forEach(follower::hear);
+    events.stream().filter(e -> e.kind() == VerdictEvent.Kind.CLIENT).forEach(floods::onHeard);
     readSoon();
   }
 
@@ -166,12 +171,26 @@ public final class EventLogService {
   }
 
   /**
-   * Publishes a local verdict. Thread-safe.
+   * Publishes a local verdict about a client. Thread-safe.
    *
    * @param partial whether other nodes may know better, regardless of which are reachable
    */
   public void offer(VerdictEvent event, boolean partial) {
-    outbox.offer(event, slotOwners.epoch(), isPartial(partial));
+    floods.offer(event, isPartial(partial));
+  }
+
+  private void publish(VerdictEvent event, boolean partial) {
+    outbox.offer(event, slotOwners.epoch(), partial);
+  }
+
+  /** Publishes the verdicts that a flood has delayed. Call it before this node hands over. */
+  public void drain() {
+    floods.stop();
+  }
+
+  /** Returns what is wrong with the events, one sentence each. Thread-safe. */
+  public List<String> problems() {
+    return floods.problems();
   }
 
   private void flushSoon() {
@@ -215,7 +234,7 @@ public final class EventLogService {
       loop.runOnContext(v -> follower.onJudgeDied(event.id()));
     }
     if (nodes.isMine(event.id(), gossip.sharing().members())) {
-      offer(event, false);
+      publish(event, isPartial(false));
     } else {
       tellOwnReaders(event);
     }
@@ -231,6 +250,7 @@ public final class EventLogService {
 
   /** Discards pending events, because this node was declared dead. */
   public void onOwnDeath() {
+    floods.clear();
     outbox.fence();
     broadcast.clear();
   }
@@ -261,6 +281,7 @@ public final class EventLogService {
     }
     storeMembers = members;
     follower.tick();
+    floods.tick(outbox.stuck());
     GossipLoop.Snapshot now = gossip.sharing();
     boolean settled = journal.isLoaded() && outbox.size() == 0 && !now.impaired();
     if (settled && isUsable) {

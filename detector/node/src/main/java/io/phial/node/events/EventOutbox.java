@@ -94,6 +94,11 @@ final class EventOutbox {
     return waiting.size() + underWay.size();
   }
 
+  /** Number of events that wait while the log is away or refuses them, or else 0. */
+  synchronized int stuck() {
+    return pauseNanos > 0 || !host.isLogUsable() ? size() : 0;
+  }
+
   /** Identifies this node's run. Changes at a start and after the node was declared dead. */
   synchronized long life() {
     return life;

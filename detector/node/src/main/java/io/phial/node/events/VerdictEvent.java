@@ -75,6 +75,10 @@ public record VerdictEvent(
     return new VerdictEvent(atEpochMillis, kind, id, from, to, reason, phi, incarnation, decided);
   }
 
+  VerdictEvent withReason(String text) {
+    return new VerdictEvent(atEpochMillis, kind, id, from, to, text, phi, incarnation, origin);
+  }
+
   /** Creates the event for a client's verdict change. */
   public static VerdictEvent of(VerdictChange change, long atEpochMillis, long incarnation) {
     return new VerdictEvent(
