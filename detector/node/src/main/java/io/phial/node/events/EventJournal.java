@@ -274,6 +274,11 @@ public final class EventJournal {
         .toList();
   }
 
+  /** Whether the journal has an event about this client. */
+  synchronized boolean hasEventAbout(String id) {
+    return newestEpochMillis.containsKey(id);
+  }
+
   /** Returns the number of journal events not yet found in the log. */
   public synchronized int awaited() {
     return awaited.size();

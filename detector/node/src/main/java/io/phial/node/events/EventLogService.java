@@ -127,7 +127,7 @@ public final class EventLogService {
   /**
    * Starts to read and write the log and to call webhooks. Call it before the store starts.
    *
-   * @param status used to check verdicts that may be stale after a partition
+   * @param status the present verdicts, for readers that may have stale ones
    */
   public void start(StatusFeed status) {
     broadcast.listen(events -> loop.runOnContext(v -> onNews(events)));
@@ -140,7 +140,7 @@ public final class EventLogService {
           readSoon();
           vertx.setPeriodic(TICK_MILLIS, id -> tick(repair));
           vertx.setPeriodic(READ_MILLIS, id -> follower.poll());
-          startWebhooks(config.webhooks());
+          startWebhooks(config.webhooks(), status);
         });
   }
 
@@ -154,7 +154,7 @@ public final class EventLogService {
     readSoon();
   }
 
-  private void startWebhooks(NodeConfig.Webhooks settings) {
+  private void startWebhooks(NodeConfig.Webhooks settings, StatusFeed status) {
     if (settings.urls().isEmpty()) {
       return;
     }
@@ -163,11 +163,32 @@ public final class EventLogService {
     for (SecretUrl url : settings.urls()) {
       var receiver = new HttpReceiver(vertx, url, settings.timeout());
       var marks = new StoreMarks(store, url.url().uri() + url.authorization());
-      hooks.add(new Webhook(receiver, settings, journal, marks, random, meters));
+      hooks.add(
+          new Webhook(
+              receiver,
+              settings,
+              journal,
+              marks,
+              after -> deadClients(status, after),
+              random,
+              meters));
     }
     vertx.setPeriodic(
         WEBHOOKS_MILLIS,
         id -> hooks.forEach(hook -> hook.step(isCoordinator(), System.nanoTime())));
+  }
+
+  private Future<List<VerdictEvent>> deadClients(StatusFeed status, String after) {
+    return onLoop(status.dead(after, Webhook.BATCH_MAX))
+        .expecting(StatusFeed.Present::isWhole)
+        .map(found -> found.statuses().stream().map(this::stillDead).toList());
+  }
+
+  private VerdictEvent stillDead(StatusFeed.Status dead) {
+    long now = System.currentTimeMillis();
+    var kind = VerdictEvent.Kind.CLIENT;
+    return unlogged(
+        new VerdictEvent(now, kind, dead.id(), "DEAD", "DEAD", dead.reason(), dead.phi(), 0));
   }
 
   /**
@@ -241,11 +262,14 @@ public final class EventLogService {
   }
 
   private void tellOwnReaders(VerdictEvent event) {
+    journal.tell(unlogged(event));
+  }
+
+  private VerdictEvent unlogged(VerdictEvent event) {
     long number = -sights.incrementAndGet();
     long epoch = slotOwners.epoch();
-    journal.tell(
-        event.withOrigin(
-            new EventOrigin(slotOwners.selfId(), outbox.life(), number, epoch, isPartial(false))));
+    return event.withOrigin(
+        new EventOrigin(slotOwners.selfId(), outbox.life(), number, epoch, isPartial(false)));
   }
 
   /** Discards pending events, because this node was declared dead. */

@@ -47,6 +47,9 @@ public interface StatusFeed {
    */
   Future<Present> page(String after, int limit);
 
+  /** As {@link #page}, for the DEAD clients only. */
+  Future<Present> dead(String after, int limit);
+
   /** Looks up one client. The result is empty if no responding node knows it. */
   Future<Present> one(String id);
 }

@@ -4,14 +4,18 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.sockets.HttpReceiver;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,11 +26,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A request without a timely 2xx response is retried with exponential backoff and full jitter. A
  * longer {@code Retry-After} takes precedence. Events wait in the journal. Those that it overwrites
- * are counted and reported to the receiver as {@code missed}. All methods run on one context.
+ * are counted and reported to the receiver as {@code missed}. If their number is unknown, the
+ * receiver also gets every client that is still DEAD. All methods run on one context.
  */
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);
-  private static final int BATCH_MAX = 64;
+  static final int BATCH_MAX = 64;
+  private static final long LIST_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long PAUSE_MILLIS_MIN = 500;
   private static final int DOUBLINGS_MAX = 20;
 
@@ -35,6 +41,7 @@ public final class Webhook {
   private final NodeConfig.Webhooks settings;
   private final EventJournal journal;
   private final Marks marks;
+  private final Function<String, Future<List<VerdictEvent>>> deadClients;
   private final RandomGenerator random;
   private final Counter delivered;
   private final Counter failed;
@@ -61,6 +68,11 @@ public final class Webhook {
   private int failures;
   private long notBeforeNanos;
 
+  /** The id after which the DEAD clients are still to be sent, or null if none are. */
+  private @Nullable String deadAfter;
+
+  private long listNanos;
+
   /** Stores the position of the last delivery. */
   public interface Marks {
     /** Reads the saved delivery position, if any. */
@@ -70,12 +82,17 @@ public final class Webhook {
     Future<Void> write(byte[] mark);
   }
 
-  /** Creates the webhook for one receiver. It is idle until this node becomes the sender. */
+  /**
+   * Creates the webhook for one receiver. It is idle until this node becomes the sender.
+   *
+   * @param deadClients lists a batch of the DEAD clients after an id; fails if it may lack some
+   */
   public Webhook(
       HttpReceiver receiver,
       NodeConfig.Webhooks settings,
       EventJournal journal,
       Marks marks,
+      Function<String, Future<List<VerdictEvent>>> deadClients,
       RandomGenerator random,
       MeterRegistry meters) {
     this.receiver = receiver;
@@ -83,6 +100,7 @@ public final class Webhook {
     this.settings = settings;
     this.journal = journal;
     this.marks = marks;
+    this.deadClients = deadClients;
     this.random = random;
     this.delivered = Counter.builder("phial.webhooks.events.delivered").register(meters);
     this.failed = Counter.builder("phial.webhooks.requests.failed").register(meters);
@@ -105,7 +123,7 @@ public final class Webhook {
     if (stage == Stage.RESTING && journal.isLoaded()) {
       look(nowNanos);
     } else if (stage == Stage.READY && nowNanos - notBeforeNanos >= 0) {
-      send();
+      sendNext(nowNanos);
     }
   }
 
@@ -130,17 +148,58 @@ public final class Webhook {
               EventJournal.Start start = journal.after(last);
               position = start.position();
               missedBefore = start.missed();
+              deadAfter = missedBefore == EventJournal.Start.UNKNOWN ? "" : null;
+              listNanos = nowNanos;
               failures = 0;
               notBeforeNanos = nowNanos;
               stage = Stage.READY;
             });
   }
 
-  private void send() {
+  private void sendNext(long nowNanos) {
+    String place = journal.idAtEnd(position);
     EventJournal.Page page = journal.read(position, BATCH_MAX);
-    if (page.items().isEmpty() && page.missed() == 0 && missedBefore == 0) {
-      return;
+    if (!page.items().isEmpty() || page.missed() != 0 || missedBefore != 0) {
+      send(page, deadAfter);
+    } else if (deadAfter != null && place != null && nowNanos - listNanos >= 0) {
+      // No event is sent meanwhile, so a client's recovery cannot overtake its death.
+      stage = Stage.SENDING;
+      int asked = turn;
+      deadClients
+          .apply(deadAfter)
+          .onComplete(
+              found -> {
+                if (turn == asked) {
+                  stage = Stage.READY;
+                  onListed(found, place);
+                }
+              });
     }
+  }
+
+  private void onListed(AsyncResult<List<VerdictEvent>> found, String place) {
+    List<VerdictEvent> dead = found.result();
+    if (found.failed()) {
+      listNanos = System.nanoTime() + LIST_AGAIN_NANOS;
+    } else if (dead.isEmpty()) {
+      deadAfter = null;
+      mark(place);
+    } else {
+      String lastDead = dead.get(dead.size() - 1).id();
+      List<EventJournal.Item> items =
+          dead.stream()
+              .filter(event -> !journal.hasEventAbout(event.id()))
+              .map(event -> new EventJournal.Item(place, event, 0, false))
+              .toList();
+      if (items.isEmpty()) {
+        deadAfter = lastDead;
+      } else {
+        send(new EventJournal.Page(0, items, position), lastDead);
+      }
+    }
+  }
+
+  private void send(EventJournal.Page page, @Nullable String deadAfterThen) {
     stage = Stage.SENDING;
     int sent = turn;
     long lost = lost(page);
@@ -153,6 +212,7 @@ public final class Webhook {
               }
               stage = Stage.READY;
               if (answer.isOk()) {
+                deadAfter = deadAfterThen;
                 onDelivered(page, lost);
               } else {
                 onFailure(answer);
@@ -209,7 +269,8 @@ public final class Webhook {
         last = item.id();
       }
     }
-    if (last != null) {
+    // Until all DEAD clients are sent, the next sender must start over.
+    if (last != null && deadAfter == null) {
       mark(last);
     }
   }

@@ -1,5 +1,6 @@
 package io.phial.node.query;
 
+import io.phial.core.registry.Verdict;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.events.EventJournal;
@@ -8,7 +9,6 @@ import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.SSLEngineResult.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +57,11 @@ public final class ClusterStatusFeed implements StatusFeed {
   @Override
   public Future<Present> page(String after, int limit) {
     return present(new ClientsQuery(null, limit, after, false));
+  }
+
+  @Override
+  public Future<Present> dead(String after, int limit) {
+    return present(new ClientsQuery(Verdict.DEAD, limit, after, false));
   }
 
   private Future<Present> present(ClientsQuery query) {

@@ -46,6 +46,8 @@ class WebhookTest {
   private final AtomicInteger hanging = new AtomicInteger();
   private final List<Long> askedNanos = new CopyOnWriteArrayList<>();
   private volatile String retryAfter = "";
+  private final List<VerdictEvent> dead = new CopyOnWriteArrayList<>();
+  private volatile boolean isListWhole = true;
   private Vertx vertx;
   private NodeConfig.Webhooks settings;
   private Context loop;
@@ -129,8 +131,17 @@ class WebhookTest {
         settings,
         journal,
         marks,
+        this::deadAfter,
         new SplittableRandom(1),
         meters);
+  }
+
+  /** Lists one client at a time. */
+  private Future<List<VerdictEvent>> deadAfter(String id) {
+    return isListWhole
+        ? Future.succeededFuture(
+            dead.stream().filter(event -> event.id().compareTo(id) > 0).limit(1).toList())
+        : Future.failedFuture("a node is away");
   }
 
   private void step() {
@@ -220,6 +231,26 @@ class WebhookTest {
     until(() -> count("phial.webhooks.events.delivered") == 1);
     assertThat(bodies.get(0)).startsWith("{\"missed\":null,");
     assertThat(bodies.get(bodies.size() - 1)).startsWith("{\"missed\":0,");
+  }
+
+  @Test
+  void shouldSendWhoIsStillDeadWhenItDoesNotKnowWhatWasMissed() throws Exception {
+    // The journal has an event about c.
+    for (String id : List.of("b", "c", "d")) {
+      dead.add(
+          new VerdictEvent(id.charAt(0), VerdictEvent.Kind.CLIENT, id, "DEAD", "DEAD", "", 0, 0));
+    }
+    isListWhole = false;
+    mark.set(null);
+    mine = second;
+    until(() -> !bodies.isEmpty());
+    append(1);
+    until(() -> count("phial.webhooks.events.delivered") == 1);
+    assertThat(mark.get()).as("the next sender must list them too").isNull();
+    failing.set(1);
+    isListWhole = true;
+    until(() -> mark.get() != null);
+    assertThat(received()).containsExactly(1L, (long) 'b', (long) 'd');
   }
 
   @Test

@@ -43,6 +43,11 @@ public final class FakeFeed implements StatusFeed {
   }
 
   @Override
+  public Future<Present> dead(String after, int limit) {
+    return Future.failedFuture("no protocol asks for this");
+  }
+
+  @Override
   public synchronized Future<Present> one(String id) {
     return answer(Stream.ofNullable(present.get(id)));
   }
