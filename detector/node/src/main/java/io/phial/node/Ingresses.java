@@ -5,6 +5,7 @@ import static io.phial.core.Nanos.SECOND;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.api.ExpectationsApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
@@ -184,9 +185,10 @@ final class Ingresses {
   }
 
   /** Beats over HTTP share the port of the API. */
-  void attachTo(HttpApi api) {
+  void attachTo(HttpApi api, ExpectationsApi expectations) {
     api.sockets(sockets);
     api.beats(http);
+    api.expectations(expectations, http);
     api.sessions(udp);
   }
 

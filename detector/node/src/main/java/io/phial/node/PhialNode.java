@@ -96,10 +96,9 @@ public final class PhialNode implements NodeHandle {
             cluster.bus(),
             authenticator,
             meters);
-    ingresses.attachTo(api);
+    ingresses.attachTo(api, clients.expectationsApi());
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise);
     api.admin(admin);
-    api.expectations(clients.expectationsApi());
   }
 
   @Override

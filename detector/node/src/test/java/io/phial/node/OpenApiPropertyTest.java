@@ -210,7 +210,9 @@ class OpenApiPropertyTest {
             Arbitraries.of(ODD_IDS),
             Arbitraries.of(ODD_VALUES),
             Arbitraries.strings().ofMaxLength(50));
-    return Arbitraries.oneOf(Arbitraries.of(examples(parameter)), untrusted)
+    // A parameter that is invalid without another one has no example.
+    List<String> valid = examples(parameter);
+    return (valid.isEmpty() ? untrusted : Arbitraries.oneOf(Arbitraries.of(valid), untrusted))
         // Without an id, the path belongs to another operation.
         .filter(text -> !text.isEmpty() || parameter.getIn() != Location.PATH);
   }

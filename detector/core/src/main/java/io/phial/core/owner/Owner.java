@@ -112,6 +112,14 @@ public final class Owner {
      */
     default void onPayload(String id, String protocol, byte[] payload, long nowNanos) {}
 
+    /** A job's run has ended. Its payload, if it had one, has been passed on before. */
+    default void onRunEnded(String id) {}
+
+    /** Returns a client's latest payload, which may be empty. */
+    default byte[] payloadOf(String id) {
+      return NO_PAYLOAD;
+    }
+
     /** A sender has taken the id from a connection that was still open. */
     default void onReplacedSender(
         ClientSpec spec, Caller sender, Caller before, long incarnationBefore, long nowNanos) {}
@@ -571,6 +579,10 @@ public final class Owner {
   public ClientRecord record(int row, long nowNanos) {
     long epochMillis = actions.epochMillisAt(nowNanos);
     ClientRecord record = shard.record(row, selfId, nowNanos, epochMillis);
+    // Expected jobs are few. The logs of all jobs would not fit the memory planned for a client.
+    if (record.verdict() == Verdict.DEAD && scheduled.containsKey(record.spec().id())) {
+      record = record.withLog(actions.payloadOf(record.spec().id()));
+    }
     long ageNanos = precedence.statementAgeNanos(record.spec().id(), nowNanos);
     if (ageNanos < 0) {
       return record;

@@ -364,6 +364,9 @@ final class ReportHandler {
     replace(holder, known, run.caller(), spec, nowNanos);
     actions.onPayload(
         spec.id(), spec.transport() == Transport.TCP ? "tcp" : "http", run.payload(), nowNanos);
+    if (isEnd) {
+      actions.onRunEnded(spec.id());
+    }
     int row = shard.rowOf(spec.id());
     if (run.step() == Step.START) {
       shard.runs().onStart(row, nowNanos);

@@ -87,7 +87,8 @@ final class ClientReader {
         !judge.verdict(row).isOver() && judge.probes().neverAnswered(row),
         job != null && job.isRunning
             ? nowEpochMillis - (nowNanos - job.startedNanos) / 1_000_000
-            : 0);
+            : 0,
+        ClientRecord.NO_LOG);
   }
 
   long silenceToHandOverMillis(int row, long nowNanos) {

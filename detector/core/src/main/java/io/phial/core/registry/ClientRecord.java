@@ -20,6 +20,7 @@ import java.util.List;
  *     silence before which the next owner gives no verdict.
  * @param neverAnswered true if only failed checks have listed the client so far
  * @param startedEpochMillis the start of a job's run that has not ended, or 0
+ * @param log the payload of an expected job that is DEAD; otherwise empty
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -33,12 +34,29 @@ public record ClientRecord(
     long statedEpochMillis,
     long silenceMillis,
     boolean neverAnswered,
-    long startedEpochMillis) {
+    long startedEpochMillis,
+    byte[] log) {
+
+  /** The log of most records. */
+  public static final byte[] NO_LOG = {};
 
   /** Creates a record without any of the optional parts. */
   public ClientRecord(
       ClientSpec spec, String home, Verdict verdict, long lastSeenEpochMillis, byte[] estimator) {
-    this(spec, home, verdict, lastSeenEpochMillis, estimator, 0, 0, List.of(), 0, 0, false, 0);
+    this(
+        spec,
+        home,
+        verdict,
+        lastSeenEpochMillis,
+        estimator,
+        0,
+        0,
+        List.of(),
+        0,
+        0,
+        false,
+        0,
+        NO_LOG);
   }
 
   /** Returns a copy with the given history. */
@@ -46,8 +64,18 @@ public record ClientRecord(
     return with(verdict, value, statedEpochMillis, silenceMillis);
   }
 
+  /** Returns a copy with the given log. */
+  public ClientRecord withLog(byte[] value) {
+    return with(verdict, history, statedEpochMillis, silenceMillis, value);
+  }
+
   /** Returns a copy with the parts that the owner keeps beside the client's row. */
   public ClientRecord with(Verdict to, List<PastVerdict> past, long stated, long silence) {
+    return with(to, past, stated, silence, log);
+  }
+
+  private ClientRecord with(
+      Verdict to, List<PastVerdict> past, long stated, long silence, byte[] newLog) {
     return new ClientRecord(
         spec,
         home,
@@ -60,7 +88,8 @@ public record ClientRecord(
         stated,
         silence,
         neverAnswered && to != Verdict.ALIVE,
-        startedEpochMillis);
+        startedEpochMillis,
+        newLog);
   }
 
   /** Returns the time of the last beat, statement or verdict that this record knows of. */

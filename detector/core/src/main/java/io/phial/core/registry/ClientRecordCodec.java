@@ -17,15 +17,16 @@ import java.util.Arrays;
  */
 public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
+  private static final int LOG_BYTES_MAX = 4096;
   private static final int FIXED_BYTES_MAX =
-      80
+      84
           + ClientSpecCodec.BYTES_MAX
           + ClientSpecCodec.OPTIONAL_BYTES_MAX
           + HOME_CHARS_MAX
           + ArrivalModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
-  public static final int BYTES_MAX = FIXED_BYTES_MAX + HistoryCodec.BYTES_MAX;
+  public static final int BYTES_MAX = FIXED_BYTES_MAX + HistoryCodec.BYTES_MAX + LOG_BYTES_MAX;
 
   private static final byte VERSION = 1;
   private static final int ESTIMATOR = 1;
@@ -36,6 +37,7 @@ public final class ClientRecordCodec {
   private static final int SILENCE = 6;
   private static final int NEVER_ANSWERED = 7;
   private static final int STARTED = 8;
+  private static final int LOG = 9;
 
   private ClientRecordCodec() {}
 
@@ -48,7 +50,8 @@ public final class ClientRecordCodec {
     HistoryCodec.atMost("home", record.home().length(), HOME_CHARS_MAX);
     HistoryCodec.atMost("estimator", record.estimator().length, ArrivalModel.EXPORT_BYTES_MAX);
     byte[] history = HistoryCodec.encode(record.history());
-    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES_MAX + history.length).put(VERSION);
+    int logBytes = HistoryCodec.atMost("log", record.log().length, LOG_BYTES_MAX);
+    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES_MAX + history.length + logBytes).put(VERSION);
     ClientSpecCodec.write(record.spec(), out);
     WirePrimitives.writeString(record.home(), out);
     out.put((byte) EnumCodes.of(record.verdict())).putLong(record.lastSeenEpochMillis());
@@ -60,6 +63,7 @@ public final class ClientRecordCodec {
     OptionalFields.write(SILENCE, record.silenceMillis(), out);
     OptionalFields.write(NEVER_ANSWERED, record.neverAnswered() ? 1 : 0, out);
     OptionalFields.write(STARTED, record.startedEpochMillis(), out);
+    OptionalFields.write(LOG, record.log(), out);
     ClientSpecCodec.writeOptional(record.spec(), out);
     return Arrays.copyOf(out.array(), out.position());
   }
@@ -91,22 +95,26 @@ public final class ClientRecordCodec {
     HistoryCodec.atMost("verdict code", verdict, EnumCodes.VERDICT_COUNT - 1);
     long lastSeenEpochMillis = in.getLong();
     OptionalFields fields = OptionalFields.read(in);
-    byte[] estimator = new byte[fields.bytes(ESTIMATOR).remaining()];
-    HistoryCodec.atMost("estimator", estimator.length, ArrivalModel.EXPORT_BYTES_MAX);
-    fields.bytes(ESTIMATOR).get(estimator);
     return new ClientRecord(
         ClientSpecCodec.readOptional(spec, fields),
         home,
         EnumCodes.verdict(verdict),
         lastSeenEpochMillis,
-        estimator,
+        bytes("estimator", fields.bytes(ESTIMATOR), ArrivalModel.EXPORT_BYTES_MAX),
         fields.number(QUIET_UNTIL, Long.MAX_VALUE),
         (int) fields.number(SEQUENCE, 0xFFFF),
         HistoryCodec.read(fields.bytes(HISTORY)),
         fields.number(STATED, Long.MAX_VALUE),
         fields.number(SILENCE, 2 * Schedule.INTERVAL_NANOS_MAX / 1_000_000),
         fields.number(NEVER_ANSWERED, 1) == 1,
-        fields.number(STARTED, Long.MAX_VALUE));
+        fields.number(STARTED, Long.MAX_VALUE),
+        bytes("log", fields.bytes(LOG), LOG_BYTES_MAX));
+  }
+
+  private static byte[] bytes(String name, ByteBuffer field, int bytesMax) {
+    byte[] bytes = new byte[HistoryCodec.atMost(name, field.remaining(), bytesMax)];
+    field.get(bytes);
+    return bytes;
   }
 
   private static MalformedRecordException malformed(String what) {

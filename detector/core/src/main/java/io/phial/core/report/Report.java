@@ -108,7 +108,8 @@ public sealed interface Report {
    * @param spec with {@link ClientSpec#withSchedule}, or without a schedule to keep the job's. An
    *     incarnation names the run, so that a repeated step counts once.
    * @param exitCode of a failure, 1 to 255; 0 if unknown
-   * @param payload empty to keep the previous one
+   * @param payload empty to keep the previous one, but the end of a run drops that of an earlier
+   *     run
    * @param reason of a failure; may be empty
    */
   record Run(ClientSpec spec, Caller caller, Step step, int exitCode, byte[] payload, String reason)

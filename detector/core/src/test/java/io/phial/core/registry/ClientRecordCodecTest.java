@@ -53,7 +53,8 @@ class ClientRecordCodecTest {
           0,
           0,
           false,
-          0);
+          0,
+          ClientRecord.NO_LOG);
 
   private static ClientRecord decode(String hex) throws MalformedRecordException {
     return ClientRecordCodec.decode(HexFormat.of().parseHex(hex));
@@ -123,7 +124,8 @@ class ClientRecordCodecTest {
             0,
             0,
             neverAnswered,
-            0);
+            0,
+            ClientRecord.NO_LOG);
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);

@@ -1,9 +1,12 @@
 package io.phial.node.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The answer of {@code /v1/expectations}.
@@ -14,7 +17,14 @@ import java.util.function.Predicate;
 public record ExpectationsAnswer(boolean partial, List<Row> expectations) {
 
   /** One expectation and its count; see the schema {@code Expectation}. */
-  public record Row(String id, int min, long live, boolean met, String source) {}
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Row(
+      String id,
+      int min,
+      long live,
+      boolean met,
+      String source,
+      @Nullable Map<String, String> schedule) {}
 
   ExpectationsAnswer within(Rights rights) {
     Predicate<Row> mayRead = row -> rights.mayRead(new Expectation(row.id, row.min).scope());

@@ -4,13 +4,16 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.node.config.PingSecrets;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.owner.Expectations;
 import io.phial.node.owner.ReplicatedTable;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
@@ -32,7 +35,8 @@ public final class ExpectationsApi {
     this.reports = reports;
   }
 
-  void addTo(HttpRoutes routes, HttpResponses answers) {
+  void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings) {
+    routes.others(new PingEndpoint(table, pings, routes)::take);
     routes.add(
         "listExpectations",
         (request, none, rights) ->
@@ -61,11 +65,13 @@ public final class ExpectationsApi {
       HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
     String length = request.getHeader("content-length");
     if (length != null && !length.equals("0")) {
-      throw new Unreadable("give the minimum in the URL, as ?min=2, and send no body");
+      throw new Unreadable("give the parameters in the URL, as ?min=2, and send no body");
     }
+    String secret = PingSecrets.random();
     Expectation wanted;
     try {
-      wanted = new Expectation(parameters.get("id"), Integer.parseInt(parameters.get("min")));
+      wanted =
+          Expectation.of(parameters.get("id"), parameters).withSecretHash(PingSecrets.hash(secret));
     } catch (IllegalArgumentException e) {
       throw new Unreadable(String.valueOf(e.getMessage()));
     }
@@ -74,9 +80,23 @@ public final class ExpectationsApi {
       return forbidden(wanted.id());
     }
     return table
-        .put(wanted, rights.expect())
-        .onSuccess(stored -> AdminApi.audit(request, rights, "expects " + wanted.text()))
-        .map(new Outcome(200, Map.of("id", wanted.id(), "min", wanted.min())));
+        .put(wanted, Boolean.parseBoolean(parameters.get("new-url")), rights.expect())
+        .map(
+            stored -> {
+              Map<String, Object> body =
+                  new HashMap<>(Map.of("id", stored.id(), "min", stored.min()));
+              String change = "expects " + stored.text();
+              if (stored.schedule() != null) {
+                body.put("schedule", stored.scheduleOptions());
+                change += " " + stored.scheduleOptions();
+              }
+              if (stored.secretHash().equals(wanted.secretHash())) {
+                body.put("pingPath", PingSecrets.PATH + secret);
+                change += " with a new ping URL";
+              }
+              AdminApi.audit(request, rights, change);
+              return new Outcome(200, body);
+            });
   }
 
   private Future<Outcome> forget(HttpServerRequest request, String id, Rights rights) {

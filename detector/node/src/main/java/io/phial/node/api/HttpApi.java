@@ -130,9 +130,9 @@ public final class HttpApi {
     admin.addTo(routes, answers);
   }
 
-  /** Serves expectations too. Call before starting. */
-  public void expectations(ExpectationsApi api) {
-    api.addTo(routes, answers);
+  /** Serves expectations and their ping URLs too. Call before starting. */
+  public void expectations(ExpectationsApi api, HttpIngress pings) {
+    api.addTo(routes, answers, pings);
     expected = api::readableBy;
   }
 

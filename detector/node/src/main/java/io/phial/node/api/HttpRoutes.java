@@ -248,8 +248,7 @@ final class HttpRoutes {
           rights -> {
             // Callers without credentials get one of these two.
             if (!rights.equals(Rights.NONE) && !rights.equals(Rights.ALL)) {
-              room.identified(request.connection(), rights.subject());
-              connections.trust(channelOf(request), rights.subject());
+              trust(request, rights.subject());
             }
             try {
               act(
@@ -265,6 +264,17 @@ final class HttpRoutes {
             }
           });
     };
+  }
+
+  /** Lifts the limits for strangers from a request's connection, and applies those of a subject. */
+  void trust(HttpServerRequest request, String subject) {
+    room.identified(request.connection(), subject);
+    connections.trust(channelOf(request), subject);
+  }
+
+  /** See {@link RequestGuard#refuse}. */
+  void refuse(HttpServerRequest request, int status, String reason) {
+    guard.refuse(request, status, reason);
   }
 
   private void act(
@@ -288,7 +298,7 @@ final class HttpRoutes {
     answers.error(request, 404, "no such path");
   }
 
-  private void notAllowed(HttpServerRequest request, List<String> methods) {
+  void notAllowed(HttpServerRequest request, List<String> methods) {
     String allowed = String.join(", ", methods.stream().sorted().toList());
     request.response().putHeader("allow", allowed);
     // Skip any request body.

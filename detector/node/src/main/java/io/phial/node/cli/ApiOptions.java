@@ -145,7 +145,7 @@ final class ApiOptions {
     }
   }
 
-  private String base() {
+  String base() {
     String hint = "";
     try {
       // An address copied from the live page ends in a fragment.

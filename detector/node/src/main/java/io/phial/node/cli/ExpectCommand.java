@@ -1,10 +1,14 @@
 package io.phial.node.cli;
 
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -17,7 +21,7 @@ import picocli.CommandLine.Spec;
 /** Declares or lists expectations. */
 @Command(
     name = "expect",
-    description = "Declare that a client or a group must exist, or list what is expected.")
+    description = "Declare that a client, a job or a group must exist, or list what is expected.")
 final class ExpectCommand implements Callable<Integer> {
 
   static final String PATH = "/v1/expectations";
@@ -38,6 +42,40 @@ final class ExpectCommand implements Callable<Integer> {
       description = "The group needs this many live members.")
   private @Nullable Integer min;
 
+  @Option(
+      names = "--cron",
+      paramLabel = "EXPRESSION",
+      description = "The job runs at these times, such as '0 3 * * 1-5'. Prints its ping URL.")
+  private String cron = "";
+
+  @Option(
+      names = "--tz",
+      paramLabel = "ZONE",
+      description = "The time zone of --cron, such as Europe/Berlin. Default: this machine's.")
+  private String zone = "";
+
+  @Option(
+      names = "--every",
+      paramLabel = "DURATION",
+      description = "The job runs at this interval, such as 6h. Prints its ping URL.")
+  private String interval = "";
+
+  @Option(
+      names = "--grace",
+      paramLabel = "DURATION",
+      description =
+          "How late a run may be. Default: half the time between runs, with --cron at most 1h.")
+  private String grace = "";
+
+  @Option(
+      names = "--max-run",
+      paramLabel = "DURATION",
+      description = "The longest time from a run's start to its end.")
+  private String runMax = "";
+
+  @Option(names = "--new-url", description = "Print a new ping URL. The old one stops working.")
+  private boolean isNewUrl;
+
   @Mixin private ApiOptions api;
   @Mixin private OutputOptions output = new OutputOptions();
   @Spec private CommandSpec spec;
@@ -50,30 +88,78 @@ final class ExpectCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     if (min != null && (id.isEmpty() || min < 1)) {
       throw new ParameterException(spec.commandLine(), "--min needs an ID and must be 1 or more");
+    } else if (id.isEmpty() && !query().isEmpty()) {
+      throw new ParameterException(spec.commandLine(), "a job needs an ID");
     } else if (id.isEmpty()) {
       Fields answer = api.list(PATH, "expectations");
       output.print(answer, terminal -> table(answer, terminal));
     } else {
-      Fields answer =
-          api.call("PUT", PATH + "/" + ApiOptions.encoded(id) + (min == null ? "" : "?min=" + min));
-      String what = min == null ? "the client " : min + " or more live members in ";
-      output.print(
-          answer, terminal -> "Expecting " + what + Terminal.escape(answer.text("id")) + "\n");
+      Fields answer = api.call("PUT", PATH + "/" + ApiOptions.encoded(id) + query());
+      output.print(answer, terminal -> confirmation(answer));
     }
     return Main.OK;
   }
 
+  private String query() {
+    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+    Map.of(
+            "min", Objects.toString(min, ""),
+            "cron", cron,
+            "tz", zone.isEmpty() && !cron.isEmpty() ? ZoneId.systemDefault().getId() : zone,
+            "interval", interval,
+            "grace", grace,
+            "max-run", runMax,
+            "new-url", isNewUrl ? "true" : "")
+        .forEach(
+            (name, value) -> {
+              if (!value.isEmpty()) {
+                query.add(name + "=" + ApiOptions.encoded(value));
+              }
+            });
+    return query.toString();
+  }
+
+  private String confirmation(Fields answer) {
+    String name = Terminal.escape(answer.text("id"));
+    if (!answer.has("schedule")) {
+      return "Expecting "
+          + (min == null ? "the client " : min + " or more live members in ")
+          + name
+          + "\n";
+    }
+    String url =
+        answer.has("pingPath")
+            ? "Its ping URL is a secret, and is shown only now:\n"
+                + api.base()
+                + Terminal.escape(answer.text("pingPath"))
+            : "Its ping URL stays the same. --new-url replaces it.";
+    return "Expecting the job "
+        + name
+        + ": "
+        + Terminal.escape(schedule(answer))
+        + "\n"
+        + url
+        + "\n";
+  }
+
+  private static String schedule(Fields row) {
+    return row.object("schedule").values().entrySet().stream()
+        .map(option -> option.getKey() + " " + option.getValue())
+        .collect(Collectors.joining(", "));
+  }
+
   private static String table(Fields answer, Terminal terminal) {
-    TextTable table = new TextTable("ID", "KIND", "LIVE", "MIN", "MET", "SOURCE");
+    TextTable table = new TextTable("ID", "KIND", "LIVE", "MIN", "MET", "SOURCE", "SCHEDULE");
     for (Fields row : answer.objects("expectations")) {
       boolean isGroup = row.number("min") > 0;
       table.row(
           row.text("id"),
-          isGroup ? "group" : "client",
+          isGroup ? "group" : row.has("schedule") ? "job" : "client",
           row.text("live"),
           isGroup ? row.text("min") : "1",
           row.is("met") ? "yes" : "NO",
-          row.text("source"));
+          row.text("source"),
+          schedule(row));
     }
     return (answer.is("partial") ? "! " + terminal.wrap(PARTIAL, 2) + "\n" : "")
         + table.render(terminal);

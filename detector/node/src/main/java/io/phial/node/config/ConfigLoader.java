@@ -166,10 +166,11 @@ public final class ConfigLoader {
     } catch (IllegalArgumentException e) {
       String wrong = e instanceof InvalidListItemException list ? list.part() : shown;
       String from = source.equals(FLAG) || source.equals(DEFAULT) ? "" : " (" + source + ")";
-      problems.add(
-          new Violation(name, option.bound(), wrong).message()
-              + AddressCharacterException.hint(e)
-              + from);
+      String hint =
+          option.equals(Settings.EXPECT_IDS) && e.getCause() != null
+              ? ": " + e.getCause().getMessage()
+              : AddressCharacterException.hint(e);
+      problems.add(new Violation(name, option.bound(), wrong).message() + hint + from);
     }
     if (values.get(name) instanceof Duration duration) {
       shown = DurationText.exact(duration);

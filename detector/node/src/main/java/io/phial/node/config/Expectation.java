@@ -1,6 +1,16 @@
 package io.phial.node.config;
 
+import io.phial.core.DurationText;
+import io.phial.core.registry.Schedule;
 import io.phial.core.wire.ClientIds;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client that must exist, or a group that needs a minimum of live members.
@@ -8,13 +18,20 @@ import io.phial.core.wire.ClientIds;
  * @param id a client's id, or a group's prefix as in {@link ClientIds#hasPrefix}. A group loses its
  *     final slash.
  * @param min the group's minimum, or 0 for a single client
+ * @param schedule makes a single client a job; otherwise null
+ * @param secretHash the {@linkplain PingSecrets#hash hash} of a job's ping secret; empty for none
  */
-public record Expectation(String id, int min) {
+public record Expectation(String id, int min, @Nullable Schedule schedule, String secretHash) {
 
   /** The most expectations in the settings, and the most that the API stores. */
   public static final int COUNT_MAX = 1_000;
 
-  private static final String MIN = " min=";
+  private static final Set<String> SCHEDULE_OPTIONS =
+      Set.of("cron", "tz", "interval", "grace", "max-run");
+
+  private static final Pattern LAST_OPTION =
+      Pattern.compile(
+          " (min|cron|tz|interval|grace|max-run|secret-file)=('[^']*'|\"[^\"]*\"|\\S+)$");
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
   public Expectation {
@@ -26,7 +43,49 @@ public record Expectation(String id, int min) {
           "a group must be a prefix such as shop/web or web-, was " + id);
     } else if (min < 0) {
       throw new IllegalArgumentException("min must be 0 or more, was " + min);
+    } else if (schedule != null && min > 0) {
+      throw new IllegalArgumentException("a group cannot have a schedule");
+    } else if (schedule != null && schedule.cron().isEmpty() && schedule.intervalNanos() == 0) {
+      throw new IllegalArgumentException("a schedule needs cron or interval");
     }
+  }
+
+  /** Expects a client or a group without a schedule. */
+  public Expectation(String id, int min) {
+    this(id, min, null, "");
+  }
+
+  /** Reads {@code min} and the {@link #scheduleOptions}, and ignores other options. */
+  public static Expectation of(String id, Map<String, String> options) {
+    Schedule schedule =
+        Collections.disjoint(options.keySet(), SCHEDULE_OPTIONS)
+            ? null
+            : new Schedule(
+                options.getOrDefault("cron", ""),
+                options.getOrDefault("tz", ""),
+                Durations.parse(options.getOrDefault("interval", "0s")).toNanos(),
+                Durations.parse(options.getOrDefault("grace", "0s")).toNanos(),
+                Durations.parse(options.getOrDefault("max-run", "0s")).toNanos());
+    return new Expectation(id, Integer.parseInt(options.getOrDefault("min", "0")), schedule, "");
+  }
+
+  /** Returns the schedule in the words of the settings and the API. Empty if there is none. */
+  public Map<String, String> scheduleOptions() {
+    Map<String, String> options = new LinkedHashMap<>();
+    if (schedule != null) {
+      options.put("cron", schedule.cron());
+      options.put("tz", schedule.zone());
+      options.put("interval", DurationText.exact(schedule.intervalNanos()));
+      options.put("grace", DurationText.exact(schedule.graceNanos()));
+      options.put("max-run", DurationText.exact(schedule.runNanosMax()));
+    }
+    options.values().removeIf(value -> value.isEmpty() || value.equals("0s"));
+    return options;
+  }
+
+  /** Returns a copy with another ping secret. */
+  public Expectation withSecretHash(String hash) {
+    return new Expectation(id, min, schedule, hash);
   }
 
   /** Returns a prefix without its final slashes, unless it would then select other groups. */
@@ -34,17 +93,34 @@ public record Expectation(String id, int min) {
     return prefix.replaceFirst("(?<=[^-/_.:*])/+$", "");
   }
 
+  /** Reads an item of the setting, and the file that it names. Blocks. */
   static Expectation parse(String text) {
-    int at = text.lastIndexOf(MIN);
-    return at < 0
-        ? new Expectation(text, 0)
-        : new Expectation(
-            text.substring(0, at).strip(), Integer.parseInt(text.substring(at + MIN.length())));
+    Map<String, String> options = new HashMap<>();
+    String id = text;
+    for (Matcher last = LAST_OPTION.matcher(id); last.find(); last.reset(id)) {
+      options.put(last.group(1), last.group(2).replaceFirst("^['\"](.*).$", "$1"));
+      id = id.substring(0, last.start()).strip();
+    }
+    // An id may contain spaces, so a mistyped option would silently become a part of it.
+    if (id.matches(".* [a-z-]+=.*")) {
+      throw new IllegalArgumentException("an option is unknown, or cron has no quotes");
+    }
+    Expectation parsed = of(id, options);
+    String file = options.get("secret-file");
+    if (file == null) {
+      return parsed;
+    }
+    String hash = PingSecrets.hashOfFile(file);
+    if (parsed.schedule == null || hash.isEmpty()) {
+      throw new IllegalArgumentException(
+          "secret-file needs a schedule, and a readable file with " + PingSecrets.BOUND);
+    }
+    return parsed.withSecretHash(hash);
   }
 
-  /** Returns the form that the settings use. */
+  /** Returns the id, and a group's minimum as in the settings. */
   public String text() {
-    return isGroup() ? id + MIN + min : id;
+    return isGroup() ? id + " min=" + min : id;
   }
 
   /** Returns whether the id is a prefix. */

@@ -241,8 +241,8 @@ public final class Settings {
   static final Setting<List<Expectation>> EXPECT_IDS =
       option("expect.ids", ValueTypes.expectations(), "")
           .help(
-              "Clients that must exist, and groups that need a minimum of live members. Example: "
-                  + "`backup, shop/web min=2`. Give all nodes the same list.");
+              "Clients that must exist, jobs with their schedules, and groups that need a minimum of live members. "
+                  + "Example: `billing, backup cron='0 3 * * 1-5', shop/web min=2`. Give all nodes the same list.");
   static final Setting<Duration> EXPECT_WITHIN =
       option("expect.within", ValueTypes.duration("1s", "31d"), "1m")
           .help(

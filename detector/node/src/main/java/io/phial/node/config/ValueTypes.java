@@ -7,12 +7,15 @@ import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The value types that settings use. */
 final class ValueTypes {
@@ -26,6 +29,10 @@ final class ValueTypes {
       Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62})*\\.?");
   private static final Pattern ENDS_IN_URL_PATH = Pattern.compile("://[^\\s/?]*[/?]\\S*$");
   private static final Pattern STARTS_ITEM = Pattern.compile("$|\\s|(\\S+\\s+)?\\w+://");
+
+  /** An item of a list, in which a quoted cron expression may contain commas. */
+  private static final Pattern EXPECTATION =
+      Pattern.compile("(?:cron='[^']*'|cron=\"[^\"]*\"|[^,])++");
 
   private ValueTypes() {}
 
@@ -74,17 +81,33 @@ final class ValueTypes {
         "of id tcp://, http:// or grpc://host:port[/path]"
             + " [interval=5s] [timeout=1s] [expect=200], separated by commas",
         text -> itemsWithUrls(text, max, ProbeTarget::parse),
-        all -> all.stream().map(ProbeTarget::id).distinct().count() == all.size());
+        all -> isDistinct(all.stream().map(ProbeTarget::id)));
   }
 
-  /** Expectations with unique ids. */
+  /** Expectations with unique ids and secrets. */
   static ValueType<List<Expectation>> expectations() {
-    return checked(
-        "at most "
-            + Expectation.COUNT_MAX
-            + " different ids, each with an optional min=N, separated by commas",
-        text -> words(text, Expectation.COUNT_MAX).stream().map(Expectation::parse).toList(),
-        all -> all.stream().map(Expectation::id).distinct().count() == all.size());
+    return list(
+        Expectation.COUNT_MAX,
+        "different ids, separated by commas, each with [min=N] or with [cron='0 3 * * *' [tz=UTC]]"
+            + " [interval=1h] [grace=1h] [max-run=2h] and its own [secret-file=PATH]",
+        text ->
+            each(
+                EXPECTATION
+                    .matcher(text)
+                    .results()
+                    .map(MatchResult::group)
+                    .filter(item -> !item.isBlank())
+                    .toList(),
+                Expectation::parse),
+        all ->
+            all.size() <= Expectation.COUNT_MAX
+                && isDistinct(all.stream().map(Expectation::id))
+                && isDistinct(
+                    all.stream().map(Expectation::secretHash).filter(hash -> !hash.isEmpty())));
+  }
+
+  private static boolean isDistinct(Stream<String> values) {
+    return values.allMatch(new HashSet<>()::add);
   }
 
   /** The address of an MQTT broker; empty if unset. */

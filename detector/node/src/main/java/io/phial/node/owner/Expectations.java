@@ -1,19 +1,24 @@
 package io.phial.node.owner;
 
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.PingSecrets;
 import io.phial.node.owner.ReplicatedTable.RefusedException;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The expectations from the settings and the API. Tells the shards which clients must exist. Those
@@ -26,12 +31,17 @@ public final class Expectations {
   private static final class Stored implements ReplicatedTable.Format<Expectation> {
     @Override
     public JsonObject write(Expectation row) {
-      return JsonObject.of("id", row.id(), "min", row.min());
+      JsonObject fields = JsonObject.of("id", row.id(), "min", row.min());
+      row.scheduleOptions().forEach(fields::put);
+      return row.schedule() == null ? fields : fields.put("hash", row.secretHash());
     }
 
     @Override
     public Expectation read(JsonObject fields) {
-      return new Expectation(fields.getString("id"), fields.getInteger("min"));
+      Map<String, String> options = new HashMap<>();
+      fields.forEach(field -> options.put(field.getKey(), String.valueOf(field.getValue())));
+      return Expectation.of(fields.getString("id"), options)
+          .withSecretHash(fields.getString("hash", ""));
     }
 
     @Override
@@ -47,6 +57,7 @@ public final class Expectations {
   private final boolean hasDataDir;
   private final Set<String> idsOfSettings;
   private volatile SortedMap<String, Expectation> all = Collections.emptySortedMap();
+  private volatile Map<String, ClientSpec> jobsBySecretHash = Map.of();
 
   /** Creates the table with the expectations of the settings. */
   public Expectations(
@@ -72,6 +83,12 @@ public final class Expectations {
     return all;
   }
 
+  /** Returns the job for which a ping secret speaks, or null. */
+  public @Nullable ClientSpec jobOf(String secret) {
+    // The time that this takes tells a guesser only about hashes.
+    return jobsBySecretHash.get(PingSecrets.hash(secret));
+  }
+
   /** Returns whether this node has never read the store, or has expectations and cannot read it. */
   public boolean mayBeOutdated() {
     return !table.isCurrent() && (!table.wasRead() || !all.isEmpty());
@@ -84,7 +101,14 @@ public final class Expectations {
 
   /** Returns a hash of the settings' expectations, which is the same on nodes that agree. */
   public int settingsHash() {
-    return settings.ids().stream().map(Expectation::text).sorted().toList().hashCode();
+    return settings.ids().stream()
+        .map(
+            one ->
+                one.text()
+                    + (one.schedule() == null ? "" : one.scheduleOptions() + one.secretHash()))
+        .sorted()
+        .toList()
+        .hashCode();
   }
 
   /** Returns whether a single client with this id must exist. */
@@ -101,11 +125,36 @@ public final class Expectations {
         : List.of();
   }
 
-  /** Stores an expectation for a caller's right, or fails with {@link RefusedException}. */
-  public Future<Void> put(Expectation wanted, List<String> granted) {
-    return isFromSettings(wanted.id())
-        ? refuse(wanted)
-        : table.put(wanted.id(), granted, before -> wanted);
+  /**
+   * Stores an expectation for a caller's right, or fails with {@link RefusedException}. A job keeps
+   * its schedule unless it gets another one.
+   *
+   * @param wanted with the secret for a job that has none yet
+   * @param isNewSecret whether that secret replaces the job's present one
+   * @return what was stored
+   */
+  public Future<Expectation> put(Expectation wanted, boolean isNewSecret, List<String> granted) {
+    if (isFromSettings(wanted.id())) {
+      return refuse(wanted);
+    }
+    Expectation[] stored = {wanted};
+    return table
+        .put(wanted.id(), granted, before -> stored[0] = merge(before, wanted, isNewSecret))
+        .map(done -> stored[0]);
+  }
+
+  private static Expectation merge(
+      @Nullable Expectation before, Expectation wanted, boolean isNewSecret) {
+    if (before == null || before.schedule() == null) {
+      if (isNewSecret && wanted.schedule() == null) {
+        throw new RefusedException(wanted.id() + " needs a schedule to get a ping URL");
+      }
+      return wanted.schedule() == null ? wanted.withSecretHash("") : wanted;
+    } else if (wanted.isGroup()) {
+      throw new RefusedException(wanted.id() + " is a job with a ping URL; forget it first");
+    }
+    return (wanted.schedule() == null ? before : wanted)
+        .withSecretHash((isNewSecret ? wanted : before).secretHash());
   }
 
   /** Removes an expectation, or fails with {@link RefusedException}. */
@@ -113,7 +162,7 @@ public final class Expectations {
     return isFromSettings(unwanted.id()) ? refuse(unwanted) : table.remove(unwanted, granted);
   }
 
-  private static Future<Void> refuse(Expectation declared) {
+  private static <T> Future<T> refuse(Expectation declared) {
     return Future.failedFuture(
         new RefusedException(
             declared.id() + " is declared in the setting expect.ids; change it there"));
@@ -129,6 +178,13 @@ public final class Expectations {
     stored.forEach(expectation -> merged.put(expectation.id(), expectation));
     settings.ids().forEach(declared -> merged.put(declared.id(), declared));
     if (!merged.equals(all)) {
+      Map<String, ClientSpec> jobs = new HashMap<>();
+      for (Expectation one : merged.values()) {
+        if (one.schedule() != null) {
+          jobs.put(one.secretHash(), ClientSpec.of(one.id()).withSchedule(one.schedule()));
+        }
+      }
+      jobsBySecretHash = jobs;
       all = Collections.unmodifiableSortedMap(merged);
       tellShards();
     }
@@ -147,11 +203,23 @@ public final class Expectations {
             .filter(expectation -> !expectation.isGroup())
             .map(Expectation::id)
             .collect(Collectors.groupingBy(shards::ofId, Collectors.toSet()));
+    Map<ShardLoop, Map<String, Schedule>> schedules =
+        all.values().stream()
+            .filter(expectation -> expectation.schedule() != null)
+            .collect(
+                Collectors.groupingBy(
+                    job -> shards.ofId(job.id()),
+                    Collectors.toMap(Expectation::id, Expectation::schedule)));
     long waitNanos = settings.within().toNanos();
     for (ShardLoop shard : shards.all()) {
       shard.offer(
           (own, now) ->
-              own.owner().expect(ids.getOrDefault(own, Set.of()), Map.of(), waitNanos, now));
+              own.owner()
+                  .expect(
+                      ids.getOrDefault(own, Set.of()),
+                      schedules.getOrDefault(own, Map.of()),
+                      waitNanos,
+                      now));
     }
   }
 }

@@ -32,8 +32,9 @@ public final class LatestPayloads {
    * @param protocol the protocol it arrived over; empty if the connection provides that
    * @param bytes empty if the client sent none
    * @param atNanos arrival time
+   * @param isOfEndedRun whether the client is a job, and the run that sent this has ended
    */
-  public record Payload(String protocol, byte[] bytes, long atNanos) {}
+  public record Payload(String protocol, byte[] bytes, long atNanos, boolean isOfEndedRun) {}
 
   LatestPayloads(int bytesMax, MeterRegistry meters) {
     this.bytesMax = bytesMax;
@@ -48,7 +49,17 @@ public final class LatestPayloads {
       remove(payloads.keySet().iterator().next());
       forgotten.increment();
     }
-    payloads.put(id, new Payload(protocol, payload, nowNanos));
+    payloads.put(id, new Payload(protocol, payload, nowNanos, false));
+  }
+
+  /** Ends a job's run. If it sent no log, that of an earlier run must not pass for its own. */
+  void endRun(String id) {
+    Payload last = payloads.get(id);
+    if (last != null && last.isOfEndedRun()) {
+      put(id, last.protocol(), new byte[0], last.atNanos());
+    } else if (last != null) {
+      payloads.put(id, new Payload(last.protocol(), last.bytes(), last.atNanos(), true));
+    }
   }
 
   private void remove(String id) {

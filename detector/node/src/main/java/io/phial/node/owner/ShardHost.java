@@ -182,6 +182,17 @@ final class ShardHost implements Owner.Actions {
   }
 
   @Override
+  public void onRunEnded(String id) {
+    payloads.endRun(id);
+  }
+
+  @Override
+  public byte[] payloadOf(String id) {
+    LatestPayloads.Payload latest = payloads.of(id);
+    return latest == null ? ClientRecord.NO_LOG : latest.bytes();
+  }
+
+  @Override
   public void onReplacedSender(
       ClientSpec spec, Caller sender, Caller before, long incarnationBefore, long nowNanos) {
     duplicates.onReplaced(
@@ -236,5 +247,11 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void onRestored(ClientRecord record) {
     histories.merge(record, loop.shard());
+    String id = record.spec().id();
+    if (record.log().length > 0 && payloads.of(id) == null) {
+      long ageMillis = Math.max(0, System.currentTimeMillis() - record.lastSeenEpochMillis());
+      payloads.put(id, "", record.log(), System.nanoTime() - ageMillis * MILLI);
+      payloads.endRun(id);
+    }
   }
 }

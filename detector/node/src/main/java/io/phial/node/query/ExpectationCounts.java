@@ -156,7 +156,12 @@ public final class ExpectationCounts {
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
       rows.add(
           new ExpectationsAnswer.Row(
-              one.id(), one.min(), live, live >= Math.max(1, one.min()), source));
+              one.id(),
+              one.min(),
+              live,
+              live >= Math.max(1, one.min()),
+              source,
+              one.schedule() == null ? null : one.scheduleOptions()));
       if (one.isGroup()) {
         series.add(MultiGauge.Row.of(Tags.of("group", one.id()), live - one.min()));
       }

@@ -13,7 +13,8 @@ info:
   description: >-
     Every node answers for the whole cluster. Every GET also accepts
     HEAD. Unknown and repeated query parameters are refused. Errors are problem documents
-    (RFC 9457). Later versions may add fields to any response.
+    (RFC 9457). Later versions may add fields to any response. The ping URLs of jobs, under /ping/,
+    follow the convention of healthchecks.io and are not described here.
 tags:
   - {name: clients, description: The verdicts about monitored programs and devices.}
   - {name: beats, description: Heartbeats as HTTP requests.}
@@ -143,13 +144,39 @@ paths:
       operationId: expect
       security: [{token: [expect]}, {certificate: [expect]}]
       tags: [clients]
-      summary: Expect a client, or a minimum of live members in a group
-      description: Replaces an earlier expectation with this id.
+      summary: Expect a client, a job, or a minimum of live members in a group
+      description: >-
+        Replaces an earlier expectation with this id. `cron` or `interval` makes the client a job with
+        a ping URL. A job keeps its URL unless you give `new-url`, and its schedule unless you give another.
       parameters:
         - name: min
           in: query
           description: Above 0, the id is a prefix such as `shop/web` or `web-`, which needs this many live members.
           schema: {type: integer, minimum: 0, maximum: 100000000, default: 0}
+        - name: cron
+          in: query
+          description: When the job runs, as the five fields of a crontab.
+          schema: {type: string, examples: ['0 3 * * 1-5']}
+        - name: tz
+          in: query
+          description: The time zone of `cron`, such as Europe/Berlin. The default is UTC.
+          schema: {type: string}
+        - name: interval
+          in: query
+          description: The time between runs, up to 400d, instead of `cron`.
+          schema: {type: string, examples: [6h]}
+        - name: grace
+          in: query
+          description: How late a run may be, up to 31d. Needs `cron` or `interval`.
+          schema: {type: string}
+        - name: max-run
+          in: query
+          description: The longest run time, up to 31d. Needs `cron` or `interval`.
+          schema: {type: string}
+        - name: new-url
+          in: query
+          description: Replaces the job's ping URL.
+          schema: {type: boolean, default: false}
       responses:
         '200':
           description: The cluster has stored the expectation.
@@ -158,7 +185,9 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
-          description: The settings declare this id, or there are too many expectations.
+          description: >-
+            The settings declare this id, there are too many expectations, a job would become a group,
+            or `new-url` names no job.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:

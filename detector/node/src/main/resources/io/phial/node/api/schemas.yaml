@@ -259,6 +259,10 @@ Expectation:
       description: The clients that have given a sign of life and are neither DEAD nor LEFT.
     met: {type: boolean, description: Enough live clients were counted.}
     source: {type: string, enum: [api, settings], description: Where it was declared.}
+    schedule: &schedule
+      type: object
+      description: Only for a job. The parameters `cron`, `tz`, `interval`, `grace` and `max-run` that apply.
+      additionalProperties: {type: string}
 
 ExpectReply:
   description: Confirms an expectation.
@@ -267,6 +271,8 @@ ExpectReply:
   properties:
     id: {type: string, description: A group's id has no final slash.}
     min: {type: integer, description: The group's minimum. 0 for a single client.}
+    schedule: *schedule
+    pingPath: {type: string, description: The path of a new ping URL. No other response has it.}
 
 ForgetReply:
   description: What was forgotten.

@@ -188,6 +188,14 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldExpectAJobInTheZoneOfThisMachine() {
+    assertThat(phial.run("expect", "backup", "--cron", "0 3 * * 1,5", "--new-url", api())).isZero();
+    assertThat(asked.get(0))
+        .contains("/v1/expectations/backup?", "cron=0%203%20*%20*%201%2C5", "tz=", "new-url=true");
+    assertThat(phial.run("expect", "--every", "1h", api())).isEqualTo(2);
+  }
+
+  @Test
   void shouldListMembers() {
     assertThat(phial.run("members", api())).isZero();
     assertThat(phial.out)

@@ -43,9 +43,9 @@ class ExpectationSharesTest {
   void shouldKeepRoomInTheQueueForOtherTenants() throws Exception {
     store.holding = true;
     for (int i = 0; i < 100; i++) {
-      table.put(new Expectation("evil-" + i, 0), EVIL);
+      table.put(new Expectation("evil-" + i, 0), false, EVIL);
     }
-    Future<Void> other = table.put(new Expectation("bank/db", 0), BANK);
+    Future<?> other = table.put(new Expectation("bank/db", 0), false, BANK);
     store.answer();
     await(other);
     assertThat(table.all()).containsKey("bank/db");

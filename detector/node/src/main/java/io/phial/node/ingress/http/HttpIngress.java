@@ -1,11 +1,14 @@
 package io.phial.node.ingress.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.LineParser;
@@ -150,6 +153,28 @@ public final class HttpIngress {
           } else if (isWithinProfile(request, beat)) {
             request(request, beat, sinceNanos, REPEATS_MAX, onRegistered);
           }
+        });
+  }
+
+  /**
+   * Handles a request to the ping URL of an expected job. The body is its log.
+   *
+   * @param secret the URL's secret, which verbose tools write into their logs
+   */
+  public void ping(
+      HttpServerRequest request, ClientSpec job, Step step, int exitCode, String secret) {
+    long sinceNanos = sink.inputSinceNanos();
+    ClientSpec spec = profiles.profiled(job, ClientTraits.NONE, false);
+    Caller caller = Caller.of(address(request), "");
+    int bytesMax = bytesMax(spec);
+    // A secret that the first cut splits escapes the mask. The second cut removes it.
+    body(
+        request,
+        bytesMax + secret.length(),
+        end -> {
+          String text = new String(end, UTF_8).replace(secret, "*".repeat(secret.length()));
+          byte[] log = Payloads.end(text.getBytes(UTF_8), bytesMax);
+          report(request, spec.id(), new Report.Run(spec, caller, step, exitCode, log), sinceNanos);
         });
   }
 

@@ -1,0 +1,63 @@
+package io.phial.node.api;
+
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Report.Run.Step;
+import io.phial.core.wire.ClientIds;
+import io.phial.node.config.PingSecrets;
+import io.phial.node.ingress.http.HttpIngress;
+import io.phial.node.owner.Expectations;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Serves the ping URLs of expected jobs, by the convention of healthchecks.io. Unlike the
+ * operations of {@code openapi.yaml}, they ignore credentials and all parameters. No answer or log
+ * line may quote the path.
+ */
+record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) {
+  private static final int EXIT_CODE_MAX = 255;
+
+  /** Answers and returns true if the request is for a ping URL. */
+  boolean take(HttpServerRequest request) {
+    String path = Objects.requireNonNullElse(request.path(), "");
+    if (!path.startsWith(PingSecrets.PATH)) {
+      return false;
+    }
+    String[] parts = path.substring(PingSecrets.PATH.length()).split("/", 2);
+    ClientSpec job = table.jobOf(parts[0]);
+    if (!RequestGuard.isRead(request) && !request.method().equals(HttpMethod.POST)) {
+      routes.notAllowed(request, List.of("GET", "HEAD", "POST"));
+    } else if (job != null) {
+      // Only now may the connection send a long log. More jobs give a tenant no higher rate.
+      routes.trust(request, "pings of " + ClientIds.tenant(job.id()));
+      ping(request, job, parts[0], parts.length == 1 ? "" : parts[1]);
+    } else if (table.mayBeOutdated()) {
+      request.response().putHeader("retry-after", "1");
+      routes.refuse(request, 503, "this node may not know the ping URL yet, try again");
+    } else {
+      routes.refuse(request, 404, "no job has this ping URL");
+    }
+    return true;
+  }
+
+  private void ping(HttpServerRequest request, ClientSpec job, String secret, String suffix) {
+    int code = suffix.matches("[0-9]{1,3}") ? Integer.parseInt(suffix) : -1;
+    Step step =
+        switch (suffix) {
+          case "" -> Step.SUCCESS;
+          case "start" -> Step.START;
+          case "fail" -> Step.FAILURE;
+          case "log" -> Step.LOG;
+          default ->
+              code < 0 || code > EXIT_CODE_MAX ? null : code == 0 ? Step.SUCCESS : Step.FAILURE;
+        };
+    if (step == null) {
+      String suffixes = "/start, /fail, /log or an exit code of 0 to " + EXIT_CODE_MAX;
+      routes.refuse(request, 400, "the ping URL of " + job.id() + " may end only in " + suffixes);
+    } else {
+      ingress.ping(request, job, step, Math.max(0, code), secret);
+    }
+  }
+}
