@@ -5,6 +5,8 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.alerts.AlertService;
+import io.phial.node.alerts.Survey;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ViewStoreKind;
@@ -18,6 +20,7 @@ import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.Expectations;
 import io.phial.node.owner.RecordCheckpointer;
 import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.SavedValue;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.ShardPartitionNotifier;
 import io.phial.node.owner.Shards;
@@ -66,6 +69,7 @@ final class ClientMonitor {
   private final ClusterQueries queries;
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
+  private final AlertService alerts;
   private volatile @Nullable ArrivalRecorder recorder;
 
   /** Creates the monitor without starting it. */
@@ -102,10 +106,18 @@ final class ClientMonitor {
             this::problems);
     expectations = new Expectations(vertx, config, shards, cluster, warm);
     expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
+    var survey =
+        new Survey(vertx, config, bus, shards, queries, gossip, expectations, expectationCounts);
+    var saved = new SavedValue(vertx, config, warm, "alerts");
+    alerts = new AlertService(vertx, config, cluster, survey, saved, meters);
   }
 
   ExpectationsApi expectationsApi() {
-    return new ExpectationsApi(expectations, expectationCounts::get, routing);
+    return new ExpectationsApi(expectations, expectationCounts::get, routing, alerts::retire);
+  }
+
+  AlertService alerts() {
+    return alerts;
   }
 
   /** Returns the way of reports to their owners. */
@@ -174,6 +186,7 @@ final class ClientMonitor {
     }
     return warm.load()
         .compose(loaded -> expectations.start())
+        .compose(loaded -> alerts.load())
         .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
         .compose(deployed -> startRecording());
   }

@@ -99,6 +99,7 @@ public final class PhialNode implements NodeHandle {
     ingresses.attachTo(api, clients.expectationsApi());
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise);
     api.admin(admin);
+    api.alerts(clients.alerts()::list);
   }
 
   @Override
@@ -122,11 +123,13 @@ public final class PhialNode implements NodeHandle {
                 ingresses.startBroker();
               }
             })
-        .compose(restored -> join());
+        .compose(restored -> join())
+        .onSuccess(joined -> clients.alerts().start());
   }
 
   @Override
   public Future<Void> stop() {
+    clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
     events.drain();
     // A failed start must not replace snapshots that this node has not restored.

@@ -1,6 +1,7 @@
 package io.phial.core.alert;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Something that is wrong, or was until it closed. Unknown texts are empty.
@@ -43,6 +44,27 @@ public record Alert(
   /** Copies the examples. */
   public Alert {
     examples = List.copyOf(examples);
+  }
+
+  /** Returns a fold as if it had only these clients, or null if there are none. */
+  public @Nullable Alert partOf(List<String> ids) {
+    List<String> few = ids.stream().limit(AlertTable.EXAMPLES_MAX).toList();
+    String why = AlertTable.foldReason(ids.size());
+    return ids.isEmpty()
+        ? null
+        : new Alert(
+            key,
+            kind,
+            subject,
+            group,
+            ids.size(),
+            few,
+            why,
+            "",
+            "",
+            "",
+            openedAtMillis,
+            closedAtMillis);
   }
 
   /** Returns whether the alert has not closed yet. */

@@ -188,6 +188,11 @@ public final class Shard {
     return judge.hasNeverCome(row);
   }
 
+  /** Returns whether all checks of a client have failed since it was listed or restarted. */
+  public boolean hasNeverAnswered(int row) {
+    return judge.probes().neverAnswered(row);
+  }
+
   /** The row of an id, or {@link #NONE}. */
   public int rowOf(String id) {
     return clients.rowOf(id);

@@ -15,6 +15,7 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /** Serves {@code /v1/expectations} on the API's event loop, and logs who changed what. */
@@ -26,10 +27,15 @@ public final class ExpectationsApi {
   private final Expectations table;
   private final Supplier<Future<ExpectationsAnswer>> counts;
   private final ReportSink reports;
+  private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
 
   /** Creates the endpoints. The counts must not fail. */
   public ExpectationsApi(
-      Expectations table, Supplier<Future<ExpectationsAnswer>> counts, ReportSink reports) {
+      Expectations table,
+      Supplier<Future<ExpectationsAnswer>> counts,
+      ReportSink reports,
+      BiFunction<String, Rights, Future<Boolean>> retireAlerts) {
+    this.retireAlerts = retireAlerts;
     this.table = table;
     this.counts = counts;
     this.reports = reports;
@@ -108,7 +114,15 @@ public final class ExpectationsApi {
     return (known == null ? Future.<Void>succeededFuture() : table.remove(known, rights.expect()))
         .compose(removed -> rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
         .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
-        .map(retired -> new Outcome(200, Map.of("removed", known != null, "retired", retired)));
+        .compose(
+            retired ->
+                retireAlerts
+                    .apply(id, rights)
+                    .map(
+                        alerted ->
+                            Map.of(
+                                "removed", known != null, "retired", retired, "alerted", alerted)))
+        .map(body -> new Outcome(200, body));
   }
 
   /** Says goodbye for a DEAD client. That ends its alarms and gives it the usual retention. */

@@ -136,6 +136,12 @@ public final class HttpApi {
     expected = api::readableBy;
   }
 
+  /** Lists the alerts too. Call before starting. */
+  public void alerts(Function<Rights, AlertsAnswer> alerts) {
+    routes.add(
+        "listAlerts", (request, none, rights) -> answers.json(request, 200, alerts.apply(rights)));
+  }
+
   /** Registers datagram clients too. Call before starting. */
   public void sessions(UdpIngress udp) {
     routes.add("openSession", new SessionEndpoint(udp.issuer(), udp.counters(), answers)::take);

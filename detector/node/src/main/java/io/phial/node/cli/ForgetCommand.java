@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 /** Removes an expectation and retires a DEAD client. */
 @Command(
     name = "forget",
-    description = "Stop expecting a client or a group, and retire a DEAD client.")
+    description = "Stop expecting a client or a group, and retire a DEAD client and its alert.")
 final class ForgetCommand implements Callable<Integer> {
 
   @Parameters(paramLabel = "ID", description = "A client's id or a group's prefix.")
@@ -27,14 +27,15 @@ final class ForgetCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     Fields answer = api.call("DELETE", ExpectCommand.PATH + "/" + ApiOptions.encoded(id));
     String name = Terminal.escape(id);
-    if (!answer.is("removed") && !answer.is("retired")) {
+    if (!answer.is("removed") && !answer.is("retired") && !answer.is("alerted")) {
       throw new IOException("nothing to forget: " + name + " is neither expected nor DEAD");
     }
     output.print(
         answer,
         terminal ->
             (answer.is("removed") ? name + " is no longer expected\n" : "")
-                + (answer.is("retired") ? name + " was DEAD and is now LEFT\n" : ""));
+                + (answer.is("retired") ? name + " was DEAD and is now LEFT\n" : "")
+                + (answer.is("alerted") ? "no alert waits for " + name + " to come back\n" : ""));
     return Main.OK;
   }
 }

@@ -93,6 +93,7 @@ public final class Main {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     commands.put("node", () -> new NodeCommand(environment, factory, StopSignals.ofProcess()));
     commands.put("agent", AgentCommand::new);
+    commands.put("alerts", () -> new AlertsCommand(environment));
     commands.put("members", () -> new MembersCommand(environment));
     commands.put("format-level", () -> new FormatLevelCommand(environment));
     commands.put("clients", () -> new ClientsCommand(environment));

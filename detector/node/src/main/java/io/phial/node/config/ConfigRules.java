@@ -242,6 +242,7 @@ final class ConfigRules {
             DerivedLimits.WEBHOOK_TIMEOUT,
             DerivedLimits.WEBHOOK_PAUSE_MAX),
         new NodeConfig.Expect(of(Settings.EXPECT_IDS), of(Settings.EXPECT_WITHIN)),
+        of(Settings.ALERTS_CLOSE_AFTER),
         of(Settings.EVENTS_PRINT),
         of(Settings.NODE_RECORD));
   }

@@ -29,6 +29,7 @@ public record NodeConfig(
     Events events,
     Webhooks webhooks,
     Expect expect,
+    Duration alertsCloseAfter,
     boolean printEvents,
     String recordFile) {
 

@@ -249,6 +249,12 @@ public final class Settings {
               "How long a node waits for an expected client that it does not know. The client is "
                   + "then DEAD. Longer: slow starts cause no event. Shorter: you hear sooner.");
 
+  static final Setting<Duration> ALERTS_CLOSE_AFTER =
+      option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")
+          .help(
+              "How long the subject of an alert must be well before the alert closes. Longer: a "
+                  + "slow crash loop is one alert. Shorter: you hear of a recovery sooner.");
+
   static final Setting<Duration> MEMBER_INTERVAL =
       option("member.interval", ValueTypes.duration("20ms", "60s"), "500ms")
           .help(

@@ -3,10 +3,13 @@ package io.phial.node.owner;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.Nanos;
+import io.phial.core.alert.Tenants;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Finds the clients that keep restarting. Such a client may be back before its deadline each time,
@@ -25,7 +28,7 @@ public final class CrashLoops {
 
   private record Crashes(long count, long run, long lastNanos) {}
 
-  /** Ordered by the latest crash, so a full table drops the longest steady client. */
+  /** Ordered by the latest crash, so a full table drops the steadiest of the largest tenant. */
   private final Map<String, Crashes> byId = new LinkedHashMap<>();
 
   private final Counter evicted;
@@ -48,8 +51,10 @@ public final class CrashLoops {
     byId.remove(id);
     byId.put(id, new Crashes(before == null ? 1 : before.count + 1, run, nowNanos));
     if (byId.size() > ENTRIES_MAX) {
-      byId.remove(byId.keySet().iterator().next());
-      evicted.increment();
+      // In batches, because the choice looks at all entries.
+      int kept = ENTRIES_MAX * 3 / 4;
+      evicted.increment(byId.size() - kept);
+      byId.keySet().retainAll(new HashSet<>(Tenants.fairShare(byId.keySet(), key -> key, kept)));
     }
   }
 
@@ -61,10 +66,16 @@ public final class CrashLoops {
   /** Forgets the clients that are steady or gone, and updates {@link #ids}. */
   void sweep(Predicate<String> isHere, long nowNanos) {
     byId.values().removeIf(crashes -> nowNanos - crashes.lastNanos > STEADY_NANOS);
-    ids = byId.keySet().stream().filter(this::isLooping).filter(isHere).limit(IDS_MAX).toList();
+    ids = Tenants.fairShare(looping().filter(isHere).toList(), id -> id, IDS_MAX);
   }
 
-  private boolean isLooping(String id) {
+  /** Returns all clients that keep restarting. Some may no longer be listed. */
+  public Stream<String> looping() {
+    return byId.keySet().stream().filter(this::isLooping);
+  }
+
+  /** Returns whether a client keeps restarting. */
+  public boolean isLooping(String id) {
     Crashes crashes = byId.get(id);
     return crashes != null && crashes.count >= CRASHES_MIN;
   }

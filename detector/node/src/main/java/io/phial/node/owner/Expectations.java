@@ -2,6 +2,7 @@ package io.phial.node.owner;
 
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
+import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.PingSecrets;
@@ -115,6 +116,18 @@ public final class Expectations {
   public boolean isExpectedClient(String id) {
     Expectation expectation = all.get(id);
     return expectation != null && !expectation.isGroup();
+  }
+
+  /** Returns whether a client is a member of a group with a minimum. */
+  public boolean hasMinimum(String id) {
+    Map<String, Expectation> known = all;
+    for (int end = 1; end <= id.length() && !known.isEmpty(); end++) {
+      Expectation group = ClientIds.isPrefixEnd(id, end) ? known.get(id.substring(0, end)) : null;
+      if (group != null && group.isGroup()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns what is wrong, one sentence each. */

@@ -38,6 +38,7 @@ final class ShardHost implements Owner.Actions {
   final VerdictHistories histories;
   final DuplicateIds duplicates;
   final CrashLoops crashLoops;
+  final FailedRuns failedRuns = new FailedRuns();
 
   private final String selfId;
   private final ShardLoop loop;
@@ -106,7 +107,13 @@ final class ShardHost implements Owner.Actions {
       return;
     }
     Objects.requireNonNull(published.get(change.to())).increment();
-    if (change.to() == Verdict.LEFT) {
+    int row = loop.shard().rowOf(change.id());
+    if (change.to() == Verdict.DEAD
+        && change.evidence() == Evidence.REPORTED
+        && row != Shard.NONE
+        && loop.shard().jobs().contains(row)) {
+      failedRuns.add(change.id(), change.reason(), payloads.of(change.id()), nowNanos);
+    } else if (change.to() == Verdict.LEFT) {
       crashLoops.forget(change.id());
     } else if (incarnation == 0
         && change.to() == Verdict.SUSPECT

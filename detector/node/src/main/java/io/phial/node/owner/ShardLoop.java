@@ -132,6 +132,11 @@ public final class ShardLoop extends VerticleBase {
     return host.crashLoops;
   }
 
+  /** Returns the recent failures of jobs. Shard thread only. */
+  public FailedRuns failedRuns() {
+    return host.failedRuns;
+  }
+
   boolean hasEvictedJob() {
     return host.hasEvictedJob();
   }
@@ -337,6 +342,7 @@ public final class ShardLoop extends VerticleBase {
       host.histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
 
       host.crashLoops.sweep(id -> shard.rowOf(id) != Shard.NONE, nowNanos);
+      host.failedRuns.sweep(nowNanos);
       gauges.onSecond(shard, nowNanos);
     }
   }

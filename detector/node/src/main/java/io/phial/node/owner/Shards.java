@@ -3,6 +3,7 @@ package io.phial.node.owner;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.alert.Tenants;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.BeatStatistics;
@@ -112,10 +113,8 @@ public final class Shards {
 
   /** Returns some of the clients that keep restarting, up to a second old. Thread-safe. */
   public List<String> restarting() {
-    return shards.stream()
-        .flatMap(shard -> shard.crashLoops().ids().stream())
-        .limit(CrashLoops.IDS_MAX)
-        .toList();
+    var all = shards.stream().flatMap(shard -> shard.crashLoops().ids().stream()).toList();
+    return Tenants.fairShare(all, id -> id, CrashLoops.IDS_MAX);
   }
 
   /** Returns the profiles. */

@@ -123,6 +123,22 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/alerts:
+    get:
+      operationId: listAlerts
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: List what is wrong now
+      description: Any node answers from its copy, which is up to two seconds old.
+      responses:
+        '200':
+          description: The open alerts that the caller may read. Any read right shows those about Phial itself.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Alerts'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/expectations:
     get:
       operationId: listExpectations

@@ -238,6 +238,42 @@ Summary:
         The ids of clients that keep restarting, whatever their verdict. Each node names at most
         100, and the caller sees those that it may read.
 
+Alerts:
+  description: What is wrong now.
+  type: object
+  required: [partial, alerts]
+  properties:
+    partial: {type: boolean, description: 'A node did not answer or takes clients over, so the list may be out of date.'}
+    alerts: {type: array, items: {$ref: '#/Alert'}, description: Newest first.}
+
+Alert:
+  description: One open alert. Unknown texts are empty.
+  type: object
+  required: [key, kind, subject, group, count, examples, reason, details, zone, machine, openedAt, closesAt, mutedUntil]
+  properties:
+    key: {type: string, description: Stays the same while the alert is open.}
+    kind:
+      type: string
+      enum: [CLIENT, GROUP, MANY, PHIAL]
+      description: One failed client, a group below its minimum, many failed clients, or a problem of a node.
+    subject: {type: string, description: 'The id of a client or node, or a prefix, which may be empty.'}
+    group: {type: string, description: The group that the subject is or belongs to.}
+    count: {type: integer, description: 'The failed clients, or the members that a group lacks.'}
+    examples: {type: array, items: {type: string}, description: A few of the many failed clients.}
+    reason: {type: string, description: What is wrong.}
+    details: {type: string, description: "The client's last payload, such as the end of a job's log."}
+    zone: {type: string, description: The client's zone.}
+    machine: {type: string, description: The client's machine. No protocol declares one yet.}
+    openedAt: {$ref: '#/Time', description: When the alert opened.}
+    closesAt:
+      type: [integer, 'null']
+      format: int64
+      description: When it closes if its subject stays well, in Unix milliseconds. Null until the subject is well.
+    mutedUntil:
+      type: [integer, 'null']
+      format: int64
+      description: When its mute ends, in Unix milliseconds. Null if it is not muted.
+
 Expectations:
   description: What should exist.
   type: object
@@ -277,10 +313,11 @@ ExpectReply:
 ForgetReply:
   description: What was forgotten.
   type: object
-  required: [removed, retired]
+  required: [removed, retired, alerted]
   properties:
     removed: {type: boolean, description: The id was expected.}
     retired: {type: boolean, description: The client was DEAD and is now LEFT.}
+    alerted: {type: boolean, description: An alert stood for it and no longer waits for it.}
 
 VerdictCounts:
   description: The number of clients with each verdict.

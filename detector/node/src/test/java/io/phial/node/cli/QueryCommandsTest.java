@@ -196,6 +196,22 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldListAlerts() {
+    String alerts =
+        """
+        {"partial":true,"alerts":[
+        {"subject":"backup","kind":"CLIENT","openedAt":1,"reason":"failed","details":"a\\nfull\\n"},
+        {"subject":"","kind":"MANY","openedAt":1,"reason":"12 clients","closesAt":2}]}
+        """;
+    server.createContext("/v1/alerts", exchange -> send(exchange, 200, alerts));
+    assertThat(phial.run("alerts", api())).isZero();
+    assertThat(phial.output())
+        .containsPattern("backup +CLIENT .* open +failed \\(full\\)")
+        .containsPattern("\\* +MANY .* recovering +12 clients")
+        .contains("may be out of date");
+  }
+
+  @Test
   void shouldListMembers() {
     assertThat(phial.run("members", api())).isZero();
     assertThat(phial.out)

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.Nanos;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
@@ -79,9 +78,7 @@ class CrashLoopsTest {
   void shouldNotCountTheRunsOfAJob() {
     long minute = 60 * Nanos.SECOND;
     for (int i = 1; i < 6; i++) {
-      beat(
-          new ClientSpec(
-              ID, 0, i, Transport.UDP, minute, false, "", "", IntervalPreferences.NONE, minute));
+      beat(new ClientSpec(ID, 0, i, Transport.UDP, minute, false).withGrace(minute));
     }
 
     assertThat(restarting()).isEmpty();
@@ -139,6 +136,19 @@ class CrashLoopsTest {
 
     assertThat(loops.ids()).containsExactly(ID);
     assertThat(node.meters.get("phial_table_full").tag("table", "crashes").counter().count())
-        .isEqualTo(CrashLoops.ENTRIES_MAX / 2 + 1);
+        .isGreaterThan(CrashLoops.ENTRIES_MAX / 2);
+  }
+
+  @Test
+  void shouldKeepALoopWhileAnotherTenantFloods() {
+    CrashLoops loops = new CrashLoops(node.meters);
+    for (int round = 0; round < 3; round++) {
+      loops.onCrash("quiet/a", round, 0);
+      for (int i = 0; i < 6 * CrashLoops.ENTRIES_MAX; i++) {
+        loops.onCrash("loud/" + i / 3, i, 0);
+      }
+    }
+    loops.sweep(id -> true, 0);
+    assertThat(loops.ids()).contains("quiet/a").hasSize(CrashLoops.IDS_MAX);
   }
 }

@@ -1,0 +1,72 @@
+package io.phial.core.alert;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Counts any number of failing clients by group in bounded memory, and names some of each group.
+ * The groups beyond a tenant's share are counted together. Not thread-safe.
+ */
+public final class Tally {
+  private static final int GROUPS_PER_TENANT_MAX = 64;
+  private static final int IDS_PER_GROUP_MAX = 100;
+
+  /**
+   * The failing clients of one group, or one client that never folds with its group.
+   *
+   * @param subject the group's prefix or the client's id
+   * @param unnamed how many are not among the ids
+   */
+  public record Count(String subject, boolean isGroup, List<String> ids, int unnamed) {}
+
+  private record Key(String subject, boolean isGroup) {}
+
+  private final Map<Key, List<String>> ids = new LinkedHashMap<>();
+  private final Map<Key, Integer> unnamed = new HashMap<>();
+  private final Map<String, Integer> groupsOfTenant = new HashMap<>();
+  private final int sizeMax;
+  private int named;
+
+  /** Creates a tally that holds a few times this many groups and ids at most. */
+  public Tally(int sizeMax) {
+    this.sizeMax = sizeMax;
+  }
+
+  /**
+   * Counts a client.
+   *
+   * @param isApart true if it needs an alert of its own even when its whole group fails
+   */
+  public void add(String id, boolean isApart) {
+    String tenant = Tenants.tenantOf(id);
+    Key key = new Key(isApart ? id : Tenants.groupOf(id), !isApart);
+    if (!ids.containsKey(key)) {
+      int own = groupsOfTenant.getOrDefault(tenant, 0);
+      if (own >= GROUPS_PER_TENANT_MAX || ids.size() >= sizeMax) {
+        key = new Key(own > 0 || ids.size() < 2 * sizeMax ? tenant : "", true);
+      }
+      if (ids.putIfAbsent(key, new ArrayList<>()) == null && key.subject.startsWith(tenant)) {
+        groupsOfTenant.put(tenant, own + 1);
+      }
+    }
+    List<String> names = ids.get(key);
+    if (names.isEmpty() || (names.size() < IDS_PER_GROUP_MAX && named < sizeMax)) {
+      names.add(id);
+      named++;
+    } else {
+      unnamed.merge(key, 1, Integer::sum);
+    }
+  }
+
+  /** Returns the counts. */
+  public List<Count> counts() {
+    List<Count> counts = new ArrayList<>();
+    ids.forEach(
+        (key, names) ->
+            counts.add(new Count(key.subject, key.isGroup, names, unnamed.getOrDefault(key, 0))));
+    return counts;
+  }
+}

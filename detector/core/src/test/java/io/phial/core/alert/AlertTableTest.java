@@ -1,0 +1,292 @@
+package io.phial.core.alert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.alert.Alert.Kind;
+import io.phial.core.alert.AlertTable.Condition;
+import io.phial.core.alert.Findings.Explanation;
+import io.phial.core.alert.Findings.State;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class AlertTableTest {
+  private static final int STEADY_SECONDS = 300;
+  private static final long DAY_MILLIS = 86_400_000;
+
+  private final Map<String, State> listed = new LinkedHashMap<>();
+  private final List<Condition> conditions = new ArrayList<>();
+  private final Set<String> wellNodes = new HashSet<>();
+  private AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, List.of());
+  private String groupWithMinimum = "none";
+  private boolean isPartial;
+  private long nowMillis = 1_000_000_000_000L;
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      nowMillis += 1_000;
+      Set<String> watched = table.watched();
+      Set<String> toExplain = table.toExplain();
+      Tally tally = new Tally(1_024);
+      Map<String, State> states = new HashMap<>();
+      Map<String, Explanation> explanations = new HashMap<>();
+      listed.forEach(
+          (id, state) -> {
+            if (watched.contains(id)) {
+              states.put(id, state);
+            } else if (state == State.FAILING) {
+              tally.add(id, id.contains("job"));
+            }
+            if (state == State.FAILING && toExplain.contains(id)) {
+              explanations.put(id, new Explanation("silent", "log of " + id, "z1"));
+            }
+          });
+      var found = new Findings(tally.counts(), states, explanations);
+      table.step(
+          new AlertTable.Present(
+              found, conditions, wellNodes, id -> id.startsWith(groupWithMinimum), isPartial),
+          nowMillis);
+    }
+  }
+
+  private void set(State state, String prefix, int from, int until) {
+    IntStream.range(from, until).forEach(i -> listed.put(prefix + i, state));
+  }
+
+  private void fail(String id) {
+    listed.put(id, State.FAILING);
+    pass(5);
+  }
+
+  private List<Alert> open() {
+    return table.alerts().stream().filter(Alert::isOpen).toList();
+  }
+
+  private List<String> keys() {
+    return open().stream().map(Alert::key).toList();
+  }
+
+  @Test
+  void shouldOpenWithTheReasonAndCloseAfterSteadiness() {
+    fail("shop/web/0");
+    Alert alert = open().get(0);
+    assertThat(
+            List.of(alert.subject(), alert.group(), alert.reason(), alert.details(), alert.zone()))
+        .containsExactly("shop/web/0", "shop/web", "silent", "log of shop/web/0", "z1");
+
+    listed.put("shop/web/0", State.UNSURE);
+    pass(2 * STEADY_SECONDS);
+    listed.put("shop/web/0", State.WELL);
+    pass(STEADY_SECONDS);
+    assertThat(open()).containsExactly(alert);
+    pass(1);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldMakeOneAlertOfACrashLoopOfAnHour() {
+    for (int i = 0; i < 15; i++) {
+      fail("pump");
+      listed.put("pump", State.WELL);
+      pass(235);
+    }
+    pass(STEADY_SECONDS);
+    assertThat(table.alerts()).singleElement().matches(alert -> !alert.isOpen());
+  }
+
+  @Test
+  void shouldOpenForAClientThatWasBackBeforeItsAlertOpened() {
+    listed.put("a", State.FAILING);
+    pass(1);
+    listed.put("a", State.WELL);
+    pass(5);
+    assertThat(keys()).containsExactly("client:a");
+  }
+
+  @Test
+  void shouldNotCloseOnAPartialAnswer() {
+    fail("a");
+    fail("b");
+    listed.put("a", State.WELL);
+    pass(1);
+    isPartial = true;
+    listed.put("b", State.WELL);
+    pass(2 * STEADY_SECONDS);
+    assertThat(open()).hasSize(2);
+    isPartial = false;
+    pass(1);
+    assertThat(keys()).containsExactly("client:b");
+  }
+
+  @Test
+  void shouldOutlastTheRetentionForAWeek() {
+    fail("a");
+    listed.clear();
+    pass(1);
+    nowMillis += 6 * DAY_MILLIS;
+    pass(1);
+    assertThat(keys()).containsExactly("client:a");
+    nowMillis += DAY_MILLIS;
+    pass(1);
+    assertThat(open()).isEmpty();
+    assertThat(table.alerts().get(0).reason()).contains("7 days");
+  }
+
+  @Test
+  void shouldCloseForAReplacedPodOnceItsGroupHasAMinimum() {
+    fail("shop/web/old");
+    groupWithMinimum = "shop/web/";
+    pass(2 * STEADY_SECONDS);
+    assertThat(open()).hasSize(1);
+    listed.clear();
+    pass(STEADY_SECONDS + 1);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldCloseAtOnceWhatIsRetiredAndGone() {
+    set(State.FAILING, "web/", 0, 20);
+    fail("a");
+    table.retire(List.of("many:web/"), "", nowMillis);
+    pass(1);
+    assertThat(open()).hasSize(2);
+    listed.clear();
+    table.retire(List.of("client:a"), "a", nowMillis);
+    pass(1);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldFoldAGroupThatDiesOverTenSeconds() {
+    listed.put("shop/web/job", State.FAILING);
+    for (int second = 0; second < 10; second++) {
+      set(State.FAILING, "shop/web/", 0, Math.min(500, 1 << second));
+      pass(1);
+    }
+    pass(10);
+    assertThat(table.alerts())
+        .extracting(Alert::key)
+        .containsExactly("client:shop/web/job", "many:shop/web/");
+    assertThat(open().get(1).reason()).isEqualTo("500 clients have failed; shop/web/0: silent");
+  }
+
+  @Test
+  void shouldOpenTheAlertsOfOneMachineTogether() {
+    for (int i = 0; i < 500; i++) {
+      listed.put("team" + i % 7 + "/app" + i % 100 + "/" + i, State.FAILING);
+      pass(i % 25 == 0 ? 1 : 0);
+    }
+    pass(20);
+    assertThat(open().stream().map(Alert::openedAtMillis).distinct()).hasSizeLessThanOrEqualTo(2);
+    assertThat(open().stream().mapToInt(Alert::count).sum()).isEqualTo(500);
+  }
+
+  @Test
+  void shouldKeepAFoldOpenForItsLastClientAfterTheRetention() {
+    set(State.FAILING, "web-", 0, 500);
+    pass(20);
+    listed.clear();
+    set(State.WELL, "web-", 0, 499);
+    pass(2 * STEADY_SECONDS);
+    assertThat(open()).singleElement().extracting(Alert::examples).isEqualTo(List.of("web-499"));
+    table.retire(List.of(), "web-499", nowMillis);
+    pass(STEADY_SECONDS + 1);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldHideNoDeathBehindTheFloodOfAnotherTenant() {
+    set(State.FAILING, "loud/many/", 0, 20_000);
+    for (int second = 0; second < 60; second++) {
+      for (int i = 0; i < 200; i++) {
+        listed.put("loud/" + second + "-" + i + "/x", State.FAILING);
+      }
+      set(State.FAILING, "quiet/db/", 0, second == 40 ? 3 : 0);
+      pass(1);
+    }
+    assertThat(keys()).contains("client:quiet/db/0", "client:quiet/db/2", "many:loud/");
+    assertThat(open()).hasSizeLessThanOrEqualTo(AlertTable.PER_TENANT_MAX + 1 + 3);
+    assertThat(open().stream().mapToInt(Alert::count).sum()).isEqualTo(listed.size());
+    assertThat(table.watched()).hasSizeLessThan(1_500);
+  }
+
+  @Test
+  void shouldCountTheOverflowOfAnyNumberOfTenants() {
+    IntStream.range(0, 10_000).forEach(i -> listed.put("t" + i + "/a", State.FAILING));
+    pass(20);
+    assertThat(open()).hasSize(AlertTable.OPEN_WITH_RESERVE_MAX + 1);
+    assertThat(open().stream().mapToInt(Alert::count).sum()).isEqualTo(10_000);
+    listed.replaceAll((id, state) -> State.WELL);
+    pass(STEADY_SECONDS + 1);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldKeepAClosedAlertUntilItIsDeliveredWhateverOtherTenantsDo() {
+    table = new AlertTable(0, List.of());
+    fail("quiet/a");
+    for (int round = 0; round < 10; round++) {
+      set(State.FAILING, "loud/job", 0, 40);
+      pass(5);
+      listed.replaceAll((id, state) -> State.WELL);
+      pass(1);
+    }
+    table.dropClosed(alert -> false, nowMillis);
+    assertThat(table.alerts()).hasSize(AlertTable.CLOSED_MAX);
+    table.dropClosed(alert -> alert.subject().startsWith("loud"), nowMillis);
+    assertThat(table.alerts()).extracting(Alert::subject).containsExactly("quiet/a");
+    table.dropClosed(alert -> false, nowMillis + DAY_MILLIS);
+    assertThat(table.alerts()).isEmpty();
+  }
+
+  @Test
+  void shouldOpenForAConditionOnlyIfItLasts() {
+    var below = new Condition("group:web", Kind.GROUP, "web/", 1, "is below", 10_000);
+    for (int seconds : List.of(9, 9, 11)) {
+      assertThat(table.alerts()).isEmpty();
+      conditions.add(below);
+      pass(seconds);
+      conditions.clear();
+      pass(1);
+    }
+    assertThat(open()).singleElement().extracting(Alert::group).isEqualTo("web");
+    pass(STEADY_SECONDS);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldWaitForALostNodeUntilItIsBackOrRetired() {
+    conditions.add(Condition.lostNode("n1", "DEAD", 0));
+    conditions.add(Condition.lostNode("n2", "DEAD", 0));
+    pass(5);
+    conditions.remove(0);
+    table.retire(List.of("node:n2"), "n2", nowMillis);
+    pass(2 * STEADY_SECONDS);
+    assertThat(keys()).containsExactly("node:n1");
+    wellNodes.add("n1");
+    pass(STEADY_SECONDS + 1);
+    assertThat(open()).isEmpty();
+    assertThat(table.alerts()).hasSize(2);
+  }
+
+  @Test
+  void shouldContinueFromItsRowsOnANodeWhoseClockIsBehind() {
+    set(State.FAILING, "web/", 0, 20);
+    fail("a");
+    listed.put("b", State.FAILING);
+    pass(1);
+    var rows = table.rows();
+    table = new AlertTable(STEADY_SECONDS * 1_000L, rows);
+    assertThat(table.rows()).isEqualTo(rows);
+    listed.clear();
+    nowMillis -= DAY_MILLIS;
+    pass(5);
+    assertThat(keys()).containsExactlyInAnyOrder("many:web/", "client:a", "client:b");
+  }
+}

@@ -1,0 +1,207 @@
+package io.phial.node.alerts;
+
+import io.phial.core.alert.Alert.Kind;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.AlertTable.Condition;
+import io.phial.core.alert.Findings;
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.Slots;
+import io.phial.node.api.ExpectationsAnswer;
+import io.phial.node.api.Json;
+import io.phial.node.config.Expectation;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.owner.Expectations;
+import io.phial.node.owner.Shards;
+import io.phial.node.query.ClusterQueries;
+import io.phial.node.query.ExpectationCounts;
+import io.phial.node.query.FailureScan;
+import io.phial.node.store.NodeBus;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/** Asks all nodes what is wrong now, and answers that question for this node. Thread-safe. */
+public final class Survey {
+  private static final String OPERATION = "alert-survey";
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final int PROBLEMS_PER_NODE_MAX = 10;
+
+  // How long each condition must last before it is worth an alert.
+  private static final long LOST_MILLIS = 3_000;
+  private static final long PROBLEM_MILLIS = 30_000;
+  private static final long UNCERTAIN_MILLIS = 60_000;
+
+  /**
+   * The question of the evaluating node, which also tells the others that it is at work.
+   *
+   * @param version of its alerts
+   * @param wasPartial whether its last survey was
+   */
+  record Question(
+      String node, long version, boolean wasPartial, Set<String> watched, Set<String> toExplain) {}
+
+  /** The answer of one node, with the version of its alerts and the slots that it has looked at. */
+  record Answer(String node, long version, int slots, Findings clients, List<String> problems) {}
+
+  /** The state of the cluster, and the answer of the node with the newest alerts. */
+  record Result(AlertTable.Present present, String newestNode, long newestVersion) {}
+
+  private final Vertx vertx;
+  private final String selfId;
+  private final NodeBus bus;
+  private final ClusterQueries queries;
+  private final MembershipSource members;
+  private final Expectations expectations;
+  private final ExpectationCounts counts;
+  private final List<FailureScan> scans;
+
+  /** Creates the survey without answering yet. */
+  public Survey(
+      Vertx vertx,
+      NodeConfig config,
+      NodeBus bus,
+      Shards shards,
+      ClusterQueries queries,
+      MembershipSource members,
+      Expectations expectations,
+      ExpectationCounts counts) {
+    this.vertx = vertx;
+    this.selfId = config.node().id();
+    this.bus = bus;
+    this.queries = queries;
+    this.members = members;
+    this.expectations = expectations;
+    this.counts = counts;
+    Duration within = config.expect().within();
+    scans =
+        shards.all().stream()
+            .map(shard -> new FailureScan(shard, shards.all().size(), expectations, within))
+            .toList();
+  }
+
+  /** Answers other nodes. Call before the store starts. */
+  void serve(Consumer<Question> onQuestion, LongSupplier version) {
+    bus.serve(
+        OPERATION,
+        body ->
+            decode(body, Question.class)
+                .andThen(asked -> Stream.ofNullable(asked.result()).forEach(onQuestion))
+                .compose(question -> answer(question, version.getAsLong()))
+                .compose(this::encode));
+  }
+
+  /** Returns the other nodes that are likely to answer. */
+  List<String> peers() {
+    return queries.peers();
+  }
+
+  /** Asks all nodes. Those that do not answer make the result partial. */
+  Future<Result> ask(Question question) {
+    List<Future<Answer>> answers = new ArrayList<>();
+    answers.add(
+        answer(question, question.version).timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    List<String> peers = peers();
+    Future<Buffer> body = peers.isEmpty() ? Future.succeededFuture() : encode(question);
+    for (String peer : peers) {
+      answers.add(
+          body.compose(bytes -> bus.request(peer, OPERATION, bytes, TIMEOUT))
+              .compose(reply -> decode(reply, Answer.class)));
+    }
+    return Future.join(answers)
+        .transform(done -> counts.get())
+        .map(
+            groups ->
+                sum(
+                    answers.stream().map(Future::result).filter(Objects::nonNull).toList(),
+                    groups));
+  }
+
+  private Future<Answer> answer(Question question, long version) {
+    var parts =
+        scans.stream().map(scan -> scan.find(question.watched, question.toExplain)).toList();
+    return Future.all(parts)
+        .compose(done -> queries.nodes())
+        .map(
+            nodes -> {
+              List<String> problems = new ArrayList<>();
+              if (members.all().impaired()) {
+                problems.add("this node has paused judging");
+              }
+              nodes.problems().stream().limit(PROBLEMS_PER_NODE_MAX).forEach(problems::add);
+              int slots = parts.stream().mapToInt(part -> part.result().slots()).min().orElse(0);
+              var found = parts.stream().map(part -> part.result().findings()).toList();
+              return new Answer(selfId, version, slots, Findings.sum(found), problems);
+            });
+  }
+
+  private Result sum(List<Answer> answers, ExpectationsAnswer groups) {
+    List<Condition> conditions = new ArrayList<>();
+    for (ExpectationsAnswer.Row row : groups.expectations()) {
+      if (row.min() > 0 && !row.met()) {
+        conditions.add(
+            new Condition(
+                "group:" + row.id(),
+                Kind.GROUP,
+                new Expectation(row.id(), row.min()).scope(),
+                (int) (row.min() - row.live()),
+                "is below its minimum: " + row.live() + " of " + row.min() + " members are live",
+                groups.partial() ? UNCERTAIN_MILLIS : LOST_MILLIS));
+      }
+    }
+    for (Answer answer : answers) {
+      for (String problem : answer.problems) {
+        // Its numbers, and the cause after a colon, may change while a problem lasts.
+        String stem = problem.replaceFirst(": .*", "").replaceAll("\\b\\d+\\b", "");
+        String key = "problem:" + answer.node + ":" + Integer.toHexString(stem.hashCode());
+        conditions.add(new Condition(key, Kind.PHIAL, answer.node, 0, problem, PROBLEM_MILLIS));
+      }
+    }
+    GossipLoop.Snapshot gossip = members.all();
+    for (Member member : gossip.members()) {
+      MemberState state = member.state();
+      if (state == MemberState.DEAD || state == MemberState.UNREACHABLE) {
+        String reason = "this node is " + state + ": " + member.reason();
+        long patienceMillis = state == MemberState.DEAD ? LOST_MILLIS : PROBLEM_MILLIS;
+        conditions.add(Condition.lostNode(member.node().id(), reason, patienceMillis));
+      }
+    }
+    // A slot that is moving may be seen by neither of its owners, or by both.
+    boolean isPartial =
+        answers.stream().mapToInt(Answer::slots).sum() != Slots.COUNT
+            || queries.view().partial()
+            || groups.partial();
+    var present =
+        new AlertTable.Present(
+            Findings.sum(answers.stream().map(Answer::clients).toList()),
+            conditions,
+            gossip.ids(MemberState.ALIVE, MemberState.LEFT),
+            expectations::hasMinimum,
+            isPartial);
+    return answers.stream()
+        .max(Comparator.comparingLong(Answer::version))
+        .map(newest -> new Result(present, newest.node, newest.version))
+        .orElse(new Result(present, selfId, 0));
+  }
+
+  // During a mass death, these messages are too large for an event loop.
+  private <T> Future<T> decode(Buffer json, Class<T> type) {
+    return vertx.executeBlocking(() -> Json.decode(json.getBytes(), type), false);
+  }
+
+  private Future<Buffer> encode(Object value) {
+    return vertx.executeBlocking(() -> Buffer.buffer(Json.encode(value)), false);
+  }
+}

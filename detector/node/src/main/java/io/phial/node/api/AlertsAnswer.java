@@ -1,0 +1,48 @@
+package io.phial.node.api;
+
+import io.phial.core.alert.Alert;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answer of {@code /v1/alerts}.
+ *
+ * @param partial true if the list may be out of date
+ * @param alerts the open alerts, newest first
+ */
+public record AlertsAnswer(boolean partial, List<Row> alerts) {
+  /** One open alert; see the schema {@code Alert}. */
+  public record Row(
+      String key,
+      Alert.Kind kind,
+      String subject,
+      String group,
+      int count,
+      List<String> examples,
+      String reason,
+      String details,
+      String zone,
+      String machine,
+      long openedAt,
+      @Nullable Long closesAt,
+      @Nullable Long mutedUntil) {
+
+    /** Converts an alert. */
+    public static Row of(Alert a, @Nullable Long closesAt, @Nullable Long mutedUntil) {
+      return new Row(
+          a.key(),
+          a.kind(),
+          a.subject(),
+          a.group(),
+          a.count(),
+          a.examples(),
+          a.reason(),
+          a.details(),
+          a.zone(),
+          a.machine(),
+          a.openedAtMillis(),
+          closesAt,
+          mutedUntil);
+    }
+  }
+}

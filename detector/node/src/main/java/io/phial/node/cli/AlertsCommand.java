@@ -1,0 +1,43 @@
+package io.phial.node.cli;
+
+import io.phial.core.DurationText;
+import io.phial.core.Nanos;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Lists the open alerts. */
+@Command(name = "alerts", description = "List what is wrong now, newest first.")
+final class AlertsCommand implements Callable<Integer> {
+  @Mixin private ApiOptions api;
+  @Mixin private OutputOptions output = new OutputOptions();
+
+  AlertsCommand(Map<String, String> environment) {
+    api = new ApiOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    Fields answer = api.call("GET", "/v1/alerts");
+    output.print(answer, terminal -> table(answer, terminal));
+    return Main.OK;
+  }
+
+  private static String table(Fields answer, Terminal terminal) {
+    TextTable table = new TextTable("SUBJECT", "KIND", "AGE", "STATUS", "REASON").optional("KIND");
+    for (Fields alert : answer.objects("alerts")) {
+      long ageMillis = System.currentTimeMillis() - alert.time("openedAt").toEpochMilli();
+      String lastLine = alert.text("details").strip().lines().reduce("", (a, b) -> b);
+      table.row(
+          alert.text("subject").isEmpty() ? "*" : alert.text("subject"),
+          alert.text("kind"),
+          DurationText.rounded(Math.max(0, ageMillis) * Nanos.MILLI),
+          alert.has("mutedUntil") ? "muted" : alert.has("closesAt") ? "recovering" : "open",
+          alert.text("reason") + (lastLine.isEmpty() ? "" : " (" + lastLine + ")"));
+    }
+    return (answer.list("alerts").isEmpty() ? "No alert is open.\n" : table.render(terminal))
+        + (answer.is("partial") ? "The list may be out of date.\n" : "");
+  }
+}

@@ -1,0 +1,289 @@
+package io.phial.node;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.metric;
+import static io.phial.node.NodeFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
+import io.phial.node.cli.Main;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(300)
+class AlertsTest {
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private final List<PhialNode> running = new ArrayList<>();
+  private final Map<String, String> settings = new HashMap<>(Map.of("alerts.close-after", "1s"));
+  @TempDir private Path directory;
+  private String token = "";
+
+  @AfterEach
+  void stop() throws Exception {
+    while (!running.isEmpty()) {
+      await(running.remove(0).stop());
+    }
+  }
+
+  private PhialNode start(String id) throws Exception {
+    settings.put("node.data-dir", directory.resolve(id).toString());
+    PhialNode node = new PhialNode(NodeFixture.config(id, settings), "test");
+    running.add(node);
+    await(node.start());
+    until("ready", () -> NodeFixture.get(node, "/readyz").statusCode() == 200);
+    return node;
+  }
+
+  /** Repeats the request while the node asks for that. */
+  private HttpResponse<String> call(PhialNode node, String method, String path, String body)
+      throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create("http://" + node.info().http() + path))
+            .method(method, HttpRequest.BodyPublishers.ofString(body));
+    if (!token.isEmpty()) {
+      request.header("authorization", "Bearer " + token);
+    }
+    List<HttpResponse<String>> answers = new ArrayList<>();
+    until(
+        path,
+        () -> {
+          answers.add(0, HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString()));
+          return answers.get(0).statusCode() != 503;
+        });
+    return answers.get(0);
+  }
+
+  private void beat(PhialNode node, String id, String query, String body) throws Exception {
+    var answer = call(node, "PUT", "/v1/clients/" + id + "/beat?" + query, body);
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+  }
+
+  private void crash(PhialNode node, String id) throws Exception {
+    beat(node, id, "interval=59s&zone=z1", "last words");
+    report(node, id, "broken");
+  }
+
+  private void report(PhialNode node, String id, String reason) throws Exception {
+    var answer = call(node, "DELETE", "/v1/clients/" + id + "/beat?failure=" + reason, "");
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+  }
+
+  private String forget(PhialNode node, String id) throws Exception {
+    return call(node, "DELETE", "/v1/expectations/" + id, "").body();
+  }
+
+  /** Returns the alerts by key, or only "partial". A slow machine may cause problems of its own. */
+  private Map<String, JsonNode> alerts(PhialNode node) throws Exception {
+    JsonNode answer = new ObjectMapper().readTree(call(node, "GET", "/v1/alerts", "").body());
+    Map<String, JsonNode> alerts = new TreeMap<>();
+    answer.at("/alerts").forEach(alert -> alerts.put(alert.at("/key").asText(), alert));
+    alerts.keySet().removeIf(key -> key.startsWith("problem:"));
+    return answer.at("/partial").asBoolean() ? Map.of("partial", answer) : alerts;
+  }
+
+  private Map<String, JsonNode> untilOpen(PhialNode node, String... keys) throws Exception {
+    List<Map<String, JsonNode>> last = new ArrayList<>(List.of(Map.of()));
+    try {
+      until(
+          "alerts",
+          () -> {
+            last.set(0, alerts(node));
+            return last.get(0).keySet().equals(Set.of(keys));
+          });
+    } catch (AssertionError e) {
+      assertThat(last.get(0)).containsOnlyKeys(keys);
+    }
+    return last.get(0);
+  }
+
+  private void untilUnlisted(PhialNode node, String id) throws Exception {
+    until(id, () -> call(node, "GET", "/v1/clients/" + id, "").statusCode() == 404);
+  }
+
+  @Test
+  void shouldCloseOnRecoveryGoodbyeAndForgetting() throws Exception {
+    PhialNode node = start("n1");
+    for (String id : List.of("a", "b", "c")) {
+      crash(node, id);
+    }
+    untilOpen(node, "client:a", "client:b", "client:c");
+    until("the explanation", () -> alerts(node).toString().contains("last words"));
+    assertThat(alerts(node).get("client:a").toString()).contains("broken", "last words", "z1");
+    assertThat(metric(node, "phial_alerts_open{kind=\"CLIENT\"}")).isEqualTo(3);
+
+    beat(node, "a", "interval=59s", "");
+    call(node, "DELETE", "/v1/clients/b/beat", "");
+    forget(node, "c");
+    untilOpen(node);
+  }
+
+  @Test
+  void shouldNotMissAFailedRunThatASuccessFollowsAtOnce() throws Exception {
+    settings.put("alerts.close-after", "1h");
+    PhialNode node = start("n1");
+    beat(node, "backup", "interval=1h&grace=1h", "disk full");
+    report(node, "backup", "broken");
+    beat(node, "backup", "interval=1h&grace=1h", "fine");
+    assertThat(untilOpen(node, "client:backup").toString()).contains("broken", "disk full");
+    until("the recovery", () -> alerts(node).get("client:backup").at("/closesAt").isNumber());
+  }
+
+  @Test
+  void shouldRaiseForAMemberOnlyIfItNeverCameUpOrKeepsRestarting() throws Exception {
+    settings.put("expect.ids", "web min=2");
+    PhialNode node = start("n1");
+    crash(node, "web/dead");
+    for (int run = 1; run <= 4; run++) {
+      beat(node, "web/loop", "interval=59s&incarnation=" + run, "");
+    }
+    try (Socket agent = new Socket(InetAddress.getLoopbackAddress(), node.info().tcp().port())) {
+      String line = "DOWN web/new interval=1s state=failed reason=404\n";
+      agent.getOutputStream().write(line.getBytes(StandardCharsets.UTF_8));
+      assertThat(untilOpen(node, "group:web", "client:web/loop", "client:web/new").toString())
+          .contains("1 of 2", "keeps restarting");
+    }
+    beat(node, "web/2", "interval=59s", "");
+    untilOpen(node, "client:web/loop", "client:web/new");
+  }
+
+  @Test
+  void shouldRaiseForAnExpectedClientThatStaysAwayAndForAProblem() throws Exception {
+    settings.putAll(Map.of("expect.ids", "db", "expect.within", "1s"));
+    Files.createDirectories(directory.resolve("n1"));
+    Files.writeString(directory.resolve("n1/alerts.snapshot"), "garbage");
+    PhialNode node = start("n1");
+    beat(node, "db", "interval=59s", "");
+    call(node, "DELETE", "/v1/clients/db/beat", "");
+    until("the reason", () -> alerts(node).toString().contains("is expected, but has left"));
+    while (metric(node, "phial_alerts_open{kind=\"PHIAL\"}") == 0) {
+      Thread.sleep(200);
+    }
+    assertThat(call(node, "GET", "/v1/alerts", "").body()).contains("alerts.snapshot is damaged");
+  }
+
+  @Test
+  void shouldShowEachTenantItsOwnDeathsWhileAnotherFloods() throws Exception {
+    TokenIssuer issuer = TokenIssuer.generate();
+    settings.put("auth.jwks", Files.writeString(directory.resolve("k"), issuer.jwks()).toString());
+    PhialNode node = start("n1");
+    long expiry = System.currentTimeMillis() + 3_600_000;
+    List<String> all = List.of("*");
+    token = issuer.issue(new Rights("all", all, all, all, false, expiry));
+    for (int i = 0; i < 400; i++) {
+      crash(node, "loud/" + i + "/x");
+      beat(node, "loud/flap", "interval=59s", "");
+      call(node, "DELETE", "/v1/clients/loud/flap/beat", "");
+    }
+    for (int i = 0; i < 3; i++) {
+      crash(node, "quiet/" + i);
+    }
+    until(
+        "all deaths",
+        () -> alerts(node).values().stream().mapToInt(a -> a.at("/count").asInt()).sum() == 403);
+    assertThat(alerts(node)).hasSizeLessThan(60).containsKey("many:loud/");
+
+    List<String> quiet = List.of("quiet/");
+    token = issuer.issue(new Rights("q", quiet, quiet, quiet, false, expiry));
+    untilOpen(node, "client:quiet/0", "client:quiet/1", "client:quiet/2");
+    assertThat(forget(node, "loud/")).contains("403");
+    List<String> one = List.of("loud/399/");
+    token = issuer.issue(new Rights("o", one, one, one, false, expiry));
+    JsonNode part = untilOpen(node, "many:loud/").get("many:loud/");
+    assertThat(part.at("/reason").asText() + part.at("/examples"))
+        .isEqualTo("1 client has failed[\"loud/399/x\"]");
+  }
+
+  @Test
+  void shouldKeepTheAlertOfAnUnlistedClientWhenAllNodesRestart() throws Exception {
+    settings.put("clients.dead-retention", "8s");
+    settings.put("node.data-dir", directory.resolve("n1").toString());
+    var second = Map.of("node.data-dir", directory.resolve("n2").toString());
+    running.addAll(NodeFixture.two(settings, second));
+    crash(running.get(0), "gone");
+    crash(running.get(0), "back");
+    var before = untilOpen(running.get(1), "client:gone", "client:back").get("client:gone");
+    untilUnlisted(running.get(0), "gone");
+    stop();
+    // The copy of a node that did not evaluate is enough.
+    Files.delete(directory.resolve("n1/alerts.snapshot"));
+
+    running.addAll(NodeFixture.two(settings, second));
+    beat(running.get(0), "back", "interval=59s", "");
+    for (PhialNode node : running) {
+      assertThat(untilOpen(node, "client:gone").get("client:gone")).isEqualTo(before);
+    }
+    assertThat(forget(running.get(1), "gone")).contains("\"alerted\":true");
+    untilOpen(running.get(1));
+  }
+
+  @Test
+  void shouldContinueWhenTheEvaluatingNodeIsKilled() throws Exception {
+    int port = NodeFixture.freePorts(6);
+    settings.put("clients.dead-retention", "8s");
+    settings.put("cluster.view", "hazelcast");
+    settings.put("cluster.name", "t" + UUID.randomUUID());
+    settings.put("join", "127.0.0.1:" + (port + 2));
+    List<String> command = new ArrayList<>();
+    command.addAll(
+        List.of("env", "PHIAL_GOSSIP_KEYS=7:AAECAwQFBgcICQoLDA0ODw==," + NodeFixture.CLUSTER));
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp"));
+    command.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName(), "node"));
+    command.addAll(List.of("--id=n1", "--tcp-port=0", "--udp-port=0", "--http-port=0"));
+    command.addAll(List.of("--gossip-port=" + port, "--hazelcast-port=" + (port + 1)));
+    settings.forEach((name, value) -> command.add("--" + name.replace('.', '-') + "=" + value));
+    for (int i = 1; i <= 2; i++) {
+      settings.put("gossip.port", Integer.toString(port + 2 * i));
+      settings.put("hazelcast.port", Integer.toString(port + 2 * i + 1));
+      start("n" + (i + 1));
+    }
+    PhialNode next = running.get(0);
+    PhialNode last = running.get(1);
+    JsonNode before;
+    try (Program first = Program.start(command)) {
+      while (!first.output().contains("this node evaluates the alerts")) {
+        assertThat(first.output()).doesNotContain("phial: ");
+        Thread.sleep(200);
+      }
+      until("n2 to follow", () -> metric(next, "phial_alerts_evaluating") == 0);
+      untilOpen(last);
+      crash(last, "gone");
+      crash(last, "back");
+      before = untilOpen(last, "client:gone", "client:back").get("client:gone");
+      untilUnlisted(last, "gone");
+    }
+
+    until("n2 to evaluate", () -> metric(next, "phial_alerts_evaluating") == 1);
+    until("a whole answer", () -> !alerts(last).containsKey("partial"));
+    beat(last, "back", "interval=59s", "");
+    crash(last, "new");
+    var after = untilOpen(last, "client:gone", "client:new", "node:n1");
+    assertThat(after.get("client:gone")).isEqualTo(before);
+    forget(last, "n1");
+    untilOpen(last, "client:gone", "client:new");
+    assertThat(metric(last, "phial_alerts_evaluating")).isZero();
+  }
+}
