@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -264,13 +263,12 @@ public final class EventJournal {
     listeners.forEach(Runnable::run);
   }
 
-  /** Returns the oldest events about clients that these nodes decided and the log still lacks. */
-  synchronized List<VerdictEvent> awaitedFrom(Set<String> judges, int max) {
+  /** Returns the events about clients that these nodes decided and the log lacks, oldest first. */
+  synchronized List<VerdictEvent> awaitedFrom(Predicate<String> isJudge) {
     return awaited.entrySet().stream()
-        .filter(entry -> judges.contains(entry.getKey().judge()))
+        .filter(entry -> isJudge.test(entry.getKey().judge()))
         .flatMap(entry -> Stream.ofNullable(entry.getValue().event))
         .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT)
-        .limit(max)
         .toList();
   }
 

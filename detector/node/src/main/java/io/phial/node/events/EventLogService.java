@@ -9,7 +9,6 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.SecretUrl;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.sockets.HttpReceiver;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.ClusterStore;
 import io.phial.node.view.SlotOwners;
@@ -17,19 +16,16 @@ import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
-import java.util.zip.CRC32;
 
 /**
  * Runs the event log on this node. Local verdicts go to the journal, the other nodes and the shared
@@ -161,14 +157,13 @@ public final class EventLogService {
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     List<Webhook> hooks = new ArrayList<>();
     for (SecretUrl url : settings.urls()) {
-      var receiver = new HttpReceiver(vertx, url, settings.timeout());
-      var marks = new StoreMarks(store, url.url().uri() + url.authorization());
       hooks.add(
           new Webhook(
-              receiver,
+              vertx,
+              url,
               settings,
               journal,
-              marks,
+              store,
               after -> deadClients(status, after),
               random,
               meters));
@@ -360,25 +355,6 @@ public final class EventLogService {
     @Override
     public boolean isFit() {
       return !gossip.sharing().impaired();
-    }
-  }
-
-  /** Keeps a webhook's delivery position in the shared store. */
-  private record StoreMarks(ClusterStore store, String url) implements Webhook.Marks {
-    private String name() {
-      CRC32 check = new CRC32();
-      check.update(url.getBytes(StandardCharsets.UTF_8));
-      return "webhook-" + Long.toHexString(check.getValue()) + "-" + url.length();
-    }
-
-    @Override
-    public Future<Optional<byte[]>> read() {
-      return store.readMark(name());
-    }
-
-    @Override
-    public Future<Void> write(byte[] mark) {
-      return store.writeMark(name(), System.currentTimeMillis(), mark);
     }
   }
 }

@@ -7,7 +7,6 @@ import io.phial.node.store.SharedLog;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class EventOutbox {
   private static final Logger LOG = LoggerFactory.getLogger(EventOutbox.class);
   private static final int BATCH_MAX = 256;
-  private static final int SENT_MAX = 4_096;
+  private static final int RESENT_MAX = 4_096;
   private static final long STALL_NANOS = 3_000_000_000L;
   private static final long HOLD_NANOS = 2_000_000_000L;
   private static final long PAUSE_NANOS_MIN = 250_000_000L;
@@ -44,7 +43,6 @@ final class EventOutbox {
   private final SharedLog log;
   private final Host host;
   private final ArrayDeque<VerdictEvent> waiting = new ArrayDeque<>();
-  private final ArrayDeque<VerdictEvent> sent = new ArrayDeque<>();
   private final Counter dropped;
   private final Counter fenced;
   private final Counter appended;
@@ -58,7 +56,6 @@ final class EventOutbox {
   private long pauseNanos;
   private boolean started;
   private boolean stalled;
-  private @Nullable Set<Long> held;
 
   /** Callbacks to the node. No method may block. */
   interface Host {
@@ -126,39 +123,31 @@ final class EventOutbox {
     fenced.increment(waiting.size());
     waiting.clear();
     underWayFenced = !underWay.isEmpty();
-    // Events logged on the smaller side of a partition are stale too.
-    sent.clear();
     life++;
     number = 0;
   }
 
   /**
-   * Resends events after a log reset (all copies were lost, or a partition healed). The log holds
-   * only the given numbers, so the other retained events are appended again. Readers skip
-   * duplicates. Only client events are resent, because past node verdicts are of no use.
+   * Appends events again after a log reset (all copies were lost, or a partition healed). Readers
+   * skip duplicates. Events from before this node was declared dead are stale and stay lost.
+   *
+   * @param lost events of any node that the log lacks, the oldest first
    */
-  synchronized void resend(Set<Long> numbers) {
-    held = numbers;
-    if (underWay.isEmpty()) {
-      requeueLost();
-    }
+  synchronized void resend(List<VerdictEvent> lost) {
+    Set<VerdictEvent> queued = Set.copyOf(waiting);
+    List<VerdictEvent> own =
+        lost.stream().filter(event -> isOfThisLife(event) && !queued.contains(event)).toList();
+    putBack(own.subList(Math.max(0, own.size() - RESENT_MAX), own.size()));
   }
 
-  private void requeueLost() {
-    Set<Long> numbers = held;
-    if (numbers == null) {
-      return;
-    }
-    held = null;
-    Iterator<VerdictEvent> newestFirst = sent.descendingIterator();
-    while (newestFirst.hasNext()) {
-      VerdictEvent event = newestFirst.next();
-      if (!numbers.contains(numberOf(event))) {
-        newestFirst.remove();
-        if (event.kind() == VerdictEvent.Kind.CLIENT) {
-          waiting.addFirst(event);
-        }
-      }
+  private boolean isOfThisLife(VerdictEvent event) {
+    EventOrigin origin = event.origin();
+    return origin != null && isOwn(origin) && origin.life() == life && !origin.isSight();
+  }
+
+  private void putBack(List<VerdictEvent> events) {
+    for (int i = events.size() - 1; i >= 0; i--) {
+      waiting.addFirst(events.get(i));
     }
   }
 
@@ -228,34 +217,14 @@ final class EventOutbox {
         LOG.info("appending events again, {} queued", waiting.size());
       }
       appended.increment(batch.size());
-      keep(batch);
       pauseNanos = 0;
     } else {
       if (pauseNanos == 0) {
         LOG.warn("cannot append events, {} queued: {}", size(), failure.toString());
       }
-      for (int i = batch.size() - 1; i >= 0; i--) {
-        waiting.addFirst(batch.get(i));
-      }
+      putBack(batch);
       pauseNanos = Math.min(PAUSE_NANOS_MAX, Math.max(PAUSE_NANOS_MIN, 2 * pauseNanos));
       notBeforeNanos = flushedNanos + pauseNanos;
     }
-    requeueLost();
-  }
-
-  /** Retains sent events in case the log is reset. */
-  private void keep(List<VerdictEvent> batch) {
-    if (log.isLasting()) {
-      return;
-    }
-    sent.addAll(batch);
-    while (sent.size() > SENT_MAX) {
-      sent.remove();
-    }
-  }
-
-  private static long numberOf(VerdictEvent event) {
-    EventOrigin origin = event.origin();
-    return origin == null ? 0 : origin.number();
   }
 }

@@ -61,7 +61,6 @@ final class LogFollower {
   private boolean busy;
   private boolean again;
   private boolean restarted;
-  private final Set<Long> ownHeld = new HashSet<>();
 
   /** Entries overwritten unread and not yet matched to a gap in a node's sequence numbers. */
   private long overrun;
@@ -193,12 +192,11 @@ final class LogFollower {
   }
 
   private void caughtUp() {
-    journal.caughtUp(System.nanoTime());
     if (restarted) {
       restarted = false;
-      outbox.resend(Set.copyOf(ownHeld));
-      ownHeld.clear();
+      outbox.resend(journal.awaitedFrom(anyJudge -> true));
     }
+    journal.caughtUp(System.nanoTime());
   }
 
   private void restart() {
@@ -207,7 +205,6 @@ final class LogFollower {
     next = 0;
     last = null;
     restarted = true;
-    ownHeld.clear();
     journal.logBeganAnew();
   }
 
@@ -229,9 +226,6 @@ final class LogFollower {
       remember(event);
     }
     if (outbox.isOwn(origin)) {
-      if (restarted && origin.life() == outbox.life()) {
-        ownHeld.add(origin.number());
-      }
       journal.place(position, event);
       return;
     }
@@ -267,7 +261,8 @@ final class LogFollower {
     Set<String> judges = Set.copyOf(deadJudges);
     deadJudges.clear();
     List<byte[]> entries =
-        journal.awaitedFrom(judges, SharedLog.PAGE_MAX).stream()
+        journal.awaitedFrom(judges::contains).stream()
+            .limit(SharedLog.PAGE_MAX)
             .map(event -> EventLine.encode(event).getBytes(StandardCharsets.UTF_8))
             .toList();
     if (!entries.isEmpty()) {

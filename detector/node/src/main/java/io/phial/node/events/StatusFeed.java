@@ -10,20 +10,18 @@ public interface StatusFeed {
    *
    * @param id the client
    * @param verdict UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT
-   * @param atEpochMillis time of the verdict; 0 if unknown
    * @param phi suspicion
    * @param reason one sentence
    */
-  record Status(String id, String verdict, long atEpochMillis, double phi, String reason) {}
+  record Status(String id, String verdict, double phi, String reason) {}
 
   /**
-   * Changes in order.
+   * Changes in order, without those that were lost or came late.
    *
-   * @param missed changes overwritten before they were read
    * @param changes what was read; may be empty though there is more to read
    * @param next the position of the next read; unchanged if there is nothing new
    */
-  record Changes(long missed, List<Status> changes, long next) {}
+  record Changes(List<Status> changes, long next) {}
 
   /**
    * Current statuses from the nodes that responded.

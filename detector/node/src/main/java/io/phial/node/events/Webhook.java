@@ -3,18 +3,21 @@ package io.phial.node.events;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.SecretUrl;
 import io.phial.node.sockets.HttpReceiver;
+import io.phial.node.store.SharedLog;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +43,8 @@ public final class Webhook {
   private final byte[] secret;
   private final NodeConfig.Webhooks settings;
   private final EventJournal journal;
-  private final Marks marks;
+  private final SharedLog store;
+  private final String markName;
   private final Function<String, Future<List<VerdictEvent>>> deadClients;
   private final RandomGenerator random;
   private final Counter delivered;
@@ -73,38 +77,39 @@ public final class Webhook {
 
   private long listNanos;
 
-  /** Stores the position of the last delivery. */
-  public interface Marks {
-    /** Reads the saved delivery position, if any. */
-    Future<Optional<byte[]>> read();
-
-    /** Writes the mark. */
-    Future<Void> write(byte[] mark);
-  }
-
   /**
    * Creates the webhook for one receiver. It is idle until this node becomes the sender.
    *
    * @param deadClients lists a batch of the DEAD clients after an id; fails if it may lack some
    */
   public Webhook(
-      HttpReceiver receiver,
+      Vertx vertx,
+      SecretUrl url,
       NodeConfig.Webhooks settings,
       EventJournal journal,
-      Marks marks,
+      SharedLog store,
       Function<String, Future<List<VerdictEvent>>> deadClients,
       RandomGenerator random,
       MeterRegistry meters) {
-    this.receiver = receiver;
+    this.receiver = new HttpReceiver(vertx, url, settings.timeout());
     this.secret = settings.secret().bytes();
     this.settings = settings;
     this.journal = journal;
-    this.marks = marks;
+    this.store = store;
+    this.markName = markName(url);
     this.deadClients = deadClients;
     this.random = random;
     this.delivered = Counter.builder("phial.webhooks.events.delivered").register(meters);
     this.failed = Counter.builder("phial.webhooks.requests.failed").register(meters);
     this.missed = Counter.builder("phial.webhooks.events.missed").register(meters);
+  }
+
+  /** Names the mark that holds a receiver's position. */
+  static String markName(SecretUrl url) {
+    String text = url.url().uri() + url.authorization();
+    CRC32 check = new CRC32();
+    check.update(text.getBytes(StandardCharsets.UTF_8));
+    return "webhook-" + Long.toHexString(check.getValue()) + "-" + text.length();
   }
 
   /**
@@ -131,8 +136,8 @@ public final class Webhook {
     stage = Stage.LOOKING;
     turn++;
     int asked = turn;
-    marks
-        .read()
+    store
+        .readMark(markName)
         .onComplete(
             read -> {
               if (turn != asked) {
@@ -276,8 +281,8 @@ public final class Webhook {
   }
 
   private void mark(String id) {
-    marks
-        .write(id.getBytes(StandardCharsets.US_ASCII))
+    store
+        .writeMark(markName, System.currentTimeMillis(), id.getBytes(StandardCharsets.US_ASCII))
         .onFailure(
             cause ->
                 LOG.debug(

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * #discover}, {@link #confirmId} and {@link #join} in that order. Thread-safe.
  */
 public final class GossipService implements MembershipSource {
+  private static final long LOOKUP_MILLIS = 2_000;
   private static final long JOIN_CHECK_MILLIS = 5_000;
 
   private final Vertx vertx;
@@ -66,11 +67,29 @@ public final class GossipService implements MembershipSource {
 
   /** Looks for other nodes at the configured addresses and at those of the previous run. */
   public Future<Void> discover(List<Endpoint> remembered) {
-    SeedAddresses seeds =
-        new SeedAddresses(vertx, seedNames, isEmbedded() ? List.of() : remembered);
-    Future<Void> found = opened().discover(seeds.known(), seeds.hasNames());
-    seeds.follow(opened()::seeds);
+    List<Endpoint> known = isEmbedded() ? List.of() : remembered;
+    Future<Void> found = opened().discover(union(seedNames.numeric(), known), seedNames.hasNames());
+    if (seedNames.hasNames()) {
+      lookUp(known);
+    }
     return found;
+  }
+
+  // Blocks a worker thread, never an event loop. The next lookup is scheduled when this one ends.
+  private void lookUp(List<Endpoint> remembered) {
+    vertx
+        .executeBlocking(seedNames::resolve, false)
+        .onComplete(
+            done -> {
+              if (done.result() != null) {
+                opened().seeds(union(done.result(), remembered));
+              }
+              vertx.setTimer(LOOKUP_MILLIS, timer -> lookUp(remembered));
+            });
+  }
+
+  private static List<Endpoint> union(List<Endpoint> first, List<Endpoint> second) {
+    return Stream.concat(first.stream(), second.stream()).distinct().toList();
   }
 
   /** Fails if another live node has this node's id. */

@@ -34,24 +34,15 @@ public final class ClusterStatusFeed implements StatusFeed {
   @Override
   public Changes read(long from, int max) {
     EventJournal.Page page = journal.read(from, max);
-    long missed = page.missed();
     List<Status> changes = new ArrayList<>(page.items().size());
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
-      if (event == null) {
-        missed += item.missed();
-      } else if (event.kind() == VerdictEvent.Kind.CLIENT) {
-        if (item.late()) {
-          // A newer event about this client may already have been delivered.
-          missed++;
-        } else {
-          changes.add(
-              new Status(
-                  event.id(), event.to(), event.atEpochMillis(), event.phi(), event.reason()));
-        }
+      // A late event may be older than one about the same client that was delivered.
+      if (event != null && event.kind() == VerdictEvent.Kind.CLIENT && !item.late()) {
+        changes.add(new Status(event.id(), event.to(), event.phi(), event.reason()));
       }
     }
-    return new Changes(missed, changes, page.next());
+    return new Changes(changes, page.next());
   }
 
   @Override
@@ -84,6 +75,6 @@ public final class ClusterStatusFeed implements StatusFeed {
   }
 
   private static Status status(ClientRow row) {
-    return new Status(row.id(), row.verdict(), 0, row.phi(), row.reason());
+    return new Status(row.id(), row.verdict(), row.phi(), row.reason());
   }
 }

@@ -1,14 +1,17 @@
 package io.phial.node.store;
 
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The threads of the store and the bus. They keep Hazelcast's completions off default executors and
@@ -61,6 +64,16 @@ record ClusterThreads(
             factory(name));
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  /** Queues a task that may be skipped, because it is repeated or no longer needed. */
+  static void offer(Executor executor, Runnable task) {
+    try {
+      executor.execute(task);
+    } catch (RejectedExecutionException e) {
+      LoggerFactory.getLogger(ClusterThreads.class)
+          .debug("task rejected: the store has stopped or its queue is full");
+    }
   }
 
   private static ThreadFactory factory(String name) {

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -73,7 +72,6 @@ public final class HazelcastCluster implements ClusterStore {
   private final RecordQueue queue = new RecordQueue(QUEUED_RECORDS_MAX);
   private final DeadRecordQuota retired;
   private final RecordWriter writer;
-  private final RecordReader reader;
   private final NodeBus bus;
   private final ViewChangeNotifier hints;
   private final HazelcastInvoker operations;
@@ -112,7 +110,6 @@ public final class HazelcastCluster implements ClusterStore {
     this.hints = new ViewChangeNotifier(handlers);
     this.retired = new DeadRecordQuota(RETIRED_MAX, options.deadRetention(), meters);
     this.writer = new RecordWriter(queue, options, seal, meters, this::clients, threads);
-    this.reader = new RecordReader(queue, options, meters, threads);
     this.bus = new ClusterBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
     this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
     this.probe =
@@ -261,8 +258,14 @@ public final class HazelcastCluster implements ClusterStore {
   @Override
   public Future<List<ClientRecord>> readRecords(BitSet slots) {
     RecordFilter filter = new RecordFilter(slots);
+    long endNanos = System.nanoTime() + options.operationTimeout().toNanos();
     return operations.run(
-        "read records", joined -> reader.read(joined.scan(), filter), records -> records);
+        "read records",
+        threads.scan(),
+        joined ->
+            CompletableFuture.completedFuture(
+                meters.recordScan.record(() -> joined.scan().run(filter, queue, endNanos))),
+        records -> records);
   }
 
   @Override
@@ -300,7 +303,7 @@ public final class HazelcastCluster implements ClusterStore {
 
   @Override
   public void memberDead(String nodeId, long last) {
-    execute(threads.control(), () -> evict(nodeId, last));
+    ClusterThreads.offer(threads.control(), () -> evict(nodeId, last));
   }
 
   private void evict(String nodeId, long last) {
@@ -317,16 +320,8 @@ public final class HazelcastCluster implements ClusterStore {
   }
 
   private void later(Runnable task, long millis) {
-    Runnable started = () -> execute(threads.control(), task);
+    Runnable started = () -> ClusterThreads.offer(threads.control(), task);
     var unused = threads.timer().schedule(started, millis, TimeUnit.MILLISECONDS);
-  }
-
-  private static void execute(ExecutorService executor, Runnable task) {
-    try {
-      executor.execute(task);
-    } catch (RejectedExecutionException e) {
-      LOG.debug("task rejected: the store has stopped or its queue is full");
-    }
   }
 
   @Override
@@ -372,22 +367,20 @@ public final class HazelcastCluster implements ClusterStore {
   }
 
   private void reopenLater() {
-    execute(
-        threads.life(),
-        () -> {
-          if (state == State.AWAY && link == null) {
-            try {
-              reopen(null);
-            } catch (RuntimeException e) {
-              LOG.debug("rejoin failed; a retry is scheduled", e);
-            }
-          }
-        });
+    var unused =
+        inLife(
+            "rejoin",
+            options.startTimeout(),
+            () -> {
+              if (state == State.AWAY && link == null) {
+                reopen(null);
+              }
+            });
   }
 
   private void onLost(HazelcastSession lost) {
     if (lost == link) {
-      execute(threads.control(), () -> renewed("hazelcast ended"));
+      ClusterThreads.offer(threads.control(), () -> renewed("hazelcast ended"));
     }
   }
 

@@ -63,15 +63,14 @@ final class HazelcastLog {
     long end = ring.tailSequence() + 1;
     long first = Math.max(head, Math.min(from, end));
     if (first >= end) {
-      return CompletableFuture.completedFuture(new LogPage(end, List.of(), head, end));
+      return CompletableFuture.completedFuture(new LogPage(end, List.of(), end));
     }
     // A reply takes 8 bytes per requested entry, even for entries that do not exist.
     int count = (int) Math.min(max, end - first);
-    return ring.readManyAsync(first, 1, count, null)
-        .thenApply(read -> page(read, first, head, end));
+    return ring.readManyAsync(first, 1, count, null).thenApply(read -> page(read, first, end));
   }
 
-  private LogPage page(ReadResultSet<byte[]> read, long first, long head, long end) {
+  private LogPage page(ReadResultSet<byte[]> read, long first, long end) {
     List<byte[]> entries = new ArrayList<>(read.size());
     // An entry that cannot be decrypted becomes an empty one, which preserves positions.
     read.forEach(
@@ -79,8 +78,7 @@ final class HazelcastLog {
             entries.add(seal.open(HazelcastSettings.EVENTS_RING, "", packed).orElse(new byte[0])));
     // The oldest entries may have been overwritten since the head was read.
     long begun = read.size() > 0 ? read.getSequence(0) : first;
-    return new LogPage(
-        begun, entries, begun > first ? begun : head, Math.max(end, begun + read.size()));
+    return new LogPage(begun, entries, Math.max(end, begun + read.size()));
   }
 
   CompletionStage<Optional<byte[]>> mark(String name) {

@@ -4,6 +4,7 @@ import com.hazelcast.cluster.Address;
 import com.hazelcast.spi.discovery.DiscoveryNode;
 import com.hazelcast.spi.discovery.SimpleDiscoveryNode;
 import com.hazelcast.spi.discovery.integration.DiscoveryService;
+import io.phial.core.wire.Endpoint;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class HazelcastSeedResolver implements DiscoveryService {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastSeedResolver.class);
 
-  private final List<String> members;
+  private final List<Endpoint> members;
   private final Predicate<InetSocketAddress> isPeer;
 
   /**
@@ -34,19 +35,18 @@ final class HazelcastSeedResolver implements DiscoveryService {
    * @param isPeer selects the addresses that Hazelcast may use
    */
   HazelcastSeedResolver(List<String> members, Predicate<InetSocketAddress> isPeer) {
-    this.members = List.copyOf(members);
+    this.members = members.stream().map(Endpoint::parse).toList();
     this.isPeer = isPeer;
   }
 
   /** Returns the distinct addresses in configuration order, sorted within each name. */
   List<InetSocketAddress> addresses() {
     List<InetSocketAddress> found = new ArrayList<>();
-    for (String member : members) {
-      int port = Integer.parseInt(member.substring(member.lastIndexOf(':') + 1));
+    for (Endpoint member : members) {
       try {
-        Arrays.stream(InetAddress.getAllByName(host(member)))
+        Arrays.stream(InetAddress.getAllByName(member.host()))
             .sorted(Comparator.comparing(InetAddress::getAddress, Arrays::compareUnsigned))
-            .map(address -> new InetSocketAddress(address, port))
+            .map(address -> new InetSocketAddress(address, member.port()))
             .filter(address -> !found.contains(address))
             .forEach(found::add);
       } catch (UnknownHostException e) {
@@ -58,12 +58,7 @@ final class HazelcastSeedResolver implements DiscoveryService {
 
   /** Whether any member is a DNS name, whose addresses may change. */
   boolean holdsNames() {
-    return members.stream().map(HazelcastSeedResolver::host).anyMatch(host -> !isLiteral(host));
-  }
-
-  private static String host(String member) {
-    String host = member.substring(0, member.lastIndexOf(':'));
-    return host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
+    return members.stream().map(Endpoint::host).anyMatch(host -> !isLiteral(host));
   }
 
   private static boolean isLiteral(String host) {

@@ -33,7 +33,7 @@ final class InMemoryLog {
     for (long at = first; at < end && entries.size() < max; at++) {
       entries.add(ring[index(at)]);
     }
-    return new LogPage(first, entries, head, end);
+    return new LogPage(first, entries, end);
   }
 
   Optional<byte[]> mark(String name) {

@@ -7,10 +7,9 @@ import java.util.List;
  *
  * @param first position of the first entry here; where the page would begin when it is empty
  * @param entries the entries; do not modify the arrays
- * @param head position of the oldest entry held
  * @param end position that the next appended entry will have
  */
-public record LogPage(long first, List<byte[]> entries, long head, long end) {
+public record LogPage(long first, List<byte[]> entries, long end) {
   /** Returns the position of the next read. */
   public long next() {
     return first + entries.size();

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Scans the client records in parallel parts, filtering on the members that store them. After a
@@ -43,34 +43,46 @@ final class RecordScan {
   }
 
   /**
-   * The matching records by id.
+   * Returns the matching records with this node's unwritten changes. Applies those pending both
+   * before and after the scan, because the scan may miss a change written in between.
    *
-   * @param abandoned checked before each part; true if the result is no longer needed
+   * @param endNanos when the caller stops waiting; no part starts after that
    */
-  Map<String, ClientRecord> run(RecordFilter filter, BooleanSupplier abandoned) {
+  List<ClientRecord> run(RecordFilter filter, RecordQueue queue, long endNanos) {
+    Map<String, RecordChange> changes = queue.pending();
+    Map<String, ClientRecord> found = scan(filter, endNanos);
+    changes.putAll(queue.pending());
+    changes.forEach(
+        (id, change) ->
+            found.compute(
+                id, (same, stored) -> change.record().filter(filter::matches).orElse(null)));
+    return new ArrayList<>(found.values());
+  }
+
+  private Set<Map.Entry<String, byte[]>> query(
+      Set<String> share, RecordFilter filter, long endNanos) {
+    if (System.nanoTime() - endNanos >= 0) {
+      throw new CompletionException(new TimeoutException());
+    }
+    return share.isEmpty()
+        ? Set.of()
+        : clients.entrySet(Predicates.multiPartitionPredicate(share, filter));
+  }
+
+  private Map<String, ClientRecord> scan(RecordFilter filter, long endNanos) {
     List<String> keys = partitionKeys();
     List<CompletableFuture<Set<Map.Entry<String, byte[]>>>> parts = new ArrayList<>();
     for (int part = 0; part < PARTS; part++) {
       Set<String> share =
           Set.copyOf(keys.subList(part * keys.size() / PARTS, (part + 1) * keys.size() / PARTS));
-      parts.add(
-          CompletableFuture.supplyAsync(
-              () ->
-                  share.isEmpty() || abandoned.getAsBoolean()
-                      ? Set.of()
-                      : clients.entrySet(Predicates.multiPartitionPredicate(share, filter)),
-              executor));
+      parts.add(CompletableFuture.supplyAsync(() -> query(share, filter, endNanos), executor));
     }
     Map<String, ClientRecord> found = new HashMap<>();
-    try {
-      for (CompletableFuture<Set<Map.Entry<String, byte[]>>> part : parts) {
-        for (Map.Entry<String, byte[]> entry : part.join()) {
-          seal.record(entry.getKey(), entry.getValue())
-              .ifPresent(record -> found.put(entry.getKey(), record));
-        }
+    for (CompletableFuture<Set<Map.Entry<String, byte[]>>> part : parts) {
+      for (Map.Entry<String, byte[]> entry : part.join()) {
+        seal.record(entry.getKey(), entry.getValue())
+            .ifPresent(record -> found.put(entry.getKey(), record));
       }
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
     return found;
   }

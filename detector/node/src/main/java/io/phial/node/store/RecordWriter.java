@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -105,45 +104,31 @@ final class RecordWriter {
 
   private CompletableFuture<Void> send(IMap<String, byte[]> map, Map<String, RecordChange> batch) {
     Map<String, byte[]> sets = new HashMap<>();
-    Map<String, byte[]> retired = new HashMap<>();
     List<CompletableFuture<?>> stages = new ArrayList<>();
     batch.forEach(
         (id, change) -> {
-          if (change.record().isEmpty()) {
-            stages.add(map.deleteAsync(id).toCompletableFuture());
-          } else {
-            pack(change.record().get(), change.isRetired() ? retired : sets);
+          ClientRecord record = change.record().orElse(null);
+          try {
+            if (record == null) {
+              stages.add(map.deleteAsync(id).toCompletableFuture());
+            } else if (change.isRetired()) {
+              long nanos =
+                  record.spec().retentionNanos(record.verdict(), options.deadRetention().toNanos());
+              stages.add(
+                  map.setAsync(id, seal.pack(record), nanos / 1_000_000, TimeUnit.MILLISECONDS)
+                      .toCompletableFuture());
+            } else {
+              sets.put(id, seal.pack(record));
+            }
+          } catch (IllegalArgumentException e) {
+            // A record that cannot be encoded is dropped, or it would block the others.
+            meters.recordsMalformed.increment();
           }
         });
-
-    retired.forEach(
-        (id, bytes) ->
-            stages.add(
-                map.setAsync(
-                        id,
-                        bytes,
-                        retentionMillis(Objects.requireNonNull(batch.get(id))),
-                        TimeUnit.MILLISECONDS)
-                    .toCompletableFuture()));
     if (!sets.isEmpty()) {
       stages.add(map.setAllAsync(sets).toCompletableFuture());
     }
     return CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
-  }
-
-  private long retentionMillis(RecordChange change) {
-    ClientRecord record = change.record().orElseThrow();
-    return record.spec().retentionNanos(record.verdict(), options.deadRetention().toNanos())
-        / 1_000_000;
-  }
-
-  /** Adds a record's bytes; one that cannot be encoded is dropped, or it would block the others. */
-  private void pack(ClientRecord record, Map<String, byte[]> sets) {
-    try {
-      sets.put(record.spec().id(), seal.pack(record));
-    } catch (IllegalArgumentException e) {
-      meters.recordsMalformed.increment();
-    }
   }
 
   private void written(int count, @Nullable Throwable failure) {

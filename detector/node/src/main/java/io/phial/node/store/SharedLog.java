@@ -35,14 +35,6 @@ public interface SharedLog {
   Future<Void> appendEvents(List<byte[]> entries);
 
   /**
-   * Whether the log is never reset while this node runs, so that entries need not be kept for
-   * resending.
-   */
-  default boolean isLasting() {
-    return false;
-  }
-
-  /**
    * Reads the available entries without waiting for new ones.
    *
    * @param from the first position; if it was overwritten, reading starts at the oldest entry

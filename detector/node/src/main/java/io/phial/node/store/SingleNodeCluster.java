@@ -143,11 +143,6 @@ public final class SingleNodeCluster implements ClusterStore {
   }
 
   @Override
-  public boolean isLasting() {
-    return true;
-  }
-
-  @Override
   public Future<LogPage> readEvents(long from, int max) {
     return operate("read events", () -> log.read(from, max));
   }

@@ -1,7 +1,6 @@
 package io.phial.node.store;
 
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -51,7 +50,7 @@ final class StoreProbe {
       return;
     }
     if (++probes % PROBES_PER_CHECK == 0) {
-      check(life);
+      ClusterThreads.offer(scan, () -> check(life));
     }
     operations
         .run(
@@ -72,14 +71,6 @@ final class StoreProbe {
   }
 
   private void check(HazelcastSession life) {
-    try {
-      scan.execute(() -> checkNow(life));
-    } catch (RejectedExecutionException e) {
-      LOG.debug("postponed the bus registration check", e);
-    }
-  }
-
-  private void checkNow(HazelcastSession life) {
     boolean registered;
     try {
       registered = life != joined.get() || life.isRegistered();

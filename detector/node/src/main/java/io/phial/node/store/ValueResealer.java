@@ -6,9 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,7 +32,6 @@ final class ValueResealer {
   private final ClusterThreads threads;
   private final long timeoutMillis;
   private final Supplier<@Nullable HazelcastSession> joined;
-  private final AtomicBoolean busy = new AtomicBoolean();
   private @Nullable HazelcastSession life;
   private @Nullable LogResealer log;
   private volatile @Nullable KeyRing ring;
@@ -76,16 +73,8 @@ final class ValueResealer {
     KeyRing now = seal.changing();
     HazelcastSession here = joined.get();
     turns++;
-    if (now == null || here == null || (isClean(now) && turns % TURNS_PER_PASS_MAX != 0)) {
-      return;
-    }
-    if (!busy.compareAndSet(false, true)) {
-      return;
-    }
-    try {
-      threads.renewal().execute(() -> pass(now, here));
-    } catch (RejectedExecutionException e) {
-      busy.set(false);
+    if (now != null && here != null && (!isClean(now) || turns % TURNS_PER_PASS_MAX == 0)) {
+      ClusterThreads.offer(threads.renewal(), () -> pass(now, here));
     }
   }
 
@@ -105,8 +94,6 @@ final class ValueResealer {
     } catch (RuntimeException e) {
       clean = 0;
       LOG.debug("re-encryption failed; retrying in the next pass", e);
-    } finally {
-      busy.set(false);
     }
   }
 

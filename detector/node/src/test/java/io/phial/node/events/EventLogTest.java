@@ -7,7 +7,6 @@ import io.phial.node.store.RecordingStore;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -267,7 +266,7 @@ class EventLogTest {
     n1.outbox.fence();
     store.log.subList(1, store.log.size()).clear();
     store.answer();
-    n1.outbox.resend(Set.of(1L));
+    n1.outbox.resend(n1.journal.awaitedFrom(any -> true));
     n1.say("fresh");
     flushFor(3_000);
     assertThat(n2.read()).containsExactly("old", "fresh");
@@ -290,12 +289,19 @@ class EventLogTest {
   }
 
   @Test
-  void shouldKeepNothingThatALastingLogHolds() {
-    store.lasting = true;
-    n1.say("a");
+  void shouldAppendAgainOnlyItsOwnEventsThatAreNotQueued() {
+    connected = true;
+    n1.say("lost");
+    n2.say("foreign");
     flush();
-    n1.outbox.resend(Set.of());
-    assertThat(n1.outbox.size()).isZero();
+    n1.say("queued");
+    EventOrigin unlogged = new EventOrigin("n1", 7, -1, 3, false);
+    n1.journal.tell(event(VerdictEvent.Kind.CLIENT, "repaired", "ALIVE").withOrigin(unlogged));
+    store.log.clear();
+    n1.outbox.resend(n1.journal.awaitedFrom(any -> true));
+    flush();
+    assertThat(store.log).hasSize(2);
+    assertThat(new Side("n3", 8).read()).containsExactly("lost", "queued");
   }
 
   /** After a merge, a node may append a new event before it notices that older ones are lost. */

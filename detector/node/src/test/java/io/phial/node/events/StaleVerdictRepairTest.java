@@ -94,6 +94,6 @@ class StaleVerdictRepairTest {
   }
 
   private static StatusFeed.Present present(String verdict) {
-    return new StatusFeed.Present(List.of(new StatusFeed.Status("a", verdict, 0, 0, "")), true);
+    return new StatusFeed.Present(List.of(new StatusFeed.Status("a", verdict, 0, "")), true);
   }
 }

@@ -9,7 +9,7 @@ import io.phial.node.api.ApiFixture;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.sockets.HttpReceiver;
+import io.phial.node.store.SingleNodeCluster;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -20,12 +20,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,7 +37,7 @@ class WebhookTest {
 
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final EventJournal journal = new EventJournal(8);
-  private final AtomicReference<byte[]> mark = new AtomicReference<>();
+  private SingleNodeCluster store;
   private final List<String> bodies = new CopyOnWriteArrayList<>();
   private final List<String> wrong = new CopyOnWriteArrayList<>();
   private final AtomicInteger failing = new AtomicInteger();
@@ -52,7 +50,7 @@ class WebhookTest {
   private NodeConfig.Webhooks settings;
   private Context loop;
   private Webhook first;
-  private Webhook second;
+  private volatile Webhook second;
   private volatile Webhook mine;
   private long appended;
 
@@ -86,12 +84,15 @@ class WebhookTest {
     int port = ApiFixture.await(server.listen(0, "127.0.0.1")).actualPort();
     settings = settings("http://127.0.0.1:" + port + "/hook");
     loop = vertx.getOrCreateContext();
+    store = new SingleNodeCluster("n1", vertx, 16, meters);
+    ApiFixture.await(store.start());
     first = hook();
     second = hook();
     mine = first;
     journal.caughtUp(0);
     // A receiver without a mark would first get a request without events.
-    mark.set(journal.idAtEnd(journal.end()).getBytes(StandardCharsets.US_ASCII));
+    byte[] start = journal.idAtEnd(journal.end()).getBytes(StandardCharsets.US_ASCII);
+    ApiFixture.await(store.writeMark(Webhook.markName(settings.urls().get(0)), 1, start));
     loop.runOnContext(v -> vertx.setPeriodic(5, id -> step()));
   }
 
@@ -113,27 +114,28 @@ class WebhookTest {
   }
 
   private Webhook hook() {
-    Webhook.Marks marks =
-        new Webhook.Marks() {
-          @Override
-          public Future<Optional<byte[]>> read() {
-            return Future.succeededFuture(Optional.ofNullable(mark.get()));
-          }
-
-          @Override
-          public Future<Void> write(byte[] written) {
-            mark.set(written);
-            return Future.succeededFuture();
-          }
-        };
     return new Webhook(
-        new HttpReceiver(vertx, settings.urls().get(0), settings.timeout()),
+        vertx,
+        settings.urls().get(0),
         settings,
         journal,
-        marks,
+        store,
         this::deadAfter,
         new SplittableRandom(1),
         meters);
+  }
+
+  private String mark() {
+    return ApiFixture.await(store.readMark(Webhook.markName(settings.urls().get(0))))
+        .map(bytes -> new String(bytes, StandardCharsets.US_ASCII))
+        .orElse("");
+  }
+
+  private void moveToASenderWithAnEmptyStore() {
+    store = new SingleNodeCluster("n2", vertx, 16, new SimpleMeterRegistry());
+    ApiFixture.await(store.start());
+    second = hook();
+    mine = second;
   }
 
   /** Lists one client at a time. */
@@ -209,7 +211,7 @@ class WebhookTest {
     assertThat(received()).containsExactly(1L, 2L, 3L);
     assertThat(count("phial.webhooks.requests.failed")).isEqualTo(3);
     assertThat(wrong).isEmpty();
-    assertThat(journal.after(new String(mark.get(), StandardCharsets.US_ASCII)).missed()).isZero();
+    until(() -> journal.after(mark()).equals(new EventJournal.Start(journal.end(), 0)));
   }
 
   @Test
@@ -224,8 +226,7 @@ class WebhookTest {
 
   @Test
   void shouldSayOnceThatItDoesNotKnowWhatWasMissedWhenTheMarkIsLost() throws Exception {
-    mark.set(null);
-    mine = second;
+    moveToASenderWithAnEmptyStore();
     until(() -> !bodies.isEmpty());
     append(1);
     until(() -> count("phial.webhooks.events.delivered") == 1);
@@ -241,15 +242,14 @@ class WebhookTest {
           new VerdictEvent(id.charAt(0), VerdictEvent.Kind.CLIENT, id, "DEAD", "DEAD", "", 0, 0));
     }
     isListWhole = false;
-    mark.set(null);
-    mine = second;
+    moveToASenderWithAnEmptyStore();
     until(() -> !bodies.isEmpty());
     append(1);
     until(() -> count("phial.webhooks.events.delivered") == 1);
-    assertThat(mark.get()).as("the next sender must list them too").isNull();
+    assertThat(mark()).as("the next sender must list them too").isEmpty();
     failing.set(1);
     isListWhole = true;
-    until(() -> mark.get() != null);
+    until(() -> !mark().isEmpty());
     assertThat(received()).containsExactly(1L, (long) 'b', (long) 'd');
   }
 

@@ -15,7 +15,7 @@ public final class FakeFeed implements StatusFeed {
   /** Sets a client's verdict. */
   public void set(String id, String verdict) {
     synchronized (this) {
-      Status status = new Status(id, verdict, 1, 0, "set");
+      Status status = new Status(id, verdict, 0, "set");
       present.put(id, status);
       changes.add(status);
     }
@@ -34,7 +34,7 @@ public final class FakeFeed implements StatusFeed {
   public synchronized Changes read(long from, int max) {
     int begin = (int) from;
     int end = Math.min(changes.size(), begin + max);
-    return new Changes(0, List.copyOf(changes.subList(begin, end)), end);
+    return new Changes(List.copyOf(changes.subList(begin, end)), end);
   }
 
   @Override

@@ -125,7 +125,6 @@ class WholeAnswersTest {
     journal.append(0, change(1, "DEAD"), true);
     StatusFeed.Changes changes = status.read(begin, 9);
     assertThat(changes.changes()).extracting(Status::verdict).containsExactly("ALIVE");
-    assertThat(changes.missed()).as("the present has to be asked for").isEqualTo(1);
     assertThat(status.read(changes.next(), 9).next()).isEqualTo(changes.next());
   }
 

@@ -230,8 +230,7 @@ abstract class ClusterContract<C extends ClusterStore> {
       await(cluster.appendEvents(entries(i, Math.min(more, i + SharedLog.PAGE_MAX))));
     }
     LogPage page = await(cluster.readEvents(0, 1));
-    assertThat(page.end() - page.head()).isEqualTo(eventsMax());
-    assertThat(page.first()).isEqualTo(page.head());
+    assertThat(page.end() - page.first()).isEqualTo(eventsMax());
     assertThat(texts(page)).containsExactly("e10");
   }
 

@@ -38,7 +38,6 @@ public final class RecordingStore implements ClusterStore {
   public volatile boolean failing;
 
   public boolean holding;
-  public boolean lasting;
   public boolean beaten;
 
   public int viewReads;
@@ -147,11 +146,6 @@ public final class RecordingStore implements ClusterStore {
   }
 
   @Override
-  public boolean isLasting() {
-    return lasting;
-  }
-
-  @Override
   public Future<Void> appendEvents(List<byte[]> entries) {
     appends.add(List.copyOf(entries));
     return operate(
@@ -167,7 +161,7 @@ public final class RecordingStore implements ClusterStore {
         () -> {
           int first = (int) Math.max(overwritten, Math.min(from, log.size()));
           List<byte[]> page = log.subList(first, Math.min(log.size(), first + max));
-          return new LogPage(first, List.copyOf(page), overwritten, log.size());
+          return new LogPage(first, List.copyOf(page), log.size());
         });
   }
 

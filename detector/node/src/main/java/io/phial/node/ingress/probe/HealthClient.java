@@ -1,18 +1,16 @@
 package io.phial.node.ingress.probe;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.phial.node.sockets.UnpooledRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
-import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpConnectOptions;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.RequestOptions;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Checks other programs' health with gRPC over HTTP/2 without TLS. Each check opens a new
@@ -43,28 +41,20 @@ final class HealthClient {
    * @param service empty for the whole server
    */
   Future<Boolean> isServing(String host, int port, String service, long timeoutMillis) {
-    HttpConnectOptions to =
-        new HttpConnectOptions().setHost(host).setPort(port).setConnectTimeout(timeoutMillis);
-    return client
-        .connect(to)
-        .compose(
-            connection ->
-                ask(connection, service)
-                    .timeout(timeoutMillis, TimeUnit.MILLISECONDS)
-                    .onComplete(answer -> connection.close().otherwiseEmpty()));
-  }
-
-  private static Future<Boolean> ask(HttpClientConnection connection, String service) {
     RequestOptions options =
         new RequestOptions()
             .setMethod(HttpMethod.POST)
+            .setHost(host)
+            .setPort(port)
             .setURI(HealthMessages.CHECK_PATH)
             .putHeader("content-type", "application/grpc+proto")
             .putHeader("te", "trailers");
-    return connection
-        .request(options)
-        .compose(request -> request.send(HealthMessages.framed(HealthMessages.request(service))))
-        .compose(HealthClient::isServing);
+    Buffer question = HealthMessages.framed(HealthMessages.request(service));
+    return UnpooledRequest.send(
+        client,
+        options,
+        timeoutMillis,
+        request -> request.send(question).compose(HealthClient::isServing));
   }
 
   private static Future<Boolean> isServing(HttpClientResponse response) {
