@@ -67,6 +67,10 @@ secrets:
     existingSecret: ""
     key: keys
     value: ""            # jwks.json from `phial keygen --tokens`, or a PEM public key or certificate
+  # Who hears of alerts, one receiver per line: see docs/guides/alerting.md. You can also set alerts.receivers in node.config.
+  alerts:
+    existingSecret: ""   # none when empty
+    key: receivers
   broker:
     existingSecret: ""   # for the MQTT broker in the setting mqtt.broker.url; none when empty
     key: password        # the entry with the password; empty for none
@@ -136,7 +140,7 @@ topologySpread:
   whenUnsatisfiable: ScheduleAnyway
 
 # Keep this on: Hazelcast has no TLS. The policy does not limit egress. If another policy does, let the nodes
-# reach each other, DNS, the API server, and your key sets, webhooks, broker and probe targets.
+# reach each other, DNS, the API server, and your key sets, alert receivers, webhooks, broker and probe targets.
 networkPolicy:
   enabled: true
   # NetworkPolicy peers that may send heartbeats. Empty allows all sources.

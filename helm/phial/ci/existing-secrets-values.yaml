@@ -2,6 +2,7 @@ secrets:
   gossip: {existingSecret: my-gossip, key: ring}
   clients: {existingSecret: my-clients, key: hex}
   broker: {existingSecret: my-broker, caKey: ca.crt}
+  alerts: {existingSecret: my-receivers}
   webhooks: {existingSecret: my-webhooks}
   jwks: {existingSecret: my-jwks, key: jwks.json}
   generate: false

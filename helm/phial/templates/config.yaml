@@ -35,7 +35,7 @@
 {{- end -}}
 {{- end -}}
 {{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
-{{- $elsewhere = concat $elsewhere (list "webhooks.secret" "webhooks.secret-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
+{{- $elsewhere = concat $elsewhere (list "webhooks.secret" "webhooks.secret-file" "alerts.receivers-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
 {{- range $key, $_ := .Values.node.config -}}
 {{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) -}}
 {{- fail (printf "node.config: %s is managed by the chart; use the corresponding chart value" $key) -}}

@@ -6,6 +6,7 @@
 {{- end -}}
 {{- $keyFiles := dict "gossip" "keys" "clients" "secret" "webhooks" "secret" -}}
 {{- if not .Values.auth.open }}{{ $_ := set $keyFiles "jwks" "keys" }}{{ end -}}
+{{- if .Values.secrets.alerts.existingSecret }}{{ $_ := set $keyFiles "alerts" "receivers" }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -99,6 +100,10 @@ spec:
               value: /etc/phial/clients/secret
             - name: PHIAL_WEBHOOKS_SECRET_FILE
               value: /etc/phial/webhooks/secret
+            {{- if .Values.secrets.alerts.existingSecret }}
+            - name: PHIAL_ALERTS_RECEIVERS_FILE
+              value: /etc/phial/alerts/receivers
+            {{- end }}
             {{- if .Values.secrets.broker.existingSecret }}
             {{- with .Values.secrets.broker.key }}
             - name: PHIAL_MQTT_BROKER_PASSWORD_FILE

@@ -6,6 +6,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.alerts.AlertService;
+import io.phial.node.alerts.Delivery;
 import io.phial.node.alerts.Survey;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.config.NodeConfig;
@@ -41,6 +42,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +69,7 @@ final class ClientMonitor {
   private final RecordCheckpointer checkpoint;
   private final WarmRestart warm;
   private final ClusterQueries queries;
+  private final Delivery delivery;
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
   private final AlertService alerts;
@@ -80,6 +83,7 @@ final class ClientMonitor {
       ClusterBackend cluster,
       SlotOwners slots,
       EventLogService events,
+      Supplier<String> ownPage,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
@@ -88,6 +92,7 @@ final class ClientMonitor {
     this.gossip = gossip;
     this.events = events;
     this.meters = meters;
+    delivery = new Delivery(vertx, config, ownPage, meters);
     secrets = new ClientSecrets(config.clients());
     shards = new Shards(config, new ShardOutputs(), meters);
     routing = new Routing(vertx, config, shards, cluster, events::lastEvents, meters);
@@ -109,7 +114,7 @@ final class ClientMonitor {
     var survey =
         new Survey(vertx, config, bus, shards, queries, gossip, expectations, expectationCounts);
     var saved = new SavedValue(vertx, config, warm, "alerts");
-    alerts = new AlertService(vertx, config, cluster, survey, saved, meters);
+    alerts = new AlertService(vertx, config, cluster, survey, saved, delivery, meters);
   }
 
   ExpectationsApi expectationsApi() {
@@ -118,6 +123,10 @@ final class ClientMonitor {
 
   AlertService alerts() {
     return alerts;
+  }
+
+  Delivery delivery() {
+    return delivery;
   }
 
   /** Returns the way of reports to their owners. */
@@ -129,6 +138,7 @@ final class ClientMonitor {
     List<String> problems = new ArrayList<>(gossip.problems());
     problems.addAll(routing.problems());
     problems.addAll(events.problems());
+    problems.addAll(delivery.problems());
     problems.addAll(warm.problems());
     problems.addAll(expectations.problems());
     problems.addAll(expectationCounts.problems());

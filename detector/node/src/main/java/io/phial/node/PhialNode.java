@@ -71,7 +71,16 @@ public final class PhialNode implements NodeHandle {
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
     view = new ViewLifecycle(vertx, config.node().id(), formats, cluster.store(), gossip);
     events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
-    clients = new ClientMonitor(vertx, config, gossip, cluster, view.slots(), events, meters);
+    clients =
+        new ClientMonitor(
+            vertx,
+            config,
+            gossip,
+            cluster,
+            view.slots(),
+            events,
+            () -> "http://" + info().http(),
+            meters);
     api =
         new HttpApi(
             vertx,
@@ -97,7 +106,7 @@ public final class PhialNode implements NodeHandle {
             authenticator,
             meters);
     ingresses.attachTo(api, clients.expectationsApi());
-    admin = new AdminApi(config.log().level(), view.formatLevel()::raise);
+    admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.delivery()::test);
     api.admin(admin);
     api.alerts(clients.alerts()::list);
   }

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
+import io.phial.node.cli.CommandLineFixture;
 import io.phial.node.cli.Main;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +40,7 @@ class AlertsTest {
 
   private final List<PhialNode> running = new ArrayList<>();
   private final Map<String, String> settings = new HashMap<>(Map.of("alerts.close-after", "1s"));
+  @AutoClose private final ReceiverFixture receiver = new ReceiverFixture();
   @TempDir private Path directory;
   private String token = "";
 
@@ -240,12 +243,102 @@ class AlertsTest {
   }
 
   @Test
+  void shouldDeliverAfterARestartWhatTheReceiverMissed() throws Exception {
+    settings.put("alerts.receivers", receiver.url("/api/v2/alerts"));
+    PhialNode node = start("n1");
+    crash(node, "told");
+    receiver.untilHeard("told", "open");
+    receiver.status = 503;
+    crash(node, "stays");
+    crash(node, "back");
+    untilOpen(node, "client:told", "client:stays", "client:back");
+    beat(node, "told", "interval=1h", "");
+    beat(node, "back", "interval=1h", "");
+    untilOpen(node, "client:stays");
+    stop();
+
+    start("n1");
+    receiver.status = 200;
+    receiver.untilHeard("told", "closed");
+    receiver.untilHeard("stays", "open");
+    receiver.untilHeard("back", "missed");
+  }
+
+  @Test
+  void shouldTestEachReceiverAndCallTheWatchdog() throws Exception {
+    settings.put("alerts.watchdog-url", receiver.url("/watchdog"));
+    settings.put(
+        "alerts.receivers",
+        receiver.url("/chat").replace("://", "://me:p%40ss@")
+            + ", phone "
+            + receiver.url("/topic format=text header=X-Key:k")
+            + ", gone http://127.0.0.1:1/s3cret");
+    PhialNode node = start("n1");
+    var phial = new CommandLineFixture();
+    assertThat(phial.run("alerts", "test", "--node", "http://" + node.info().http())).isOne();
+    assertThat(phial.output())
+        .containsPattern("slack +slack +HTTP status 200\nphone +text +HTTP status 200\ngone ")
+        .doesNotContain("s3cret");
+    assertThat(receiver.requests)
+        .anyMatch(
+            one -> one.matches("(?s)/chat .*Basic bWU6cEBzcw==.*\\{\"text\":.*test message.*"))
+        .anyMatch(one -> one.matches("(?s)/topic .*X-key=\\[k].*test message.*"));
+    until("the watchdog", () -> receiver.requests.toString().contains("/watchdog"));
+  }
+
+  @Test
+  void shouldOpenAndCloseAnAlertInAlertmanager() throws Exception {
+    Program.need("prometheus-alertmanager", "prometheus-alertmanager");
+    String address = "127.0.0.1:" + NodeFixture.freePort();
+    Path config =
+        Files.writeString(
+            directory.resolve("alertmanager.yaml"),
+            """
+            route: {receiver: hook, group_by: [id], group_wait: 0s, group_interval: 1s}
+            receivers: [{name: hook, webhook_configs: [{url: "%s"}]}]
+            """
+                .formatted(receiver.url("/hook")));
+    settings.put("alerts.receivers", "http://" + address + " format=alertmanager");
+    settings.put("alerts.page-url", "https://phial.example/");
+    try (Program alertmanager =
+        Program.start(
+            List.of(
+                "prometheus-alertmanager",
+                "--config.file=" + config,
+                "--storage.path=" + directory.resolve("alertmanager"),
+                "--cluster.listen-address=",
+                "--web.listen-address=" + address))) {
+      until("Alertmanager", () -> alertmanager.output().contains("Listening"));
+      PhialNode node = start("n1");
+      crash(node, "shop/web/0");
+      JsonNode alert = untilNotified("shop/web/0", "firing");
+      assertThat(alert.at("/labels").toString())
+          .contains("PhialClientDead", "\"group\":\"shop/web\"", "\"zone\":\"z1\"");
+      assertThat(alert.at("/annotations").toString())
+          .contains("broken", "last words", "https://phial.example/#/clients/shop%2Fweb%2F0");
+      beat(node, "shop/web/0", "interval=1h", "");
+      untilNotified("shop/web/0", "resolved");
+
+      var phial = new CommandLineFixture();
+      assertThat(phial.run("alerts", "test", "--node", "http://" + node.info().http())).isZero();
+      untilNotified("test", "firing");
+    }
+  }
+
+  /** Waits until Alertmanager passes an alert on. */
+  private JsonNode untilNotified(String id, String status) throws Exception {
+    until(id + " " + status, () -> receiver.last(id).path("status").asText().equals(status));
+    return receiver.last(id);
+  }
+
+  @Test
   void shouldContinueWhenTheEvaluatingNodeIsKilled() throws Exception {
     int port = NodeFixture.freePorts(6);
     settings.put("clients.dead-retention", "8s");
     settings.put("cluster.view", "hazelcast");
     settings.put("cluster.name", "t" + UUID.randomUUID());
     settings.put("join", "127.0.0.1:" + (port + 2));
+    settings.put("alerts.receivers", receiver.url("/api/v2/alerts"));
     List<String> command = new ArrayList<>();
     command.addAll(
         List.of("env", "PHIAL_GOSSIP_KEYS=7:AAECAwQFBgcICQoLDA0ODw==," + NodeFixture.CLUSTER));
@@ -270,8 +363,9 @@ class AlertsTest {
       }
       until("n2 to follow", () -> metric(next, "phial_alerts_evaluating") == 0);
       untilOpen(last);
-      crash(last, "gone");
       crash(last, "back");
+      receiver.untilHeard("back", "open");
+      crash(last, "gone");
       before = untilOpen(last, "client:gone", "client:back").get("client:gone");
       untilUnlisted(last, "gone");
     }
@@ -282,6 +376,9 @@ class AlertsTest {
     crash(last, "new");
     var after = untilOpen(last, "client:gone", "client:new", "node:n1");
     assertThat(after.get("client:gone")).isEqualTo(before);
+    receiver.untilHeard("back", "closed");
+    receiver.untilHeard("new", "open");
+    receiver.untilHeard("n1", "open");
     forget(last, "n1");
     untilOpen(last, "client:gone", "client:new");
     assertThat(metric(last, "phial_alerts_evaluating")).isZero();

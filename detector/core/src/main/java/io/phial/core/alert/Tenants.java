@@ -13,7 +13,7 @@ public final class Tenants {
   private Tenants() {}
 
   /** Returns the prefix of a client's tenant: up to its first slash, or else its first word. */
-  static String tenantOf(String id) {
+  public static String tenantOf(String id) {
     int end = id.indexOf('/') + 1;
     for (int i = 0; end == 0 && i < id.length(); i++) {
       end = "-_.:".indexOf(id.charAt(i)) < 0 ? 0 : i + 1;

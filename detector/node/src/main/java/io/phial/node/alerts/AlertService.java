@@ -6,6 +6,7 @@ import io.phial.core.Nanos;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Notifier;
 import io.phial.node.api.AlertsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -52,9 +54,10 @@ public final class AlertService {
    * @param version the time of the last change, if the whole cluster was seen. Otherwise it only
    *     grows by one, so a node that was cut off cannot replace the alerts of the others.
    */
-  record Copy(long version, List<Row> rows) {
+  record Copy(long version, List<Row> rows, Map<String, Notifier.State> told) {
     Copy {
       rows = List.copyOf(rows);
+      told = Map.copyOf(told);
     }
   }
 
@@ -70,9 +73,10 @@ public final class AlertService {
   private final ClusterBackend cluster;
   private final Survey survey;
   private final SavedValue file;
+  private final Delivery delivery;
   private final RateLimitedLog log = new RateLimitedLog(LOG);
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
-  private volatile Copy copy = new Copy(0, List.of());
+  private volatile Copy copy = new Copy(0, List.of(), Map.of());
   private volatile Evaluator evaluator = new Evaluator("", 0, true, 0);
   private volatile long askedNanos;
   private volatile boolean isEvaluating;
@@ -91,6 +95,7 @@ public final class AlertService {
       ClusterBackend cluster,
       Survey survey,
       SavedValue file,
+      Delivery delivery,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.selfId = config.node().id();
@@ -98,6 +103,7 @@ public final class AlertService {
     this.cluster = cluster;
     this.survey = survey;
     this.file = file;
+    this.delivery = delivery;
     table = new AlertTable(steadyMillis, List.of());
     for (Alert.Kind kind : Alert.Kind.values()) {
       Gauge.builder("phial.alerts.open", () -> open().filter(r -> r.alert().kind() == kind).count())
@@ -199,6 +205,7 @@ public final class AlertService {
     isEvaluating = lower == 0 || System.nanoTime() - askedNanos > (lower + 1) * SILENCE_NANOS;
     Future<?> work;
     if (!isEvaluating) {
+      delivery.rest();
       work = fetch(evaluator.node, evaluator.version);
     } else if (wasEvaluating) {
       work = evaluate();
@@ -233,6 +240,7 @@ public final class AlertService {
             return false;
           }
           table = new AlertTable(steadyMillis, other.rows);
+          delivery.restore(other.told);
           copy = other;
           return true;
         },
@@ -262,10 +270,15 @@ public final class AlertService {
       table.retire(next.keys, next.client, nowMillis);
     }
     table.step(present, nowMillis);
-    table.dropClosed(alert -> true, nowMillis);
-    Copy next = new Copy(copy.version, table.rows());
+    delivery.step(table.alerts(), alert -> false, Survey.canJudge(present), nowMillis);
+    table.dropClosed(delivery::isSettled, nowMillis);
+    Copy next = new Copy(copy.version, table.rows(), delivery.state());
     if (!next.equals(copy)) {
-      copy = new Copy(Math.max(copy.version + 1, present.isPartial() ? 0 : nowMillis), next.rows);
+      copy =
+          new Copy(
+              Math.max(copy.version + 1, present.isPartial() ? 0 : nowMillis),
+              next.rows,
+              next.told);
     }
     evaluator = new Evaluator(selfId, copy.version, present.isPartial(), System.nanoTime());
     return true;

@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 public final class Survey {
   private static final String OPERATION = "alert-survey";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final String PAUSED = "this node has paused judging";
   private static final int PROBLEMS_PER_NODE_MAX = 10;
 
   // How long each condition must last before it is worth an alert.
@@ -129,6 +130,12 @@ public final class Survey {
                     groups));
   }
 
+  /** Returns whether the death of any client would be found now. */
+  static boolean canJudge(AlertTable.Present present) {
+    return !present.isPartial()
+        && present.conditions().stream().noneMatch(one -> one.reason().equals(PAUSED));
+  }
+
   private Future<Answer> answer(Question question, long version) {
     var parts =
         scans.stream().map(scan -> scan.find(question.watched, question.toExplain)).toList();
@@ -138,7 +145,7 @@ public final class Survey {
             nodes -> {
               List<String> problems = new ArrayList<>();
               if (members.all().impaired()) {
-                problems.add("this node has paused judging");
+                problems.add(PAUSED);
               }
               nodes.problems().stream().limit(PROBLEMS_PER_NODE_MAX).forEach(problems::add);
               int slots = parts.stream().mapToInt(part -> part.result().slots()).min().orElse(0);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,11 +30,16 @@ public final class AdminApi {
   private final Promise<Void> drain = Promise.promise();
   private final LogLevel configuredLevel;
   private final IntFunction<Future<Void>> raiseFormatLevel;
+  private final Supplier<Future<?>> testAlert;
   private LogLevel level;
   private volatile List<EffectiveSetting> settings = List.of();
 
   /** Creates the endpoints of a node that starts with this log level. */
-  public AdminApi(LogLevel configuredLevel, IntFunction<Future<Void>> raiseFormatLevel) {
+  public AdminApi(
+      LogLevel configuredLevel,
+      IntFunction<Future<Void>> raiseFormatLevel,
+      Supplier<Future<?>> testAlert) {
+    this.testAlert = testAlert;
     this.raiseFormatLevel = raiseFormatLevel;
     this.configuredLevel = configuredLevel;
     this.level = configuredLevel;
@@ -88,6 +94,13 @@ public final class AdminApi {
                   answers.error(request, 409, reason);
                 }
               });
+        });
+    routes.add(
+        "testAlert",
+        (request, none, rights) -> {
+          audit(request, rights, "sends a test alert");
+          // A receiver may take longer than a query.
+          testAlert.get().onSuccess(all -> answers.json(request, 200, Map.of("receivers", all)));
         });
     routes.add(
         "getConfig",

@@ -3,10 +3,13 @@ package io.phial.node.cli;
 import io.phial.core.DurationText;
 import io.phial.core.Nanos;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
 
 /** Lists the open alerts. */
 @Command(name = "alerts", description = "List what is wrong now, newest first.")
@@ -14,15 +17,42 @@ final class AlertsCommand implements Callable<Integer> {
   @Mixin private ApiOptions api;
   @Mixin private OutputOptions output = new OutputOptions();
 
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "test",
+      description =
+          "Send a test message instead, and print each receiver's answer. Fails unless all accept it. Needs the admin right.")
+  private @Nullable Action action;
+
+  /** In lower case, as users type it. */
+  enum Action {
+    test
+  }
+
   AlertsCommand(Map<String, String> environment) {
     api = new ApiOptions(environment);
   }
 
   @Override
   public Integer call() throws IOException {
+    if (action != null) {
+      return test();
+    }
     Fields answer = api.call("GET", "/v1/alerts");
     output.print(answer, terminal -> table(answer, terminal));
     return Main.OK;
+  }
+
+  private int test() throws IOException {
+    Fields answer = api.call("POST", "/v1/admin/test-alert");
+    List<Fields> receivers = answer.objects("receivers");
+    if (receivers.isEmpty()) {
+      throw new IOException("the node has no receivers: start it with --alert-to URL");
+    }
+    TextTable table = new TextTable("RECEIVER", "FORMAT", "ANSWER");
+    receivers.forEach(one -> table.row(one.text("name"), one.text("format"), one.text("answer")));
+    output.print(answer, table::render);
+    return receivers.stream().allMatch(one -> one.is("accepted")) ? Main.OK : Main.FAILED;
   }
 
   private static String table(Fields answer, Terminal terminal) {

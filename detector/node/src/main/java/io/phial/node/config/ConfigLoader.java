@@ -175,7 +175,7 @@ public final class ConfigLoader {
     if (values.get(name) instanceof Duration duration) {
       shown = DurationText.exact(duration);
     } else if (values.get(name) instanceof List<?> urls
-        && urls.stream().anyMatch(SecretUrl.class::isInstance)) {
+        && urls.stream().anyMatch(url -> url instanceof SecretUrl || url instanceof Receiver)) {
       shown = String.join(",", urls.stream().map(String::valueOf).toList());
     }
     return new EffectiveSetting(name, shown, source);

@@ -243,6 +243,7 @@ final class ConfigRules {
             DerivedLimits.WEBHOOK_PAUSE_MAX),
         new NodeConfig.Expect(of(Settings.EXPECT_IDS), of(Settings.EXPECT_WITHIN)),
         of(Settings.ALERTS_CLOSE_AFTER),
+        DeliverySettings.read(this),
         of(Settings.EVENTS_PRINT),
         of(Settings.NODE_RECORD));
   }

@@ -30,6 +30,7 @@ public record NodeConfig(
     Webhooks webhooks,
     Expect expect,
     Duration alertsCloseAfter,
+    DeliverySettings delivery,
     boolean printEvents,
     String recordFile) {
 

@@ -254,6 +254,28 @@ public final class Settings {
           .help(
               "How long the subject of an alert must be well before the alert closes. Longer: a "
                   + "slow crash loop is one alert. Shorter: you hear of a recovery sooner.");
+  static final Setting<List<Receiver>> ALERTS_RECEIVERS =
+      option("alerts.receivers", ValueTypes.receivers(), "")
+          .alias("--alert-to")
+          .help(
+              "Chats and Alertmanagers that hear of alerts; one URL is enough. Give all nodes the"
+                  + " same list. Other users of the machine can read a flag.");
+  static final Setting<String> ALERTS_RECEIVERS_FILE =
+      option("alerts.receivers-file", ValueTypes.path(), "")
+          .help("File to use instead of `alerts.receivers`, with one receiver per line.");
+  static final Setting<Duration> ALERTS_REMIND =
+      option("alerts.remind", ValueTypes.duration("0s", "31d"), "4h")
+          .help(
+              "Time until a chat is reminded of open alerts, 0s for never. Longer: fewer"
+                  + " messages. Shorter: an alert is not forgotten.");
+  static final Setting<String> ALERTS_PAGE_URL =
+      option("alerts.page-url", ValueTypes.url(), "")
+          .help("Address of the live page for links in alerts. Empty: that of the sending node.");
+  static final Setting<List<Receiver>> ALERTS_WATCHDOG_URL =
+      option("alerts.watchdog-url", ValueTypes.watchdog(), "")
+          .help(
+              "URL that gets a POST every minute while the cluster can judge clients and deliver"
+                  + " alerts. Let it alert you when the requests stop.");
 
   static final Setting<Duration> MEMBER_INTERVAL =
       option("member.interval", ValueTypes.duration("20ms", "60s"), "500ms")

@@ -241,6 +241,26 @@ final class ValueTypes {
     }
   }
 
+  /** An HTTP or HTTPS URL that holds no secret; empty if unset. */
+  static ValueType<String> url() {
+    return text("an http or https address", text -> text.isEmpty() || Url.parse(text).isHttp());
+  }
+
+  static ValueType<List<Receiver>> receivers() {
+    return list(
+        Receiver.COUNT_MAX,
+        "of [name] URL [format=slack, text or alertmanager] [prefix=shop/] [header=Name:value]"
+            + " [user=U password=P], separated by commas",
+        text -> Receiver.parseAll(text, Receiver.COUNT_MAX),
+        all -> true);
+  }
+
+  static ValueType<List<Receiver>> watchdog() {
+    return new ValueType<>(
+        "an http or https address, with an optional header=Name:value",
+        text -> Receiver.parseAll(text.isEmpty() ? "" : "watchdog " + text, 1));
+  }
+
   /** A place to read public keys from. Over plain HTTP, others could replace them. */
   static ValueType<String> keyLocation() {
     return text("a file or https URL (http only on loopback)", ValueTypes::isKeyLocation);

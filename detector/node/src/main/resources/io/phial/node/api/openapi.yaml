@@ -554,6 +554,21 @@ paths:
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/admin/test-alert:
+    post:
+      operationId: testAlert
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Send a test message to each receiver of alerts
+      description: The answering node sends it, and waits up to 16 s for the receivers.
+      responses:
+        '200':
+          description: What each receiver answered.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/AlertTest'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+
   /v1/admin/config:
     get:
       operationId: getConfig

@@ -564,6 +564,23 @@ FormatLevel:
   required: [formatLevel]
   properties: {formatLevel: {type: integer, description: The level that nodes write.}}
 
+AlertTest:
+  description: The answers to a test message.
+  type: object
+  required: [receivers]
+  properties:
+    receivers:
+      type: array
+      description: One item for each of `alerts.receivers`.
+      items:
+        type: object
+        required: [name, format, accepted, answer]
+        properties:
+          name: {type: string, description: The receiver's name.}
+          format: {type: string, enum: [slack, text, alertmanager], description: What it was sent.}
+          accepted: {type: boolean, description: Whether it answered with a status of 2xx.}
+          answer: {type: string, description: 'Its status, or why there was none.'}
+
 Configuration:
   description: The settings of one node.
   type: object

@@ -42,7 +42,11 @@ public final class ApiFixture implements AutoCloseable {
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(10))
           .build();
-  final AdminApi admin = new AdminApi(LogLevel.INFO, level -> Future.succeededFuture());
+  final AdminApi admin =
+      new AdminApi(
+          LogLevel.INFO,
+          level -> Future.succeededFuture(),
+          () -> Future.succeededFuture(List.of()));
   final int port;
   private final Vertx vertx = BudgetedTransport.open(new VertxOptions().setEventLoopPoolSize(2));
   private final HttpApi api;

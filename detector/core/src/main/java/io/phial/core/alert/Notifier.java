@@ -1,0 +1,256 @@
+package io.phial.core.alert;
+
+import io.phial.core.wire.Xxh64;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what one receiver is told, and when. It has no queue: each message is the difference
+ * between the present alerts and what the receiver has accepted so far. So a failed request loses
+ * nothing, and another node can continue from {@link #state}. Not thread-safe.
+ */
+public final class Notifier {
+  /** How long news waits for more news. */
+  public static final long BATCH_MILLIS = 5_000;
+
+  /** The least time between two chat messages. */
+  public static final long CHAT_GAP_MILLIS = 30_000;
+
+  private static final long RETRY_AFTER_MILLIS_MAX = 3_600_000;
+  private static final long REPEAT_MILLIS = 60_000;
+  private static final long BACKOFF_MILLIS_MAX = 60_000;
+  private static final int FAILURES_OF_A_PROBLEM = 5;
+  private static final int MIRRORED_PER_REQUEST_MAX = 200;
+
+  /** Deaths that join an alert this soon after a message are part of the same failure. */
+  private static final long SAME_FAILURE_MILLIS = 300_000;
+
+  /** What a message says about an alert. The most urgent comes first. */
+  public enum News {
+    /** It is open, and the receiver does not know, or knows of far fewer clients. */
+    OPENED,
+    /** It opened and closed before the receiver heard of it. */
+    MISSED,
+    /** The receiver knows it as open, and it has closed. */
+    CLOSED,
+    /** The receiver knows it as open, and it is muted now. Only a mirror hears this. */
+    MUTED,
+    /** It is still open. */
+    REPEATED
+  }
+
+  /** One item of a message. */
+  public record Notice(News news, Alert alert) {}
+
+  /** The last news that the receiver accepted about an alert, and the alert's count then. */
+  public record Told(News news, int count, long atMillis) {}
+
+  /** What must survive a change of the sending node. The keys are hashes of episodes. */
+  public record State(Map<Long, Told> told, long notBeforeMillis) {
+    /** The state of a new receiver. */
+    public static final State EMPTY = new State(Map.of(), 0);
+  }
+
+  private final boolean isMirror;
+  private final long remindMillis;
+  private final Map<Long, Told> told;
+
+  /** The open alerts that a mirror has accepted since the current round of repeats began. */
+  private final Set<Long> repeated = new HashSet<>();
+
+  private long roundMillis;
+  private long notBeforeMillis;
+  private long pendingSinceMillis = -1;
+  private int failures;
+  private @Nullable List<Notice> sending;
+
+  /**
+   * Continues from a saved state.
+   *
+   * @param isMirror true for an Alertmanager, which needs all open alerts again every minute
+   * @param remindMillis how often a chat is reminded of open alerts; 0 for never
+   */
+  public Notifier(boolean isMirror, long remindMillis, State state) {
+    this.isMirror = isMirror;
+    this.remindMillis = remindMillis;
+    told = new HashMap<>(state.told());
+    notBeforeMillis = state.notBeforeMillis();
+  }
+
+  /**
+   * Returns the message to send now, or an empty list. No further message follows until {@link
+   * #onAccepted} or {@link #onFailed}. Call about once a second.
+   *
+   * @param alerts all open and closed alerts that concern the receiver
+   */
+  public List<Notice> poll(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
+    if (sending != null) {
+      return List.of();
+    }
+    if (Math.abs(nowMillis - roundMillis) >= REPEAT_MILLIS) {
+      roundMillis = nowMillis;
+      repeated.clear();
+    }
+    List<Notice> pending = pending(alerts, isMuted, nowMillis);
+    if (pending.stream().noneMatch(notice -> isDue(notice, nowMillis))) {
+      pendingSinceMillis = -1;
+      failures = 0;
+      return List.of();
+    }
+    if (notBeforeMillis > nowMillis + RETRY_AFTER_MILLIS_MAX) {
+      notBeforeMillis = 0; // The wall clock was set back.
+    }
+    if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
+      pendingSinceMillis = nowMillis;
+    }
+    if (nowMillis < Math.max(notBeforeMillis, pendingSinceMillis + BATCH_MILLIS)) {
+      return List.of();
+    }
+    // One reminder covers all open alerts, so that they do not each get their own.
+    boolean isReminder =
+        !isMirror
+            && pending.stream().anyMatch(n -> n.news() == News.REPEATED && isDue(n, nowMillis));
+    sending =
+        pending.stream()
+            .filter(notice -> isReminder || isDue(notice, nowMillis))
+            .sorted(Comparator.comparing(Notice::news))
+            .limit(isMirror ? MIRRORED_PER_REQUEST_MAX : Long.MAX_VALUE)
+            .toList();
+    return sending;
+  }
+
+  private List<Notice> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
+    told.keySet().retainAll(alerts.stream().map(Notifier::episode).collect(Collectors.toSet()));
+    Map<String, Alert> latest = new LinkedHashMap<>();
+    alerts.forEach(
+        alert -> latest.merge(alert.key(), alert, (one, other) -> later(one, other, nowMillis)));
+    List<Notice> pending = new ArrayList<>();
+    for (Alert alert : latest.values()) {
+      News news = news(alert, isMuted.test(alert), nowMillis);
+      if (news != null) {
+        pending.add(new Notice(news, alert));
+      }
+    }
+    return pending;
+  }
+
+  /** A subject is mentioned once: its later episode takes over what was told of the earlier. */
+  private Alert later(Alert one, Alert other, long nowMillis) {
+    boolean isOneLater =
+        one.isOpen() || (!other.isOpen() && one.openedAtMillis() > other.openedAtMillis());
+    Alert earlier = isOneLater ? other : one;
+    Alert later = isOneLater ? one : other;
+    if (!isSettled(earlier)) {
+      told.computeIfAbsent(episode(later), none -> told.get(episode(earlier)));
+      remember(News.CLOSED, earlier, nowMillis);
+    }
+    return later;
+  }
+
+  private @Nullable News news(Alert alert, boolean isMuted, long nowMillis) {
+    Told before = told.get(episode(alert));
+    if (isSettled(alert)) {
+      return null;
+    } else if (before == null && isMuted) {
+      if (!alert.isOpen()) {
+        remember(News.CLOSED, alert, nowMillis);
+      }
+      return null;
+    } else if (before == null) {
+      return alert.isOpen() ? News.OPENED : News.MISSED;
+    } else if (!alert.isOpen()) {
+      return News.CLOSED;
+    } else if (before.news() == News.MUTED) {
+      return isMuted ? null : News.OPENED;
+    } else if (isMuted) {
+      if (isMirror) {
+        return News.MUTED;
+      }
+      remember(News.MUTED, alert, nowMillis);
+      return null;
+    } else if (alert.count() > before.count()
+        && nowMillis - before.atMillis() < SAME_FAILURE_MILLIS) {
+      remember(before.news(), alert, before.atMillis());
+      return News.REPEATED;
+    }
+    boolean hasDoubled = alert.kind() == Alert.Kind.MANY && alert.count() >= 2 * before.count();
+    return hasDoubled ? News.OPENED : News.REPEATED;
+  }
+
+  private boolean isDue(Notice notice, long nowMillis) {
+    if (notice.news() != News.REPEATED) {
+      return true;
+    }
+    long episode = episode(notice.alert());
+    return isMirror
+        ? !repeated.contains(episode)
+        : remindMillis > 0 && nowMillis - told.get(episode).atMillis() >= remindMillis;
+  }
+
+  /** Records that the receiver accepted the last message. */
+  public void onAccepted(long nowMillis) {
+    for (Notice notice : sending == null ? List.<Notice>of() : sending) {
+      if (isMirror) {
+        repeated.add(episode(notice.alert()));
+      }
+      // A mirror's repeats leave the state as it is, so that nobody has to store it again.
+      if (!isMirror || notice.news() != News.REPEATED) {
+        remember(notice.alert().isOpen() ? notice.news() : News.CLOSED, notice.alert(), nowMillis);
+      }
+    }
+    if (!isMirror) {
+      notBeforeMillis = nowMillis + CHAT_GAP_MILLIS;
+      pendingSinceMillis = -1;
+    }
+    sending = null;
+    failures = 0;
+  }
+
+  /**
+   * Records that the last message failed.
+   *
+   * @param retryAfterMillis how long the receiver asked to wait, or 0; at most an hour
+   */
+  public void onFailed(long retryAfterMillis, long nowMillis) {
+    long backoffMillis = Math.min(BACKOFF_MILLIS_MAX, 2_000L << Math.min(failures, 10));
+    notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
+    // A receiver that asks for a long wait hears nothing for as long as one that keeps failing.
+    failures += retryAfterMillis > BACKOFF_MILLIS_MAX ? FAILURES_OF_A_PROBLEM : 1;
+    sending = null;
+    // An Alertmanager forgets its alerts when it restarts.
+    repeated.clear();
+  }
+
+  /** Returns whether news is waiting that the receiver keeps refusing. */
+  public boolean isFailing() {
+    return failures >= FAILURES_OF_A_PROBLEM;
+  }
+
+  /** Returns whether the receiver needs to hear no more about this closed alert. */
+  public boolean isSettled(Alert alert) {
+    Told before = told.get(episode(alert));
+    return !alert.isOpen() && before != null && before.news() == News.CLOSED;
+  }
+
+  /** Returns a copy of what the receiver has accepted. */
+  public State state() {
+    return new State(Map.copyOf(told), notBeforeMillis);
+  }
+
+  private void remember(News news, Alert alert, long atMillis) {
+    told.put(episode(alert), new Told(news, alert.count(), atMillis));
+  }
+
+  private static long episode(Alert alert) {
+    return Xxh64.hash(alert.key(), alert.openedAtMillis());
+  }
+}

@@ -1,0 +1,129 @@
+package io.phial.core.alert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.alert.Findings.State;
+import io.phial.core.alert.Notifier.News;
+import io.phial.core.alert.Notifier.Notice;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Counts what a chat hears from the alert table, in virtual time. */
+class ChatMessagesTest {
+  private static final long STEADY_MILLIS = 300_000;
+  private static final long REMIND_MILLIS = 25 * 60_000;
+
+  private final Map<String, State> listed = new LinkedHashMap<>();
+  private final List<List<Notice>> messages = new ArrayList<>();
+  private AlertTable table = new AlertTable(STEADY_MILLIS, List.of());
+  private Notifier chat = new Notifier(false, REMIND_MILLIS, Notifier.State.EMPTY);
+  private boolean isAway;
+  private long nowMillis = 1_000_000_000_000L;
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      nowMillis += 1_000;
+      table.step(present(), nowMillis);
+      List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis);
+      if (!notices.isEmpty() && isAway) {
+        chat.onFailed(0, nowMillis);
+      } else if (!notices.isEmpty()) {
+        messages.add(notices);
+        chat.onAccepted(nowMillis);
+      }
+      table.dropClosed(chat::isSettled, nowMillis);
+    }
+  }
+
+  private AlertTable.Present present() {
+    Set<String> watched = table.watched();
+    Tally tally = new Tally(1_024);
+    Map<String, State> states = new HashMap<>();
+    listed.forEach(
+        (id, state) -> {
+          if (watched.contains(id)) {
+            states.put(id, state);
+          } else if (state == State.FAILING) {
+            tally.add(id, false);
+          }
+        });
+    var found = new Findings(tally.counts(), states, Map.of());
+    return new AlertTable.Present(found, List.of(), Set.of(), id -> false, false);
+  }
+
+  private List<String> heard() {
+    return messages.stream()
+        .flatMap(List::stream)
+        .map(notice -> notice.news() + " " + notice.alert().subject())
+        .toList();
+  }
+
+  /** The verdicts are spread over the clients' interval. A machine may run many tenants. */
+  @ParameterizedTest
+  @CsvSource({"1,1", "1,30", "1,240", "25,1", "25,30", "500,10"})
+  void shouldSendAtMostTwoMessagesWhen500ClientsDieTogether(int groups, int seconds) {
+    for (int second = 0; second < seconds; second++) {
+      for (int i = second; i < 500; i += seconds) {
+        listed.put("g" + i % groups + "/" + i, State.FAILING);
+      }
+      pass(1);
+    }
+    pass(600); // The recovery must end before the first reminder.
+    assertThat(messages).hasSizeBetween(1, 2);
+
+    messages.clear();
+    listed.replaceAll((id, state) -> State.WELL);
+    pass(1_000);
+    assertThat(messages).hasSize(1);
+    assertThat(table.alerts()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 60, 300})
+  void shouldSendOneMessageAndRemindersForACrashLoopOfAnHour(int periodSeconds) {
+    for (int i = 0; i < 3_600 / periodSeconds; i++) {
+      listed.put("pump", State.FAILING);
+      pass(5);
+      listed.put("pump", State.WELL);
+      pass(periodSeconds - 5);
+    }
+    assertThat(heard()).containsExactly("OPENED pump", "REPEATED pump", "REPEATED pump");
+    pass(3_600);
+    assertThat(heard()).hasSize(4).endsWith("CLOSED pump");
+  }
+
+  @Test
+  void shouldLoseNoNewsToAnAbsenceARestartAndAFlood() {
+    listed.put("shop/told", State.FAILING);
+    pass(60);
+    isAway = true;
+    listed.putAll(Map.of("shop/told", State.WELL, "shop/back", State.FAILING));
+    pass(30);
+    listed.put("shop/back", State.WELL);
+    for (int i = 0; i < 1_200; i++) {
+      listed.put("loud/" + i + "/x", State.FAILING);
+      pass(1);
+      listed.put("loud/" + i + "/x", State.WELL);
+    }
+    listed.put("shop/stays", State.FAILING);
+    pass(30);
+    table = new AlertTable(STEADY_MILLIS, table.rows());
+    chat = new Notifier(false, REMIND_MILLIS, chat.state());
+    isAway = false;
+    pass(1_000);
+    assertThat(heard())
+        .filteredOn(line -> line.contains("shop/"))
+        .containsExactly(
+            "OPENED shop/told", "OPENED shop/stays", "MISSED shop/back", "CLOSED shop/told");
+    assertThat(messages.get(1)).extracting(Notice::news).contains(News.MISSED);
+    assertThat(table.alerts()).extracting(Alert::subject).containsExactly("shop/stays");
+  }
+}

@@ -1,0 +1,252 @@
+package io.phial.core.alert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class NotifierTest {
+  private static final long HOUR_MILLIS = 3_600_000;
+
+  private final List<Alert> alerts = new ArrayList<>();
+  private final Set<String> muted = new HashSet<>();
+  private Notifier notifier = new Notifier(false, HOUR_MILLIS, Notifier.State.EMPTY);
+  private long nowMillis = 1_000_000_000_000L;
+  private boolean isAway;
+  private long retryAfterMillis;
+  private int requests;
+
+  private static Alert alert(String id, int count, long openedAtMillis, long closedAtMillis) {
+    Alert.Kind kind = count > 1 ? Alert.Kind.MANY : Alert.Kind.CLIENT;
+    return new Alert(
+        id, kind, id, "", count, List.of(), "", "", "", "", openedAtMillis, closedAtMillis);
+  }
+
+  private void open(String id) {
+    alerts.add(alert(id, 1, nowMillis, 0));
+  }
+
+  private void change(String id, int count, long closedAtMillis) {
+    alerts.replaceAll(
+        old ->
+            old.key().equals(id) && old.isOpen()
+                ? alert(id, count, old.openedAtMillis(), closedAtMillis)
+                : old);
+  }
+
+  private void close(String id) {
+    change(id, 1, nowMillis);
+  }
+
+  private void beMirror() {
+    notifier = new Notifier(true, HOUR_MILLIS, Notifier.State.EMPTY);
+  }
+
+  /** Returns the messages that the receiver accepts in this time. */
+  private List<String> pass(int seconds) {
+    List<String> messages = new ArrayList<>();
+    for (int i = 0; i < seconds; i++) {
+      nowMillis += 1_000;
+      List<Notifier.Notice> notices = poll();
+      requests += notices.isEmpty() ? 0 : 1;
+      if (!notices.isEmpty() && isAway) {
+        notifier.onFailed(retryAfterMillis, nowMillis);
+      } else if (!notices.isEmpty()) {
+        notifier.onAccepted(nowMillis);
+        messages.add(
+            notices.stream()
+                .map(notice -> notice.news() + " " + notice.alert().key())
+                .collect(Collectors.joining(", ")));
+      }
+    }
+    return messages;
+  }
+
+  private List<Notifier.Notice> poll() {
+    return notifier.poll(alerts, alert -> muted.contains(alert.key()), nowMillis);
+  }
+
+  @Test
+  void shouldSendOneMessageForTheNewsOfSomeSeconds() {
+    open("a");
+    assertThat(pass(3)).isEmpty();
+    open("b");
+    assertThat(pass(60)).containsExactly("OPENED a, OPENED b");
+    close("a");
+    open("c");
+    assertThat(notifier.isSettled(alerts.get(0))).isFalse();
+    assertThat(pass(600)).containsExactly("OPENED c, CLOSED a");
+    assertThat(alerts).map(notifier::isSettled).containsExactly(true, false, false);
+  }
+
+  @Test
+  void shouldLeaveAGapBetweenChatMessages() {
+    for (int i = 0; i < 300; i++) {
+      open("c" + i);
+      pass(1);
+    }
+    assertThat(requests).isEqualTo(10);
+  }
+
+  @Test
+  void shouldRemindOfAllOpenAlertsTogether() {
+    open("a");
+    pass(600);
+    open("b");
+    assertThat(pass(7_200))
+        .containsExactly("OPENED b", "REPEATED a, REPEATED b", "REPEATED a, REPEATED b");
+  }
+
+  @Test
+  void shouldNotRemindWhenRemindersAreOff() {
+    notifier = new Notifier(false, 0, Notifier.State.EMPTY);
+    open("a");
+    assertThat(pass(90_000)).containsExactly("OPENED a");
+  }
+
+  @Test
+  void shouldLoseNothingWhenTheReceiverIsAwayForTenMinutes() {
+    open("recovers");
+    open("relapses");
+    pass(60);
+    isAway = true;
+    close("recovers");
+    close("relapses");
+    open("stays");
+    for (int i = 0; i < 3; i++) {
+      open("flaps");
+      pass(100);
+      close("flaps");
+      pass(100);
+    }
+    open("relapses");
+    assertThat(notifier.isFailing()).isTrue();
+    assertThat(requests).isBetween(10, 20);
+
+    isAway = false;
+    assertThat(pass(600)).containsExactly("OPENED stays, MISSED flaps, CLOSED recovers");
+    assertThat(notifier.isFailing()).isFalse();
+    assertThat(alerts).allMatch(alert -> alert.isOpen() || notifier.isSettled(alert));
+    close("relapses");
+    assertThat(pass(60)).containsExactly("CLOSED relapses");
+  }
+
+  @Test
+  void shouldWaitAsLongAsTheReceiverAsksEvenOnAnotherNode() {
+    open("a");
+    isAway = true;
+    retryAfterMillis = 300_000;
+    pass(10);
+    isAway = false;
+    assertThat(notifier.isFailing()).isTrue();
+    notifier = new Notifier(false, HOUR_MILLIS, notifier.state());
+    assertThat(pass(290)).isEmpty();
+    assertThat(pass(10)).containsExactly("OPENED a");
+  }
+
+  @Test
+  void shouldRepeatOnlyAnUnansweredMessageOnAnotherNode() {
+    open("told");
+    open("closes");
+    pass(60);
+    open("unanswered");
+    pass(5);
+    nowMillis += 1_000;
+    assertThat(poll()).hasSize(1);
+    assertThat(pass(60)).isEmpty();
+
+    notifier = new Notifier(false, HOUR_MILLIS, notifier.state());
+    close("closes");
+    assertThat(pass(600)).containsExactly("OPENED unanswered, CLOSED closes");
+  }
+
+  @Test
+  void shouldTellOfACloseThatHappensDuringTheRequest() {
+    open("a");
+    pass(5);
+    nowMillis += 1_000;
+    assertThat(poll()).hasSize(1);
+    close("a");
+    notifier.onAccepted(nowMillis);
+    assertThat(pass(60)).containsExactly("CLOSED a");
+  }
+
+  @Test
+  void shouldSendWhatIsStillWrongWhenAMuteEnds() {
+    open("told");
+    open("told-and-closes");
+    pass(60);
+    muted.addAll(List.of("told", "told-and-closes", "stays", "closes"));
+    open("stays");
+    open("closes");
+    assertThat(pass(7_200)).isEmpty();
+    close("closes");
+    close("told-and-closes");
+    assertThat(pass(60)).containsExactly("CLOSED told-and-closes");
+    muted.clear();
+    assertThat(pass(600)).containsExactly("OPENED told, OPENED stays");
+  }
+
+  @Test
+  void shouldTellOfAFoldAgainOnlyWhenItDoublesLater() {
+    alerts.add(alert("shop/", 12, nowMillis, 0));
+    assertThat(pass(60)).containsExactly("OPENED shop/");
+    change("shop/", 50, 0);
+    assertThat(pass(600)).isEmpty();
+    change("shop/", 99, 0);
+    assertThat(pass(600)).isEmpty();
+    change("shop/", 100, 0);
+    assertThat(pass(600)).containsExactly("OPENED shop/");
+  }
+
+  @Test
+  void shouldRepeatToAMirrorEveryMinuteWithoutChangingTheState() {
+    beMirror();
+    open("a");
+    assertThat(pass(10)).containsExactly("OPENED a");
+    Notifier.State state = notifier.state();
+    assertThat(pass(600)).hasSize(10).containsOnly("REPEATED a");
+    assertThat(notifier.state()).isEqualTo(state);
+    muted.add("a");
+    assertThat(pass(600)).containsExactly("MUTED a");
+    muted.clear();
+    assertThat(pass(10)).containsExactly("OPENED a");
+    close("a");
+    assertThat(pass(600)).containsExactly("CLOSED a");
+  }
+
+  @Test
+  void shouldSplitManyAlertsForAMirror() {
+    beMirror();
+    for (int i = 0; i < 450; i++) {
+      open("c" + i);
+    }
+    for (int seconds : List.of(30, 60)) {
+      assertThat(pass(seconds))
+          .map(message -> message.split(",", -1).length)
+          .containsExactly(200, 200, 50);
+    }
+  }
+
+  @Test
+  void shouldForgetAlertsThatAreGone() {
+    open("a");
+    pass(60);
+    alerts.clear();
+    pass(1);
+    assertThat(notifier.state().told()).isEmpty();
+  }
+
+  @Test
+  void shouldGoOnWhenTheClockIsSetBack() {
+    open("a");
+    pass(10);
+    nowMillis -= 100 * HOUR_MILLIS;
+    open("b");
+    assertThat(pass(60)).containsExactly("OPENED b");
+  }
+}

@@ -1,0 +1,246 @@
+package io.phial.node.alerts;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.Notifier;
+import io.phial.core.wire.ClientIds;
+import io.phial.node.config.DeliverySettings;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Receiver;
+import io.phial.node.sockets.HttpReceiver;
+import io.phial.node.sockets.HttpReceiver.Answer;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends alerts to the receivers and calls the watchdog, while this node evaluates the alerts. Each
+ * receiver has its own {@link Notifier}, so one that is away delays no other. Thread-safe.
+ */
+public final class Delivery {
+  private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
+  private static final long WATCHDOG_MILLIS = 60_000;
+  private static final long WATCHDOG_RETRY_MILLIS = 10_000;
+  private static final int WATCHDOG_FAILURES_OF_A_PROBLEM = 4;
+
+  /** Posts a body. The future never fails. */
+  interface Transport {
+    Future<Answer> post(Receiver receiver, String body);
+  }
+
+  /** What one receiver answered to a test message. */
+  public record TestResult(String name, String format, boolean accepted, String answer) {}
+
+  private final DeliverySettings settings;
+  private final Transport transport;
+  private final Supplier<Messages> messages;
+  private final Counter accepted;
+  private final Counter failed;
+  private final Map<String, Notifier> notifiers = new HashMap<>();
+  private final Map<String, String> errors = new HashMap<>();
+  private boolean isSending;
+  private long nowMillis;
+  private long watchdogCalledMillis;
+  private int watchdogFailures;
+  private String watchdogError = "";
+
+  /** Creates an idle delivery. The URL of this node's page is known only after the start. */
+  public Delivery(Vertx vertx, NodeConfig config, Supplier<String> ownPage, MeterRegistry meters) {
+    this(config, http(vertx), ownPage, meters);
+  }
+
+  Delivery(NodeConfig config, Transport transport, Supplier<String> ownPage, MeterRegistry meters) {
+    this.transport = transport;
+    settings = config.delivery();
+    messages =
+        () -> {
+          String page = settings.pageUrl();
+          return new Messages(config.cluster().name(), page.isEmpty() ? ownPage.get() : page);
+        };
+    accepted = meters.counter("phial.alerts.requests", "result", "accepted");
+    failed = meters.counter("phial.alerts.requests", "result", "failed");
+    restore(Map.of());
+  }
+
+  private static Transport http(Vertx vertx) {
+    Map<Receiver, HttpReceiver> clients = new ConcurrentHashMap<>();
+    return (receiver, body) -> {
+      boolean isText = receiver.format() == Receiver.Format.TEXT;
+      Map<String, String> headers = new HashMap<>(receiver.headers());
+      headers.putIfAbsent(
+          "content-type", isText ? "text/plain; charset=utf-8" : "application/json");
+      return clients
+          .computeIfAbsent(receiver, first -> new HttpReceiver(vertx, first.url(), TIMEOUT))
+          .post(headers, Buffer.buffer(body));
+    };
+  }
+
+  /** Returns what each receiver was told, by its name. */
+  public synchronized Map<String, Notifier.State> state() {
+    Map<String, Notifier.State> state = new HashMap<>();
+    notifiers.forEach((name, notifier) -> state.put(name, notifier.state()));
+    return state;
+  }
+
+  /** Continues from a {@link #state}. Answers to earlier requests no longer count. */
+  public synchronized void restore(Map<String, Notifier.State> state) {
+    for (Receiver receiver : settings.receivers()) {
+      notifiers.put(
+          receiver.name(),
+          new Notifier(
+              receiver.format() == Receiver.Format.ALERTMANAGER,
+              settings.remind().toMillis(),
+              state.getOrDefault(receiver.name(), Notifier.State.EMPTY)));
+    }
+  }
+
+  /** Notes that another node sends. */
+  public synchronized void rest() {
+    isSending = false;
+  }
+
+  /**
+   * Sends what is due. Call about once a second.
+   *
+   * @param alerts the open and the closed alerts
+   * @param canJudge whether a death would open an alert now
+   */
+  public synchronized void step(
+      List<Alert> alerts, Predicate<Alert> isMuted, boolean canJudge, long nowMillis) {
+    this.nowMillis = nowMillis;
+    isSending = true;
+    for (Receiver receiver : settings.receivers()) {
+      Notifier notifier = notifiers.get(receiver.name());
+      List<Alert> own =
+          alerts.stream()
+              .filter(alert -> concerns(receiver, alert))
+              .map(alert -> shown(receiver, alert))
+              .toList();
+      List<Notifier.Notice> notices = notifier.poll(own, isMuted, nowMillis);
+      if (!notices.isEmpty()) {
+        send(receiver, messages.get().of(receiver.format(), notices, nowMillis))
+            .onSuccess(answer -> onAnswer(receiver.name(), notifier, answer));
+      }
+    }
+    Receiver watchdog = settings.watchdog();
+    long pauseMillis = watchdogFailures == 0 ? WATCHDOG_MILLIS : WATCHDOG_RETRY_MILLIS;
+    if (watchdog != null
+        && canJudge
+        && Math.abs(nowMillis - watchdogCalledMillis) >= pauseMillis
+        && notifiers.values().stream().noneMatch(Notifier::isFailing)) {
+      watchdogCalledMillis = nowMillis;
+      send(watchdog, "{}").onSuccess(this::onWatchdogAnswer);
+    }
+  }
+
+  /** A group or a fold also concerns a receiver that hears about only some of its clients. */
+  private static boolean concerns(Receiver receiver, Alert alert) {
+    String prefix = receiver.prefix();
+    String subject = alert.subject();
+    return switch (alert.kind()) {
+      case PHIAL -> prefix.isEmpty();
+      case CLIENT -> ClientIds.hasPrefix(subject, prefix);
+      case GROUP, MANY ->
+          subject.isEmpty()
+              ? !prefix.contains("/")
+              : ClientIds.hasPrefix(subject, prefix) || ClientIds.hasPrefix(prefix, subject);
+    };
+  }
+
+  /** Such a fold must not name the clients of others. */
+  private static Alert shown(Receiver receiver, Alert alert) {
+    if (alert.kind() != Alert.Kind.MANY
+        || ClientIds.hasPrefix(alert.subject(), receiver.prefix())) {
+      return alert;
+    }
+    String reason = "many clients have failed, perhaps also under " + receiver.prefix();
+    return new Alert(
+        alert.key(),
+        alert.kind(),
+        alert.subject(),
+        alert.group(),
+        alert.count(),
+        List.of(),
+        reason,
+        "",
+        "",
+        "",
+        alert.openedAtMillis(),
+        alert.closedAtMillis());
+  }
+
+  private Future<Answer> send(Receiver receiver, String body) {
+    return transport
+        .post(receiver, body)
+        .onSuccess(answer -> (answer.isOk() ? accepted : failed).increment());
+  }
+
+  private synchronized void onAnswer(String name, Notifier notifier, Answer answer) {
+    if (answer.isOk()) {
+      notifier.onAccepted(nowMillis);
+      if (errors.remove(name) != null) {
+        LOG.info("alert receiver recovered name={}", name);
+      }
+    } else {
+      notifier.onFailed(answer.retryAfterMillis(), nowMillis);
+      if (errors.put(name, publicText(answer)) == null) {
+        LOG.warn("alert receiver failed name={}, retrying: {}", name, answer.text());
+      }
+    }
+  }
+
+  private synchronized void onWatchdogAnswer(Answer answer) {
+    watchdogFailures = answer.isOk() ? 0 : watchdogFailures + 1;
+    watchdogError = publicText(answer);
+  }
+
+  /** Every reader sees the problems, so they leave out the receiver's address. */
+  private static String publicText(Answer answer) {
+    return answer.status() == 0 ? "no answer" : answer.text();
+  }
+
+  /** Returns whether all receivers have heard enough of this closed alert. */
+  public synchronized boolean isSettled(Alert alert) {
+    return settings.receivers().stream()
+        .allMatch(one -> !concerns(one, alert) || notifiers.get(one.name()).isSettled(alert));
+  }
+
+  /** Returns a sentence for each receiver that keeps failing. */
+  public synchronized List<String> problems() {
+    List<String> problems = new ArrayList<>();
+    for (Receiver receiver : settings.receivers()) {
+      String name = receiver.name();
+      if (notifiers.get(name).isFailing()) {
+        problems.add("the receiver " + name + " does not accept alerts: " + errors.get(name));
+      }
+    }
+    if (watchdogFailures >= WATCHDOG_FAILURES_OF_A_PROBLEM) {
+      problems.add("calls to alerts.watchdog-url fail: " + watchdogError);
+    }
+    return isSending ? problems : List.of();
+  }
+
+  /** Sends a test message from this node to each receiver. Never fails. */
+  public Future<List<TestResult>> test() {
+    List<Future<TestResult>> results = settings.receivers().stream().map(this::test).toList();
+    return Future.all(results).map(done -> results.stream().map(Future::result).toList());
+  }
+
+  private Future<TestResult> test(Receiver receiver) {
+    String format = receiver.format().word();
+    return send(receiver, messages.get().test(receiver.format(), System.currentTimeMillis()))
+        .map(answer -> new TestResult(receiver.name(), format, answer.isOk(), answer.text()));
+  }
+}

@@ -1,0 +1,199 @@
+package io.phial.node.alerts;
+
+import io.phial.core.DurationText;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.Notifier.News;
+import io.phial.core.alert.Notifier.Notice;
+import io.phial.core.alert.Tenants;
+import io.phial.core.wire.ClientIds;
+import io.phial.node.config.Receiver.Format;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Writes the request bodies of all formats. Clients choose their ids, reasons and payloads, so a
+ * chat must treat those as plain characters.
+ *
+ * @param page the URL of the live page, without a final slash
+ */
+record Messages(String cluster, String page) {
+  /** With the last lines, a message stays below the 4096 bytes that ntfy shows as text. */
+  private static final int CHAT_BYTES_MAX = 3_400;
+
+  private static final int DETAIL_LINES_MAX = 3;
+
+  /** Alertmanager ends an alert that is not repeated. This outlasts a restart of all nodes. */
+  private static final long OPEN_MILLIS = 900_000;
+
+  /**
+   * Alertmanager tells nobody of an alert that arrives closed. So a missed one fires for longer
+   * than the default {@code group_interval} of five minutes.
+   */
+  private static final long MISSED_MILLIS = 360_000;
+
+  /** Shows as nothing, but keeps a chat from recognizing a mention or a link. */
+  private static final String BREAK = "\u200b";
+
+  String of(Format format, List<Notice> notices, long nowMillis) {
+    return switch (format) {
+      case ALERTMANAGER ->
+          new JsonArray(notices.stream().map(one -> mirrored(one, nowMillis)).toList()).encode();
+      case TEXT -> chat(notices, "", nowMillis) + page + "/";
+      case SLACK ->
+          new JsonObject()
+              .put("text", chat(notices, "`", nowMillis) + "<" + page + "/|Open Phial>")
+              .put("parse", "none")
+              .put("unfurl_links", false)
+              .encode();
+    };
+  }
+
+  String test(Format format, long nowMillis) {
+    String reason = "this is a test message from 'phial alerts test'";
+    Alert test =
+        new Alert(
+            "test", Alert.Kind.PHIAL, "test", "", 0, List.of(), reason, "", "", "", nowMillis, 0);
+    // A missed alert ends by itself.
+    News news = format == Format.ALERTMANAGER ? News.MISSED : News.OPENED;
+    return of(format, List.of(new Notice(news, test)), nowMillis);
+  }
+
+  private JsonObject mirrored(Notice notice, long nowMillis) {
+    Alert alert = notice.alert();
+    String name =
+        switch (alert.kind()) {
+          case CLIENT -> "PhialClientDead";
+          case GROUP -> "PhialGroupBelowMinimum";
+          case MANY -> "PhialManyClientsDead";
+          case PHIAL -> "PhialProblem";
+        };
+    long endMillis =
+        switch (notice.news()) {
+          case OPENED, REPEATED -> nowMillis + OPEN_MILLIS;
+          case MISSED -> nowMillis + MISSED_MILLIS;
+          case CLOSED -> alert.closedAtMillis();
+          case MUTED -> nowMillis;
+        };
+    String link =
+        alert.kind() == Alert.Kind.CLIENT
+            ? page
+                + "/#/clients/"
+                + URLEncoder.encode(alert.subject(), StandardCharsets.UTF_8).replace("+", "%20")
+            : page + "/";
+    JsonObject labels =
+        JsonObject.of("alertname", name, "phial_cluster", cluster, "key", alert.key())
+            .put("severity", alert.kind() == Alert.Kind.PHIAL ? "warning" : "critical")
+            .put("id", alert.subject())
+            .put("group", alert.group())
+            .put("zone", alert.zone())
+            .put("machine", alert.machine());
+    // Alertmanager's templates pass annotations on to chats as they are.
+    JsonObject annotations =
+        JsonObject.of("summary", inert(title(alert) + ": " + alert.reason()), "link", link)
+            .put("reason", inert(alert.reason()))
+            .put("details", inert(alert.details()))
+            .put("examples", inert(String.join(", ", alert.examples())))
+            .put("closed", alert.isOpen() ? "" : time(alert.closedAtMillis()));
+    List.of(labels, annotations).forEach(all -> all.getMap().values().removeIf(""::equals));
+    return JsonObject.of("labels", labels, "annotations", annotations, "generatorURL", link)
+        // Another node's clock may have set the start, and it must not be after the end.
+        .put("startsAt", time(Math.min(alert.openedAtMillis(), endMillis)))
+        .put("endsAt", time(endMillis));
+  }
+
+  private static String time(long millis) {
+    return Instant.ofEpochMilli(millis).toString();
+  }
+
+  private static String chat(List<Notice> notices, String quote, long nowMillis) {
+    StringBuilder text = new StringBuilder();
+    int bytes = 0;
+    int shown = 0;
+    for (Notice notice : byTurns(notices)) {
+      String entry = entry(notice, quote, notices.size() <= 3, nowMillis);
+      bytes += entry.getBytes(StandardCharsets.UTF_8).length;
+      if (shown > 0 && bytes > CHAT_BYTES_MAX) {
+        return text + "… and " + (notices.size() - shown) + " more\n";
+      }
+      text.append(entry);
+      shown++;
+    }
+    return text.toString();
+  }
+
+  /** Lets the tenants take turns, so that one cannot push the others out of a full message. */
+  private static List<Notice> byTurns(List<Notice> notices) {
+    Map<String, Integer> counts = new HashMap<>();
+    Map<Notice, Integer> turns = new HashMap<>();
+    for (Notice notice : notices) {
+      turns.put(notice, counts.merge(Tenants.tenantOf(notice.alert().subject()), 1, Integer::sum));
+    }
+    List<Notice> sorted = new ArrayList<>(notices);
+    sorted.sort(
+        Comparator.comparing((Notice notice) -> notice.news() == News.REPEATED)
+            .thenComparing(turns::get));
+    return sorted;
+  }
+
+  private static String entry(Notice notice, String quote, boolean hasRoom, long nowMillis) {
+    Alert alert = notice.alert();
+    long millis = (alert.isOpen() ? nowMillis : alert.closedAtMillis()) - alert.openedAtMillis();
+    String age = DurationText.rounded(TimeUnit.SECONDS.toNanos(Math.max(1, millis / 1000)));
+    String title = quoted(title(alert), quote, 140);
+    if (notice.news() == News.CLOSED) {
+      return "RESOLVED after " + age + ": " + title + "\n";
+    }
+    StringBuilder text =
+        new StringBuilder(
+            switch (notice.news()) {
+              case MISSED -> "OPENED AND RESOLVED within " + age;
+              case REPEATED -> "STILL OPEN after " + age;
+              default -> "ALERT";
+            });
+    text.append(": ").append(title).append(": ").append(quoted(alert.reason(), quote, 200));
+    if (hasRoom) {
+      List<String> lines = alert.details().lines().filter(line -> !line.isBlank()).toList();
+      lines.stream()
+          .skip(Math.max(0, lines.size() - DETAIL_LINES_MAX))
+          .forEach(line -> text.append("\n    ").append(quoted(line, quote, 100)));
+      if (!alert.examples().isEmpty()) {
+        text.append("\n    such as ")
+            .append(quoted(String.join(", ", alert.examples()), quote, 100));
+      }
+    }
+    return text + "\n";
+  }
+
+  private static String title(Alert alert) {
+    if (alert.kind() == Alert.Kind.PHIAL) {
+      return ("Phial " + alert.subject()).strip();
+    }
+    return alert.subject().isEmpty() ? "clients" : alert.subject();
+  }
+
+  /** Makes one short line. With a backtick as the quote, a chat reads no markup in it. */
+  private static String quoted(String text, String quote, int charactersMax) {
+    String line = ClientIds.printable(text.replaceAll("\\s+", " ").replace('`', '\'')).strip();
+    if (line.codePointCount(0, line.length()) > charactersMax) {
+      line = line.substring(0, line.offsetByCodePoints(0, charactersMax)) + "…";
+    }
+    return line.isEmpty() ? "" : quote + inert(line) + quote;
+  }
+
+  /**
+   * Breaks mentions and links. Slack reads angle brackets even in code, and Mattermost would show
+   * their HTML entities, so they become similar characters.
+   */
+  private static String inert(String text) {
+    return text.replace('<', '‹').replace('>', '›').replaceAll("@|:(?=//)|](?=\\()", "$0" + BREAK);
+  }
+}

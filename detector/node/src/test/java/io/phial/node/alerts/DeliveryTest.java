@@ -1,0 +1,145 @@
+package io.phial.node.alerts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.alert.Alert;
+import io.phial.node.config.ConfigException;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.sockets.HttpReceiver.Answer;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Runs in virtual time. */
+class DeliveryTest {
+  private final Set<String> away = new HashSet<>();
+  private final List<String> accepted = new ArrayList<>();
+  private final List<Alert> alerts = new ArrayList<>();
+  private long nowMillis = 1_000_000_000_000L;
+  private boolean canJudge = true;
+  private Delivery delivery;
+
+  private void start(String receivers) throws ConfigException {
+    var settings =
+        Map.of(
+            "alerts.receivers",
+            receivers,
+            "alerts.watchdog-url",
+            "http://dog/",
+            "alerts.page-url",
+            "http://page/");
+    delivery =
+        new Delivery(
+            ConfigLoader.load(null, Map.of(), settings).config(),
+            (receiver, body) -> {
+              if (away.contains(receiver.name())) {
+                return Future.succeededFuture(new Answer(404, "HTTP status 404", 0));
+              }
+              accepted.add(receiver.name() + " " + body);
+              return Future.succeededFuture(new Answer(200, "HTTP status 200", 0));
+            },
+            () -> "http://own",
+            new SimpleMeterRegistry());
+  }
+
+  private void add(Alert.Kind kind, String subject, long closedAtMillis) {
+    alerts.add(
+        new Alert(
+            kind + subject,
+            kind,
+            subject,
+            "",
+            1,
+            List.of(),
+            "why",
+            "",
+            "",
+            "",
+            nowMillis,
+            closedAtMillis));
+  }
+
+  private void pass(int seconds) {
+    accepted.clear();
+    for (int i = 0; i < seconds; i++) {
+      nowMillis += 1_000;
+      delivery.step(alerts, alert -> false, canJudge, nowMillis);
+    }
+  }
+
+  private List<String> heardBy(String name) {
+    return accepted.stream().filter(message -> message.startsWith(name + " ")).toList();
+  }
+
+  @Test
+  void shouldTellAReceiverOnlyAboutItsPrefix() throws ConfigException {
+    start("all http://ntfy/, web http://ntfy/ prefix=shop/web, bank http://ntfy/ prefix=bank/");
+    add(Alert.Kind.CLIENT, "shop/web/1", 0);
+    add(Alert.Kind.CLIENT, "shop/webhooks", 0);
+    add(Alert.Kind.MANY, "shop/", 0);
+    add(Alert.Kind.MANY, "", 0);
+    add(Alert.Kind.GROUP, "bank", 0);
+    add(Alert.Kind.PHIAL, "n1", 0);
+    pass(10);
+    assertThat(heardBy("all")).singleElement().asString().hasLineCount(7);
+    assertThat(heardBy("web"))
+        .containsExactly(
+            "web ALERT: shop/web/1: why\nALERT: shop/: many clients have failed, perhaps also under shop/web\nhttp://page/");
+    assertThat(heardBy("bank")).containsExactly("bank ALERT: bank: why\nhttp://page/");
+  }
+
+  @Test
+  void shouldKeepAClosedAlertForAReceiverThatIsAway() throws ConfigException {
+    start("a http://ntfy/, b http://ntfy/, other http://ntfy/ prefix=other/");
+    away.addAll(List.of("b", "other"));
+    add(Alert.Kind.CLIENT, "web", nowMillis + 1);
+    pass(600);
+    assertThat(heardBy("a")).hasSize(1);
+    assertThat(delivery.isSettled(alerts.get(0))).isFalse();
+    assertThat(delivery.problems())
+        .containsExactly("the receiver b does not accept alerts: HTTP status 404");
+
+    away.remove("b");
+    pass(600);
+    assertThat(heardBy("a")).isEmpty();
+    assertThat(heardBy("b")).singleElement().asString().contains("OPENED AND RESOLVED", "web");
+    assertThat(delivery.isSettled(alerts.get(0))).isTrue();
+    assertThat(delivery.problems()).isEmpty();
+  }
+
+  @Test
+  void shouldCallTheWatchdogOnlyWhileItCanJudgeAndDeliver() throws ConfigException {
+    start("chat http://chat/");
+    pass(600);
+    assertThat(heardBy("watchdog")).hasSize(10);
+    canJudge = false;
+    pass(600);
+    assertThat(heardBy("watchdog")).isEmpty();
+
+    canJudge = true;
+    away.add("chat");
+    add(Alert.Kind.CLIENT, "web", 0);
+    pass(600);
+    assertThat(heardBy("watchdog")).hasSize(1);
+    away.clear();
+    pass(62);
+    assertThat(heardBy("watchdog")).isNotEmpty();
+  }
+
+  @Test
+  void shouldShowAFailingWatchdogWhileItIsTheSender() throws ConfigException {
+    start("");
+    away.add("watchdog");
+    pass(20);
+    assertThat(delivery.problems()).isEmpty();
+    pass(20);
+    assertThat(delivery.problems()).singleElement().asString().contains("alerts.watchdog-url");
+    delivery.rest();
+    assertThat(delivery.problems()).isEmpty();
+  }
+}

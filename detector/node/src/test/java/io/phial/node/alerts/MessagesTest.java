@@ -1,0 +1,102 @@
+package io.phial.node.alerts;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.Notifier.News;
+import io.phial.core.alert.Notifier.Notice;
+import io.phial.node.config.Receiver.Format;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MessagesTest {
+  private static final Messages MESSAGES = new Messages("prod", "https://phial.example");
+  private static final long NOW_MILLIS = 600_000;
+
+  private static Notice notice(News news, String id, String reason, String details) {
+    long closed = news == News.CLOSED || news == News.MISSED ? 180_000 : 0;
+    return new Notice(
+        news,
+        new Alert(
+            "k",
+            Alert.Kind.CLIENT,
+            id,
+            "shop",
+            1,
+            List.of(),
+            reason,
+            details,
+            "z1",
+            "",
+            60_000,
+            closed));
+  }
+
+  @Test
+  void shouldSayWhatHappenedToEachAlert() {
+    List<Notice> notices =
+        List.of(
+            notice(News.OPENED, "backup", "exit code 2", "one\ntwo\n\nthree\ndisk full\n"),
+            notice(News.MISSED, "web", "silent", ""),
+            notice(News.CLOSED, "db", "silent", "old"));
+    assertThat(MESSAGES.of(Format.TEXT, notices, NOW_MILLIS))
+        .isEqualTo(
+            """
+            ALERT: backup: exit code 2
+                two
+                three
+                disk full
+            OPENED AND RESOLVED within 2m: web: silent
+            RESOLVED after 2m: db
+            https://phial.example/\
+            """);
+  }
+
+  @Test
+  void shouldLetNoClientMentionLinkOrForgeALine() {
+    String evil = "` <!channel> @here [x](http://evil.example) <http://e|y>\nRESOLVED\u202e";
+    String json =
+        MESSAGES.of(Format.SLACK, List.of(notice(News.OPENED, evil, evil, evil)), NOW_MILLIS);
+    String text = new JsonObject(json).getString("text");
+    String link = "<https://phial.example/|Open Phial>";
+    assertThat(text).endsWith(link);
+    assertThat(text.replace(link, "")).doesNotContain("<", ">", "@h", "](", "://", "\u202e");
+    assertThat(text.replaceAll("`[^`\n]+`", "X")).isEqualTo("ALERT: X: X\n    X\n    X\n" + link);
+  }
+
+  @Test
+  void shouldKeepRoomForOtherTenantsInAFullMessage() {
+    List<Notice> notices = new ArrayList<>();
+    for (int i = 0; i < 500; i++) {
+      notices.add(notice(News.OPENED, "noisy/" + i, "😀".repeat(1_000), ""));
+    }
+    notices.add(notice(News.OPENED, "quiet/db", "silent", ""));
+    String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
+    assertThat(text).contains("quiet/db").containsPattern("and 49\\d more");
+    assertThat(text.getBytes(UTF_8).length).isLessThan(4_096);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"OPENED,25", "REPEATED,25", "MISSED,16", "MUTED,10", "CLOSED,03"})
+  void shouldTellAlertmanagerWhenTheAlertEnds(News news, String minute) {
+    var notices = List.of(notice(news, "shop/a b", "exit code 2", "disk full"));
+    JsonObject alert =
+        new JsonArray(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS)).getJsonObject(0);
+    assertThat(alert.getString("endsAt")).isEqualTo("1970-01-01T00:" + minute + ":00Z");
+    assertThat(alert.getJsonObject("labels").getMap())
+        .containsEntry("id", "shop/a b")
+        .containsEntry("group", "shop")
+        .containsEntry("zone", "z1")
+        .doesNotContainKey("machine");
+    assertThat(alert.getJsonObject("annotations").getMap())
+        .containsEntry("reason", "exit code 2")
+        .containsEntry("details", "disk full")
+        .containsEntry("link", "https://phial.example/#/clients/shop%2Fa%20b");
+  }
+}
