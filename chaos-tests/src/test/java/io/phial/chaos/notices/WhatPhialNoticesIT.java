@@ -58,6 +58,14 @@ import org.junit.jupiter.api.io.TempDir;
 class WhatPhialNoticesIT {
   private static final Path PAGE = Path.of("../docs/what-phial-notices.md");
   private static final String MOSQUITTO = "/usr/sbin/mosquitto";
+  private static final List<String> AGENT =
+      List.of(
+          Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+          "-Xmx24m",
+          "-XX:+UseSerialGC",
+          "-XX:TieredStopAtLevel=1",
+          "-jar",
+          "../detector/agent/target/phial-agent.jar");
   private static final Duration LIMIT = Duration.ofMinutes(4);
   private static final int BEATS = 10;
 
@@ -348,7 +356,7 @@ class WhatPhialNoticesIT {
             words(
                 "--nodes 127.0.0.1:%d:%d --name %s --http %d/ --port %d --start-limit %s",
                 target, node.http(), id, port, agentPort, row == Row.NEVER_STARTED ? "5s" : "1h");
-        agent = start(id, JavaCommand.of("io.phial.agent.Main", 32, args), line -> {});
+        agent = start(id, Stream.concat(AGENT.stream(), args.stream()).toList(), line -> {});
       }
     }
 
