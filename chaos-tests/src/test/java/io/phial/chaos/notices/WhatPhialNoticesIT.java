@@ -80,6 +80,7 @@ class WhatPhialNoticesIT {
   private static final String REFUSED = "DEAD connection refused";
   private static final String TIMEOUT = "DEAD timed out";
   private static final String KILLED = "DEAD exit code 137";
+  private static final String ENDLESS = "DEAD has not ended";
   private static final String UNEXPECTED = UNNOTICED + " > DEAD is expected";
   private static final String UNNEEDED = "LEFT > unmet";
   private static final Pattern OUTCOME =
@@ -98,21 +99,21 @@ class WhatPhialNoticesIT {
   private enum Row {
     CRASH(SILENT, GONE, SILENT, KILLED, REFUSED, WILL),
     EXCEPTION("DEAD out of ink", GONE, SILENT, "DEAD exit code 1$", REFUSED, WILL),
-    HANG(SILENT, SILENT, SILENT, UNNOTICED, TIMEOUT, SILENT),
+    HANG(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT),
     BLOCKED_THREADS(
         UNNOTICED + " > DEAD health check|silent for",
         SILENT,
         UNNOTICED + " > " + SILENT,
-        UNNOTICED,
+        ENDLESS,
         TIMEOUT,
         UNNOTICED + " > " + SILENT),
-    CRASH_LOOP(LOOP, LOOP, LOOP, KILLED, LOOP, LOOP),
+    CRASH_LOOP(LOOP, LOOP, LOOP, "DEAD still failing.*exit code 137", LOOP, LOOP),
     NEVER_STARTED(
         UNEXPECTED, "DEAD never came up", UNEXPECTED, UNEXPECTED, "DEAD no probe has", UNEXPECTED),
     STOPPED_CLEANLY_BUT_NEEDED(UNNEEDED, UNNEEDED, UNNEEDED, SILENT, REFUSED, SILENT),
-    MACHINE_OFF(SILENT, SILENT, SILENT, SILENT, TIMEOUT, SILENT),
-    NETWORK_CUT(SILENT, SILENT, SILENT, SILENT, TIMEOUT, SILENT),
-    REPEATED_PAUSES(SILENT, SILENT, SILENT, UNNOTICED, TIMEOUT, SILENT);
+    MACHINE_OFF(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT),
+    NETWORK_CUT(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT),
+    REPEATED_PAUSES(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT);
 
     private final String cells;
 
@@ -308,6 +309,7 @@ class WhatPhialNoticesIT {
     private ChildProcess agent;
     private ChildProcess program;
     private long pid;
+    private int runs;
     private long faultNanos;
 
     Case(Row row, Column column, long delayMillis) {
@@ -384,8 +386,11 @@ class WhatPhialNoticesIT {
                 case HTTP -> python("curl %s %d %s", id, target, checked);
                 case BROKER -> python("mqtt %s %d %s", id, target, checked);
                 case JOB -> {
+                  runs++;
                   var run =
-                      words("run %s --every 1s --grace 4s --nodes 127.0.0.1:%d --", id, target);
+                      words(
+                          "run %s --every 1s --grace 4s --max-run 6s --nodes 127.0.0.1:%d --",
+                          id, target);
                   var args = Stream.concat(run.stream(), python("work %s 0", id).stream());
                   yield JavaCommand.of("io.phial.node.cli.Main", 32, args.toList());
                 }
@@ -409,7 +414,7 @@ class WhatPhialNoticesIT {
         case EXCEPTION -> program.tell("throw");
         case HANG -> signal("STOP");
         case BLOCKED_THREADS -> program.tell("block");
-        case CRASH_LOOP -> crashRepeatedly(outcome);
+        case CRASH_LOOP -> crashRepeatedly();
         case STOPPED_CLEANLY_BUT_NEEDED -> {
           if (column == Column.AGENT) {
             call("PUT", "http://127.0.0.1:" + agentPort + "/v1/leave");
@@ -435,18 +440,21 @@ class WhatPhialNoticesIT {
     }
 
     /** The program is down for a second each time, which is too short for silence to decide. */
-    private void crashRepeatedly(String outcome) throws Exception {
+    private void crashRepeatedly() throws Exception {
       long begun = System.nanoTime();
       for (int i = 0; column == Column.JOB ? i < 2 : !isShown(LOOP); i++) {
         assertThat(Duration.ofNanos(System.nanoTime() - begun)).as(id).isLessThan(LIMIT);
         signal("KILL");
         program.end(LIMIT);
         if (column == Column.JOB) {
-          expect(outcome);
+          expect(KILLED);
         }
         Thread.sleep(1_000);
         startProgram();
         awaitBeats(1);
+        if (column == Column.JOB) {
+          assertThat(client().path("verdict").asText()).as("after a start").isEqualTo("DEAD");
+        }
         faultNanos = column == Column.JOB ? System.nanoTime() : begun;
       }
       if (column == Column.JOB) {
@@ -500,6 +508,11 @@ class WhatPhialNoticesIT {
     }
 
     private void awaitBeats(int count) throws Exception {
+      if (column == Column.JOB) {
+        // A job sends only the start and the end of each run.
+        await("its start", () -> client().path("beats").asLong() >= 2L * runs - 1);
+        return;
+      }
       long beats = client().path("beats").asLong() + count;
       await(
           count + " more beats",

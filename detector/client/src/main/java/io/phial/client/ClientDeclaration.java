@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.LineParser;
 
 /**
  * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not
@@ -64,6 +65,13 @@ final class ClientDeclaration {
     String client = new String(first("", 0), US_ASCII).strip().replaceFirst("HEARTBEAT", "DOWN");
     String interval = pace.isLeft() ? " interval=" + pace.intervalNanos() / MILLI + "ms " : " ";
     return ClientLines.of(client + interval + check);
+  }
+
+  /** The only line of a connection that reports a step of a run. A long reason loses its end. */
+  byte[] run(String query) {
+    String line = "RUN " + options.id() + " incarnation=" + options.incarnation() + "&" + query;
+    String fitting = line.substring(0, Math.min(line.length(), LineParser.LINE_BYTES_MAX));
+    return ClientLines.of(fitting.replaceFirst("%2?$", ""));
   }
 
   /** Builds a subsequent line, including any pending declaration. */

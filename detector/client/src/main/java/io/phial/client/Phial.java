@@ -15,6 +15,7 @@ import io.phial.core.wire.FailedCheck;
 import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -323,8 +324,12 @@ public final class Phial implements AutoCloseable {
     left("");
   }
 
-  private boolean state(Statement statement) {
+  void submit(Statement statement) {
     channel.submit(() -> channel.beater().state(statement, System.nanoTime()));
+  }
+
+  boolean state(Statement statement) {
+    submit(statement);
     if (channel.loop().isLoopThread()) {
       return false;
     }
@@ -367,6 +372,8 @@ public final class Phial implements AutoCloseable {
     private Duration healthPeriod = Duration.ofSeconds(1);
     private int answerEvery = 1;
     private long graceMillis;
+    private String cron = "";
+    private long runMillisMax;
 
     private Builder() {}
 
@@ -454,6 +461,7 @@ public final class Phial implements AutoCloseable {
      * Makes the client a job: it is DEAD once it has been silent for its interval plus this time,
      * even if it disconnects earlier. Over TCP, its interval may be up to 31 days. End a run with
      * {@link Phial#confirmBeat} and {@link Phial#abandon}, because a goodbye ends the schedule.
+     * Connecting counts as a success; {@link #startRun} does not.
      *
      * @throws IllegalArgumentException when it is not 10 ms to 31 days
      */
@@ -462,6 +470,61 @@ public final class Phial implements AutoCloseable {
       check(ClientIds.isJobTime(millis), "grace", "10ms to 31d", DurationText.exact(value));
       graceMillis = millis;
       return this;
+    }
+
+    /**
+     * Sets the times of a job's runs for {@link #startRun}, in place of an interval.
+     *
+     * @param expression five fields as in a crontab; the cluster checks them
+     */
+    public Builder cron(String expression, ZoneId timeZone) {
+      cron =
+          JobRun.parameter("cron", expression)
+              + "&"
+              + JobRun.parameter("tz", timeZone.getId())
+              + "&";
+      return this;
+    }
+
+    /**
+     * Sets the longest run time for {@link #startRun}. The default is half the shortest time
+     * between runs, or the grace if that is longer.
+     *
+     * @throws IllegalArgumentException when it is not 10 ms to 31 days
+     */
+    public Builder maxRun(Duration value) {
+      long millis = nanos(value) / 1_000_000;
+      check(ClientIds.isJobTime(millis), "max-run", "10ms to 31d", DurationText.exact(value));
+      runMillisMax = millis;
+      return this;
+    }
+
+    /**
+     * Reports over TCP that a run of a job starts, and does not wait for the cluster. The job's
+     * schedule is its {@link #interval} or {@link #cron}, and its {@link #grace}. Unlike a beat, a
+     * start does not make a failed job ALIVE.
+     *
+     * @throws IllegalArgumentException if an option is invalid
+     */
+    public JobRun startRun() {
+      long millis = interval == null ? 0 : nanos(interval) / 1_000_000;
+      boolean isValid = interval == null || (ClientIds.isJobTime(millis) && cron.isEmpty());
+      check(
+          isValid,
+          "interval",
+          "10ms to 31d, or absent with cron",
+          DurationText.exact(Duration.ofMillis(millis)));
+      String schedule =
+          cron
+              + (millis == 0 ? "" : "interval=" + millis + "ms&")
+              + (graceMillis == 0 ? "" : "grace=" + graceMillis + "ms&")
+              + (runMillisMax == 0 ? "" : "max-run=" + runMillisMax + "ms&")
+              + (profile.isEmpty() ? "" : "profile=" + profile + "&")
+              + (zone.isEmpty() ? "" : "zone=" + zone + "&");
+      Builder each = builder().id(id).credentials(credentials()).listener(listener).manual();
+      each.nodes = nodes;
+      each.incarnation = incarnation == null ? Incarnations.next(id) : incarnation;
+      return new JobRun(each::connect, schedule).begin();
     }
 
     /** Sets the longest background interval over TCP. The default is 4 minutes. */

@@ -23,7 +23,10 @@ record Statement(
     /** A failure after which the client waits for its health check to pass again. */
     UNHEALTHY,
     /** An agent's report that lists its program without a beat. */
-    FAILED_CHECK
+    FAILED_CHECK,
+    /** The start of a job's run. Its text is a query, as is that of the end. */
+    RUN_START,
+    RUN_END
   }
 
   static Statement of(Kind kind, String how) {

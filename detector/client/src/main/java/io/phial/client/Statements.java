@@ -130,7 +130,7 @@ final class Statements {
 
   /** Records whether all nodes seem to be down, which shortens a goodbye or a handover. */
   void unreachable(boolean value) {
-    unreachable = value && isLast() && !is(Kind.FAILURE);
+    unreachable = value && isLast() && !is(Kind.FAILURE) && !isRun();
   }
 
   void onWake(long nowNanos) {
@@ -161,6 +161,10 @@ final class Statements {
   /** True for an agent's failed check, and for the repetition of a confirmed failure. */
   boolean isFailedCheck() {
     return is(Kind.FAILED_CHECK) || (is(Kind.UNHEALTHY) && isReportedDead);
+  }
+
+  boolean isRun() {
+    return is(Kind.RUN_START) || is(Kind.RUN_END);
   }
 
   boolean isFailure() {

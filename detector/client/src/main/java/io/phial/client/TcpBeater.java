@@ -103,7 +103,7 @@ final class TcpBeater extends Beater {
     }
     waiting.unmarkStatement();
     refusals = 0;
-    known |= statements.is(Kind.FAILED_CHECK);
+    known |= statements.is(Kind.FAILED_CHECK) || statements.isRun();
     // A failure is news even if the program never sent a beat.
     if (statements.isLast() && !known && !statements.is(Kind.FAILURE)) {
       statements.fail(tally.problem(), nowNanos);
@@ -120,7 +120,9 @@ final class TcpBeater extends Beater {
     if (isEnding()) {
       waiting.add(nowNanos);
       String how = statements.how();
-      if (statements.is(Kind.FAILED_CHECK)) {
+      if (statements.isRun()) {
+        out.write(declaration.run(how));
+      } else if (statements.is(Kind.FAILED_CHECK)) {
         out.write(declaration.down(how));
       } else if (statements.isFailedCheck()) {
         out.write(declaration.down(new FailedCheck(FailedCheck.State.FAILED, 0, how).encode()));
@@ -133,6 +135,7 @@ final class TcpBeater extends Beater {
 
   private boolean isEnding() {
     return statements.is(Kind.GOODBYE)
+        || statements.isRun()
         || statements.isFailure()
         || statements.is(Kind.FAILED_CHECK);
   }
@@ -231,7 +234,7 @@ final class TcpBeater extends Beater {
     writtenNanos = nowNanos;
     known = true;
     statements.unreachable(false);
-    if (!statements.isFailedCheck()) {
+    if (!statements.isFailedCheck() && !statements.isRun()) {
       send(declaration.first(payload, silenceMillis()), nowNanos);
     }
     sendEnd(nowNanos);
@@ -298,6 +301,9 @@ final class TcpBeater extends Beater {
         ClientLines.isQuietRefusal(text) && waiting.acked(nowNanos) >= 0 && waiting.wasStatement();
     if (closes && statements.isPending()) {
       fail(closeReason, nowNanos);
+    } else if (statements.isRun()) {
+      // The line is invalid, so a repeat would be refused too.
+      statements.fail(text.substring(4), nowNanos);
     } else if (isSilenceRefused && statements.is(Kind.HANDOVER) && limitMillis > 0) {
       quietMillisMax = limitMillis;
       onStatement(nowNanos);

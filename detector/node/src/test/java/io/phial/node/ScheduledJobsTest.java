@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -107,6 +108,123 @@ class ScheduledJobsTest {
     assertDeadAfterHours("nightly", 25);
   }
 
+  private List<String> history(String id) throws Exception {
+    return json(node, "/v1/clients/" + id)
+        .path("history")
+        .valueStream()
+        .map(
+            past ->
+                past.path("verdict").asText()
+                    + " "
+                    + past.path("reason").asText().replaceAll("after [0-9.ms]+", "after T"))
+        .toList();
+  }
+
+  @Test
+  void shouldReportEachRunOverHttpAndKeepItThroughARestart() throws Exception {
+    assertThat(put("a", "?cron=0+3+*+*+1-5&tz=Europe/Berlin&exit=3")).isEqualTo(200);
+    put("a", "?run=start");
+    stop();
+    start();
+    until("a is DEAD", () -> json(node, "/v1/clients/a").path("verdict").asText().equals("DEAD"));
+    put("a", "?exit=4");
+    for (String end : List.of("?exit=0", "")) {
+      put("a", "?run=start");
+      put("a", end);
+    }
+    stop();
+    start();
+    until("a is ALIVE", () -> json(node, "/v1/clients/a").path("verdict").asText().equals("ALIVE"));
+    assertThat(history("a"))
+        .containsExactly(
+            "DEAD run failed: exit code 3",
+            "DEAD still failing: run failed after T: exit code 4",
+            "ALIVE run succeeded after T",
+            "ALIVE run succeeded after T");
+    assertThat(json(node, "/v1/clients/a").path("reason").asText())
+        .matches("next run at \\S+ 03:00 Europe/Berlin, with a grace of 1h");
+    for (String bad :
+        List.of(
+            "exit=256",
+            "run=start&exit=0",
+            "cron=x",
+            "cron=@yearly",
+            "tz=UTC",
+            "cron=@daily&interval=1d",
+            "exit=0&quiet=1s")) {
+      assertThat(put("a", "?" + bad)).as(bad).isEqualTo(400);
+    }
+  }
+
+  @Test
+  void shouldKeepAFailingCommandDeadAndNoticeOneThatHangs() throws Exception {
+    String run = "run --nodes " + node.info().tcp() + " --cron @weekly --tz Etc/GMT+5 ";
+    assertThat(phial(run + "bad -- false")).isOne();
+    assertThat(phial(run + "bad -- /no/such")).isEqualTo(127);
+    assertThat(history("bad"))
+        .extracting(past -> past.replace(" after T", ""))
+        .endsWith(
+            "DEAD run failed: exit code 1",
+            "DEAD still failing: run failed: cannot start /no/such");
+    phial("beat --once --id bad --interval 7d --fail full --nodes " + node.info().tcp());
+    assertThat(history("bad")).last().asString().startsWith("DEAD still failing").endsWith("full");
+    Path pipe = directory.resolve("pipe");
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    var exitCode =
+        CompletableFuture.supplyAsync(() -> phial(run + "slow --max-run 50ms -- cat " + pipe));
+    untilLast(node, "slow", "DEAD");
+    Files.writeString(pipe, "");
+    assertThat(exitCode.get()).isZero();
+    assertThat(history("slow")).endsWith("ALIVE run succeeded after T");
+  }
+
+  @Test
+  void shouldRunTheCommandAndSayThatItIsNotWatched() {
+    CommandLineFixture cli = new CommandLineFixture();
+    assertThat(
+            cli.run(
+                "run",
+                "y",
+                "--cron",
+                "@yearly",
+                "--nodes",
+                node.info().tcp().toString(),
+                "--",
+                "true"))
+        .isZero();
+    assertThat(cli.errors()).contains("NOT WATCHED", "needs an expectation");
+  }
+
+  @Test
+  void shouldPassOnAnyArgumentWithoutALocale() throws Exception {
+    String script =
+        "exec \"$@\" run j --every 1d --nodes "
+            + node.info().tcp()
+            + " -- printf '[%s]' \"$(printf 'B\\303\\274ro')\" \"$(printf '\\3771')\" '' 'a\\n *\n'";
+    var process =
+        new ProcessBuilder(
+            "/bin/sh",
+            "-c",
+            script,
+            "sh",
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-cp",
+            System.getProperty("java.class.path"),
+            "io.phial.node.cli.Main");
+    process.environment().clear();
+    process.environment().put("PATH", "/usr/bin:/bin");
+    byte[] printed =
+        process
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start()
+            .getInputStream()
+            .readAllBytes();
+    assertThat(printed)
+        .asString(StandardCharsets.ISO_8859_1)
+        .isEqualTo("[B\303\274ro][\3771][][a\\n *\n]");
+    assertThat(history("j").toString()).contains("run succeeded");
+  }
+
   @Test
   void shouldKeepTheLastBeatThroughACrash() throws Exception {
     Path file = directory.resolve("clients.journal");
@@ -132,7 +250,9 @@ class ScheduledJobsTest {
               () -> phial("run j --every 24h --grace 1h --nodes " + nodes + " -- sleep 0.5"));
       hanging.setSoTimeout(60_000);
       try (Socket client = hanging.accept()) {
-        client.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
+        assertThat(client.getInputStream().readNBytes(6))
+            .asString(StandardCharsets.US_ASCII)
+            .isEqualTo("RUN j ");
         assertThat(exitCode.get()).isZero();
       }
     }

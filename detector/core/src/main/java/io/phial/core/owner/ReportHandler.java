@@ -300,6 +300,14 @@ final class ReportHandler {
     if (isOutdated) {
       return shard.verdict(row) == end ? Reply.APPLIED : Status.OUTDATED;
     }
+    if (end == Verdict.LEFT
+        && report.from() instanceof Sender.Connected
+        && shard.runs().isExpected(row)) {
+      // A program that does not know its schedule ends each good run with a goodbye.
+      shard.runs().onSuccess(row, nowNanos);
+      precedence.onStatement(shard.id(row), delivery);
+      return Reply.APPLIED;
+    }
     int sequence = sequence(delivery);
     if (report instanceof Report.Failure failure && isOfNewRun(failure, row, nowNanos)) {
 

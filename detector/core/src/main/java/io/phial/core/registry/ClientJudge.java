@@ -268,6 +268,10 @@ final class ClientJudge {
     schedules = value;
   }
 
+  boolean hasExpectedSchedule(int row) {
+    return !schedules.isEmpty() && isJob(row) && schedules.containsKey(clients.id(row));
+  }
+
   /** An operator's schedule replaces the one that a client declares. */
   ClientSpec scheduled(ClientSpec spec) {
     Schedule schedule = schedules.get(spec.id());
@@ -480,8 +484,7 @@ final class ClientJudge {
   /** The operator's schedules, such as those of the broker's topics, need no ceiling. */
   private long silenceNanosMax(int row) {
     if (isJob(row)) {
-      boolean exempt =
-          isBehindBroker(row) || (!schedules.isEmpty() && schedules.containsKey(clients.id(row)));
+      boolean exempt = isBehindBroker(row) || hasExpectedSchedule(row);
       return exempt ? Long.MAX_VALUE : profile(row).jobSilenceNanosMax();
     }
     boolean exempt = isBehindBroker(row) && clients.is(row, RowFlags.DECLARED);

@@ -18,6 +18,7 @@ import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,9 @@ public final class Cron {
   /** No change of daylight saving time moves the clocks further. */
   private static final int SHIFT_MINUTES_MAX = 120;
 
+  private static final CronParser PARSER =
+      new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
+  private static final Pattern FIELDS = Pattern.compile("([a-z0-9*/,-]+ +){4}[a-z0-9*/,-]+");
   private static final ZonedDateTime EPOCH = LocalDate.EPOCH.atStartOfDay(ZoneOffset.UTC);
   private static final Map<String, String> NICKNAMES =
       Map.of(
@@ -89,10 +93,9 @@ public final class Cron {
             .replace("sun-", "0-");
     String bound = "five fields such as 0 3 * * 1-5";
     check(text.length() <= CHARS_MAX, "cron", "at most " + CHARS_MAX + " characters", shown);
-    check(text.matches("([a-z0-9*/,-]+ +){4}[a-z0-9*/,-]+"), "cron", bound, shown);
+    check(FIELDS.matcher(text).matches(), "cron", bound, shown);
     try {
-      var fields =
-          new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX)).parse(text);
+      var fields = PARSER.parse(text);
       minutes = bits(fields.retrieve(CronFieldName.MINUTE), 0, 59);
       hours = bits(fields.retrieve(CronFieldName.HOUR), 0, 23);
       days = bits(fields.retrieve(CronFieldName.DAY_OF_MONTH), 1, 31);

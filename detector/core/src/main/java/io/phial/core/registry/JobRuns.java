@@ -26,6 +26,11 @@ public final class JobRuns {
     return job != null && job.isRunning;
   }
 
+  /** Returns whether the client is a job whose schedule comes from an operator. */
+  public boolean isExpected(int row) {
+    return judge.hasExpectedSchedule(row);
+  }
+
   /** A run has started. */
   public void onStart(int row, long nowNanos) {
     clock.input(nowNanos);

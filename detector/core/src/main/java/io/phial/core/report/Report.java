@@ -130,6 +130,11 @@ public sealed interface Report {
     public Run(ClientSpec spec, Caller caller, Step step, int exitCode, byte[] payload) {
       this(spec, caller, step, exitCode, payload, "");
     }
+
+    /** Returns a copy with this payload. */
+    public Run with(byte[] bytes) {
+      return new Run(spec, caller, step, exitCode, bytes, reason);
+    }
   }
 
   /** Replaces the payload of a connected client. Not a beat. */

@@ -191,6 +191,8 @@ public final class LineParser {
       endWithReason("GONE", text, sink, sink::onGone);
     } else if (text.startsWith("BYE ")) {
       endWithReason("BYE", text, sink, sink::onGoodbye);
+    } else if (text.startsWith("RUN ")) {
+      run(text.split(" ", -1), sink);
     } else if (text.startsWith("DOWN ")) {
       down(text, sink);
     } else if (text.regionMatches(true, 0, "Host:", 0, 5)) {
@@ -248,6 +250,15 @@ public final class LineParser {
       ended = true;
       var state = FailedCheck.State.valueOf(parts.group(2).toUpperCase(Locale.ROOT));
       sink.onDown(line, new FailedCheck(state, (int) waitMillis, parts.group(4)));
+    }
+  }
+
+  private void run(String[] words, LineParserListener sink) {
+    if (words.length != 3 || !ClientIds.isAsciiWord(words[1])) {
+      fail("expected RUN id PARAMETERS, as in RUN backup interval=24h&exit=0", false, sink);
+    } else {
+      ended = true;
+      sink.onRun(words[1], words[2]);
     }
   }
 

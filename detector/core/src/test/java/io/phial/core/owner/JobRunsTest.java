@@ -133,6 +133,13 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldTakeTheGoodbyeOfAnExpectedJobsConnectionForASuccess() {
+    expectFor(1, Map.of(ID, SOON));
+    assertThat(f.n3.connect(ClusterFixture.tcp(1)).goodbye()).containsExactly(Reply.APPLIED);
+    assertThat(f.n1.snapshot().reason()).startsWith("next run at");
+  }
+
+  @Test
   void shouldPreferAnyRecordToAJobThatHasNotRunYet() {
     expectFor(1, Map.of(ID, SOON));
     long beforeMillis = f.n1.epochMillisAt(f.now) - 9_000;

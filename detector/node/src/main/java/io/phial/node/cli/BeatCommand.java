@@ -113,6 +113,11 @@ final class BeatCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--count must not be used with " + (isOnce ? "--once" : "--fail"));
     }
+    if (isOnce && failure != null && transport == null && sessionUrls.isEmpty()) {
+      // A beat before the failure would make a failing job ALIVE for a moment.
+      var run = options.start(Phial.builder().id(id).interval(every), Phial.Builder::startRun);
+      return run.fail(failure) ? Main.OK : Main.FAILED;
+    }
     Phial client = connect(every);
     try {
       boolean isConfirmed = failure == null ? client.confirmBeat() : client.gone(failure);

@@ -33,7 +33,7 @@ final class ClientOptions {
       names = "--grace",
       paramLabel = "DURATION",
       description =
-          "Be DEAD when a heartbeat is this late (default for a scheduled job: half its interval).")
+          "Be DEAD when a heartbeat is this late (default for a scheduled job: half its interval; for a cron expression at most 1h).")
   private @Nullable String grace;
 
   @Spec(Spec.Target.MIXEE)
@@ -47,6 +47,18 @@ final class ClientOptions {
 
   /** Starts the client. A scheduled one gets a grace even if the user gave none. */
   Phial connect(Phial.Builder builder, Duration interval, boolean isScheduled) {
+    long graceNanos =
+        Math.min(ClientSpec.JOB_NANOS_MAX, ClientSpec.defaultGraceNanos(interval.toNanos()));
+    if (isScheduled) {
+      builder.grace(Duration.ofNanos(graceNanos));
+    }
+    return start(builder.interval(interval), Phial.Builder::connect);
+  }
+
+  /**
+   * Gives these options to the builder and takes the last step. Invalid values are usage errors.
+   */
+  <T> T start(Phial.Builder builder, Function<Phial.Builder, T> last) {
     String[] endpoints = nodes.stream().map(String::strip).toArray(String[]::new);
     for (String node : endpoints) {
       read("--nodes", "host:port", node.replaceFirst("^tls://", ""), Endpoint::parse);
@@ -55,13 +67,8 @@ final class ClientOptions {
     try {
       if (grace != null) {
         builder.grace(duration("--grace", grace));
-      } else if (isScheduled) {
-        builder.grace(
-            Duration.ofNanos(
-                Math.min(
-                    ClientSpec.JOB_NANOS_MAX, ClientSpec.defaultGraceNanos(interval.toNanos()))));
       }
-      return builder.nodes(endpoints).interval(interval).connect();
+      return last.apply(builder.nodes(endpoints));
     } catch (IllegalArgumentException e) {
       // The message starts with the name of the value, which is not an option of every command.
       String message = String.valueOf(e.getMessage());

@@ -1,8 +1,11 @@
 package io.phial.node.cli;
 
+import io.phial.client.JobRun;
 import io.phial.client.Phial;
+import io.phial.core.registry.Schedule;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -12,7 +15,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -20,15 +22,14 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "run",
     description = {
-      "Run a command and send heartbeats over TCP until it ends.",
-      "Exit code 0 is LEFT and any other is DEAD. Exits with the command's exit code."
+      "Run a command, and report how it ends. Exits with the command's exit code.",
+      "With --every, --cron or --max-run it is a job: a failed run makes it DEAD until a run succeeds. Otherwise heartbeats go out while it runs, and exit code 0 is LEFT."
     })
 final class RunCommand implements Callable<Integer> {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final long BEAT_MILLIS_MAX = 10_000;
+
   private static final int NOT_STARTED = 127;
   private static final int SIGTERM = 15;
-  private static final int REPLACEMENT_CHARACTER = 0xFFFD;
 
   private final StopSignals signals;
   private @Nullable Process process;
@@ -50,6 +51,26 @@ final class RunCommand implements Callable<Integer> {
           "Time between runs, up to 31d. The job stays ALIVE after exit code 0, and is DEAD if it misses its next run.")
   private @Nullable String every;
 
+  @Option(
+      names = "--cron",
+      paramLabel = "EXPRESSION",
+      description =
+          "The times of the runs as in a crontab, such as '0 3 * * 1-5'. Replaces --every.")
+  private @Nullable String cron;
+
+  @Option(
+      names = "--tz",
+      paramLabel = "ZONE",
+      description = "The time zone of --cron, such as Europe/Berlin (default: this machine's).")
+  private @Nullable String timeZone;
+
+  @Option(
+      names = "--max-run",
+      paramLabel = "DURATION",
+      description =
+          "Be DEAD when a run takes longer; the command goes on (default: half the time between runs, or the grace if that is longer).")
+  private @Nullable String runMax;
+
   @Mixin private ClientOptions options;
 
   @Spec private CommandSpec spec;
@@ -61,33 +82,60 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    // Java has already lost these bytes, so the command would get other arguments than it was
-    // given.
-    if (command.stream().anyMatch(word -> word.indexOf(REPLACEMENT_CHARACTER) >= 0)) {
-      throw new ParameterException(
-          spec.commandLine(), "COMMAND has characters that this locale lacks; set LC_ALL=C.UTF-8");
+    if (every != null || cron != null || timeZone != null || runMax != null) {
+      return runJob();
     }
-    Duration interval = every == null ? INTERVAL : options.duration("--every", every);
-    Phial client = options.connect(Phial.builder().id(id).manual(), interval, every != null);
+    Phial client = options.connect(Phial.builder().id(id).manual(), INTERVAL, false);
     try {
       Process started = start();
       do {
         client.beat();
-      } while (!started.waitFor(
-          Math.min(BEAT_MILLIS_MAX, interval.toMillis()), TimeUnit.MILLISECONDS));
-      return report(client, started.exitValue(), "exit code " + started.exitValue());
+      } while (!started.waitFor(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+      int exitCode = started.exitValue();
+      return finish(
+          exitCode == 0 ? client.left("") : client.gone("exit code " + exitCode), exitCode);
     } catch (IOException e) {
-      spec.commandLine().getErr().println("phial: " + e.getMessage());
-      return report(client, NOT_STARTED, "cannot start " + command.get(0));
+      return finish(client.gone(notStarted(e)), NOT_STARTED);
     } finally {
       client.abandon();
     }
   }
 
+  private int runJob() throws InterruptedException {
+    JobRun run = options.start(Phial.builder().id(id), builder -> scheduled(builder).startRun());
+    try {
+      int exitCode = start().waitFor();
+      // Only Windows has other exit codes.
+      return finish(run.end(exitCode >>> 8 == 0 ? exitCode : 255), exitCode);
+    } catch (IOException e) {
+      return finish(run.fail(notStarted(e)), NOT_STARTED);
+    }
+  }
+
+  private Phial.Builder scheduled(Phial.Builder builder) {
+    if (cron != null && every != null) {
+      throw new IllegalArgumentException("cron must not be used with --every");
+    } else if (cron == null && timeZone != null) {
+      throw new IllegalArgumentException("tz needs --cron");
+    } else if (cron != null) {
+      String zone = timeZone == null ? ZoneId.systemDefault().getId() : timeZone;
+      Schedule checked = new Schedule(cron, zone, 0, 0, 0);
+      builder.cron(checked.cron(), ZoneId.of(checked.zone()));
+    } else if (every != null) {
+      builder.interval(options.duration("--every", every));
+    }
+    return runMax == null ? builder : builder.maxRun(options.duration("--max-run", runMax));
+  }
+
+  private String notStarted(IOException e) {
+    spec.commandLine().getErr().println("phial: " + e.getMessage());
+    return "cannot start " + command.get(0);
+  }
+
   // The lock makes a signal that arrives during the start wait for the process.
   private synchronized Process start() throws IOException {
     signals.forwardTo(this::forward);
-    process = new ProcessBuilder(command).inheritIO().start();
+    process = new ProcessBuilder(RawArguments.exact(command)).inheritIO().start();
     return process;
   }
 
@@ -108,15 +156,12 @@ final class RunCommand implements Callable<Integer> {
     }
   }
 
-  // The SDK warns of an unconfirmed report. It must not make a scheduler repeat a successful
-  // command.
-  private int report(Phial client, int exitCode, String how) {
-    if (exitCode != 0) {
-      client.gone(how);
-    } else if (every == null) {
-      client.close();
-    } else {
-      client.confirmBeat();
+  // Another exit code could make a scheduler repeat a successful command. The SDK has said why.
+  private int finish(boolean isConfirmed, int exitCode) {
+    if (!isConfirmed) {
+      spec.commandLine()
+          .getErr()
+          .println("phial: NOT WATCHED: no node has confirmed this run of " + id);
     }
     return exitCode;
   }

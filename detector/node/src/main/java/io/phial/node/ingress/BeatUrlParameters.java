@@ -2,11 +2,17 @@ package io.phial.node.ingress;
 
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Transport;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Report;
+import io.phial.core.report.Report.Run.Step;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.ClientTraitsText;
+import io.phial.core.wire.LineParser;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +24,24 @@ import org.jspecify.annotations.Nullable;
 public final class BeatUrlParameters {
   /** More than any request has, so that a query that is cut off here is refused anyway. */
   private static final int PARAMETERS_MAX = 32;
+
+  /** The parameters that make a request the step of a job's run. */
+  private static final Set<String> OF_RUN = Set.of("run", "exit", "cron", "tz", "max-run");
+
+  /** All parameters that {@link #run} reads. */
+  public static final Set<String> RUN =
+      Set.of(
+          "run",
+          "exit",
+          "failure",
+          "cron",
+          "tz",
+          "max-run",
+          "interval",
+          "grace",
+          "incarnation",
+          "profile",
+          "zone");
 
   private BeatUrlParameters() {}
 
@@ -104,6 +128,53 @@ public final class BeatUrlParameters {
         transport,
         intervalMillis(parameters.get("interval")) * 1_000_000L,
         false);
+  }
+
+  /** Returns whether a request is the step of a job's run, and not a plain beat. */
+  public static boolean isRun(Map<String, String> parameters) {
+    return !Collections.disjoint(OF_RUN, parameters.keySet());
+  }
+
+  /** Builds the step of a run, without a payload. It is a success unless it says otherwise. */
+  public static Report.Run run(
+      ClientSpec client, Map<String, String> parameters, Caller caller, ClientProfiles profiles)
+      throws Unreadable {
+    String exit = parameters.getOrDefault("exit", "0");
+    String failure = parameters.get("failure");
+    String start = parameters.get("run");
+    if (!exit.matches("[0-9]{1,3}") || Integer.parseInt(exit) > 255) {
+      throw new Unreadable("exit", "0 to 255", exit);
+    } else if (start != null
+        && (!start.equals("start") || failure != null || parameters.containsKey("exit"))) {
+      throw new Unreadable("run must be start, without exit or failure");
+    } else if (parameters.containsKey("quiet")) {
+      throw new Unreadable("quiet does not work with the parameters of a run");
+    }
+    ClientTraits usage = usage(parameters);
+    ClientSpec spec;
+    try {
+      spec =
+          profiles
+              .profiled(client, usage, false)
+              .withSchedule(
+                  new Schedule(
+                      parameters.getOrDefault("cron", ""),
+                      parameters.getOrDefault("tz", ""),
+                      client.intervalNanos(),
+                      usage.graceMillis() * 1_000_000,
+                      millis("max-run", parameters.get("max-run"), "31d") * 1_000_000));
+    } catch (IllegalArgumentException e) {
+      throw new Unreadable(String.valueOf(e.getMessage()));
+    }
+    String tooLong = profiles.scheduleProblem(spec);
+    if (tooLong != null) {
+      throw new Unreadable(tooLong);
+    }
+    int exitCode = Integer.parseInt(exit);
+    Step end = exitCode != 0 || failure != null ? Step.FAILURE : Step.SUCCESS;
+    String reason = failure == null ? "" : LineParser.reason(failure);
+    return new Report.Run(
+        spec, caller, start != null ? Step.START : end, exitCode, new byte[0], reason);
   }
 
   /** Parses the parameters profile, mode, nat, grace and zone. */

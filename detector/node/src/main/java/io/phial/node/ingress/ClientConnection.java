@@ -123,9 +123,13 @@ public abstract class ClientConnection extends NettyConnection
     if (tooLong != null) {
       refuse(tooLong);
     } else {
-      Future<Reply> reply = sink.request(new Report.ProbeFailed(spec, caller(), check));
-      HeldOutput.await(this, reply, /* isGoodbye= */ false);
+      reportAlone(sink, new Report.ProbeFailed(spec, caller(), check));
     }
+  }
+
+  /** Sends a report that names its client itself, and holds the output until it is confirmed. */
+  protected final void reportAlone(ReportSink sink, Report.Declaring report) {
+    HeldOutput.await(this, sink.request(report), /* isGoodbye= */ false);
   }
 
   /** Sends the client's last report, if there is a client. Holds no output. */

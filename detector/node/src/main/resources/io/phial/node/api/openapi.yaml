@@ -309,6 +309,26 @@ paths:
           pattern: '^[A-Za-z0-9._-]{1,64}$'
           examples: [rack-7]
           x-must-be: 1 to 64 of A-Z a-z 0-9 . _ -
+      - name: cron
+        in: query
+        description: Makes the client a job that runs at these times. Replaces `interval`.
+        schema: {type: string, examples: ['0 3 * * 1-5']}
+      - name: tz
+        in: query
+        description: The time zone of `cron`. The default is UTC.
+        schema: {type: string, examples: [Europe/Berlin]}
+      - name: max-run
+        in: query
+        description: A job is DEAD when a run has not ended this long after its start. 10ms to 31d.
+        schema: *jobTime
+      - name: run
+        in: query
+        description: Reports the start of a job's run, which ends no failure.
+        schema: {type: string, enum: [start]}
+      - name: exit
+        in: query
+        description: Reports the end of a job's run. 0 is a success, and any other code makes it DEAD.
+        schema: {type: integer, minimum: 0, maximum: 255}
     put:
       operationId: putBeat
       security: [{token: [beat]}, {certificate: [beat]}]

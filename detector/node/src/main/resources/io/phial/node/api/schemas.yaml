@@ -491,7 +491,7 @@ VerdictEvent:
     incarnation: {type: integer, format: int64, description: "The subject's incarnation, or 0."}
     from:
       $ref: '#/NodeState'
-      description: The previous verdict or state. UNKNOWN for a new subject.
+      description: The previous verdict or state. UNKNOWN for a new subject. It equals `to` when a DEAD job fails again.
     to: {$ref: '#/NodeState', description: The new verdict or state. Only nodes become UNREACHABLE.}
     reason: {type: string, description: Explains the change.}
     phi: {type: number, description: The suspicion at that moment.}

@@ -108,12 +108,16 @@ public final class HttpIngress {
       body(request, 0, ignored -> report(request, id, goodbye, sinceNanos));
       return;
     }
-    ClientSpec spec =
-        profiled(
-            BeatUrlParameters.spec(id, Transport.UDP, parameters),
-            BeatUrlParameters.usage(parameters));
-    int quietMillis = BeatUrlParameters.silenceMillis(parameters.get("quiet"));
+    ClientSpec declared = BeatUrlParameters.spec(id, Transport.UDP, parameters);
     Caller caller = Caller.of(address(request), rights.subject());
+    if (BeatUrlParameters.isRun(parameters)) {
+      Report.Run run = BeatUrlParameters.run(declared, parameters, caller, profiles);
+      int bytesMax = Math.max(Payloads.LOG_BYTES, bytesMax(run.spec()));
+      body(request, bytesMax, payload -> report(request, id, run.with(payload), sinceNanos));
+      return;
+    }
+    ClientSpec spec = profiled(declared, BeatUrlParameters.usage(parameters));
+    int quietMillis = BeatUrlParameters.silenceMillis(parameters.get("quiet"));
     body(
         request,
         bytesMax(spec),
@@ -240,7 +244,7 @@ public final class HttpIngress {
   private void answer(HttpServerRequest request, String id, Report report, Reply reply) {
     if (reply instanceof Reply.Applied applied) {
       JsonObject body = new JsonObject().put("id", id);
-      if (report instanceof Report.DeclaredBeat beat) {
+      if (report instanceof Report.Declaring beat) {
         counters.beats.increment();
         int chosen = applied.intervalMillis();
         long millis = chosen > 0 ? chosen : beat.spec().intervalNanos() / 1_000_000;

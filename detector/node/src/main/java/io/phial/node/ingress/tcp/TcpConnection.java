@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
 import io.phial.core.report.Reply.Refused;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Closed.Cause;
@@ -16,6 +17,7 @@ import io.phial.core.wire.LineParser;
 import io.phial.core.wire.LineParserListener;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.ingress.AlternativeEndpoints;
+import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.ClientConnection;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.ConnectionTimingWheel;
@@ -484,6 +486,27 @@ final class TcpConnection extends ClientConnection
       writeAnswer();
       reportDown(ingress.sink(), profiles, client, check);
       say("OK\n");
+    }
+  }
+
+  @Override
+  public void onRun(String id, String query) {
+    beaten = false;
+    if (spec != null) {
+      onError("RUN needs a connection of its own", false);
+    } else if (!ended && chargeMessage() && mayRegister(id)) {
+      try {
+        var parameters = BeatUrlParameters.parameters(query, BeatUrlParameters.RUN);
+        ClientSpec job = BeatUrlParameters.spec(id, Transport.TCP, parameters);
+        Report.Run run = BeatUrlParameters.run(job, parameters, caller(), ingress.profiles());
+        counters().beats.increment();
+        writeAnswer();
+        reportAlone(ingress.sink(), run);
+        say("OK\n");
+      } catch (BeatUrlParameters.Unreadable e) {
+        counters().logRefused(id, address(), String.valueOf(e.getMessage()));
+        onError(String.valueOf(e.getMessage()), false);
+      }
     }
   }
 
