@@ -51,7 +51,8 @@ final class RawArguments {
 
   private static String escaped(String bytes) {
     StringBuilder text = new StringBuilder();
-    for (char c : bytes.toCharArray()) {
+    for (int i = 0; i < bytes.length(); i++) {
+      char c = bytes.charAt(i);
       text.append(c == '\\' || c > '~' ? String.format(Locale.ROOT, "\\0%03o", (int) c) : c);
     }
     return text.toString();
