@@ -19,6 +19,7 @@ import io.phial.node.gossip.GossipService;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.Expectations;
+import io.phial.node.owner.Mutes;
 import io.phial.node.owner.RecordCheckpointer;
 import io.phial.node.owner.SavedNodeState;
 import io.phial.node.owner.SavedValue;
@@ -70,6 +71,7 @@ final class ClientMonitor {
   private final WarmRestart warm;
   private final ClusterQueries queries;
   private final Delivery delivery;
+  private final Mutes mutes;
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
   private final AlertService alerts;
@@ -109,12 +111,13 @@ final class ClientMonitor {
             gossip,
             warm::memory,
             this::problems);
+    mutes = new Mutes(vertx, config.node().dataDir(), cluster, warm);
     expectations = new Expectations(vertx, config, shards, cluster, warm);
     expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
     var survey =
         new Survey(vertx, config, bus, shards, queries, gossip, expectations, expectationCounts);
     var saved = new SavedValue(vertx, config, warm, "alerts");
-    alerts = new AlertService(vertx, config, cluster, survey, saved, delivery, meters);
+    alerts = new AlertService(vertx, config, cluster, survey, mutes, saved, delivery, meters);
   }
 
   ExpectationsApi expectationsApi() {
@@ -127,6 +130,10 @@ final class ClientMonitor {
 
   Delivery delivery() {
     return delivery;
+  }
+
+  Mutes mutes() {
+    return mutes;
   }
 
   /** Returns the way of reports to their owners. */
@@ -195,6 +202,7 @@ final class ClientMonitor {
       shards.command((shard, now) -> shard.shard().broker().enable(now));
     }
     return warm.load()
+        .compose(loaded -> mutes.start())
         .compose(loaded -> expectations.start())
         .compose(loaded -> alerts.load())
         .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))

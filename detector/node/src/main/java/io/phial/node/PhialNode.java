@@ -109,6 +109,7 @@ public final class PhialNode implements NodeHandle {
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.delivery()::test);
     api.admin(admin);
     api.alerts(clients.alerts()::list);
+    api.mutes(clients.mutes());
   }
 
   @Override

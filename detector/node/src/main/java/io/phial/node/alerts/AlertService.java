@@ -12,6 +12,7 @@ import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.logging.RateLimitedLog;
+import io.phial.node.owner.Mutes;
 import io.phial.node.owner.SavedValue;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.SharedLog;
@@ -74,6 +75,7 @@ public final class AlertService {
   private final Survey survey;
   private final SavedValue file;
   private final Delivery delivery;
+  private final Mutes mutes;
   private final RateLimitedLog log = new RateLimitedLog(LOG);
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
   private volatile Copy copy = new Copy(0, List.of(), Map.of());
@@ -94,6 +96,7 @@ public final class AlertService {
       NodeConfig config,
       ClusterBackend cluster,
       Survey survey,
+      Mutes mutes,
       SavedValue file,
       Delivery delivery,
       MeterRegistry meters) {
@@ -102,6 +105,7 @@ public final class AlertService {
     this.steadyMillis = config.alertsCloseAfter().toMillis();
     this.cluster = cluster;
     this.survey = survey;
+    this.mutes = mutes;
     this.file = file;
     this.delivery = delivery;
     table = new AlertTable(steadyMillis, List.of());
@@ -142,7 +146,8 @@ public final class AlertService {
       }
       if (alert != null) {
         Long closesAt = row.steadyAtMillis() == 0 ? null : row.steadyAtMillis() + steadyMillis;
-        rows.add(AlertsAnswer.Row.of(alert, closesAt, null));
+        long mutedUntil = mutes.until(row, System.currentTimeMillis());
+        rows.add(AlertsAnswer.Row.of(alert, closesAt, mutedUntil == 0 ? null : mutedUntil));
       }
     }
     rows.sort(Comparator.comparingLong(AlertsAnswer.Row::openedAt).reversed());
@@ -270,7 +275,8 @@ public final class AlertService {
       table.retire(next.keys, next.client, nowMillis);
     }
     table.step(present, nowMillis);
-    delivery.step(table.alerts(), alert -> false, Survey.canJudge(present), nowMillis);
+    delivery.step(
+        table.alerts(), mutes.apply(table.rows(), nowMillis), Survey.canJudge(present), nowMillis);
     table.dropClosed(delivery::isSettled, nowMillis);
     Copy next = new Copy(copy.version, table.rows(), delivery.state());
     if (!next.equals(copy)) {

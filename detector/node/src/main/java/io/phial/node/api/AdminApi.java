@@ -118,10 +118,7 @@ public final class AdminApi {
   }
 
   private LogLevel wantedLevel(HttpServerRequest request, @Nullable String name) throws Unreadable {
-    String length = request.getHeader("content-length");
-    if (length != null && !length.equals("0")) {
-      throw new Unreadable("give the level in the URL, as ?level=debug, and send no body");
-    }
+    RequestGuard.refuseBody(request, "?level=debug");
     return name == null ? configuredLevel : LogLevel.valueOf(name.toUpperCase(Locale.ROOT));
   }
 

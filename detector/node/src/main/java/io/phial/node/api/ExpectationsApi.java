@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 public final class ExpectationsApi {
 
   /** A response that is not ready when the request's handler returns. */
-  private record Outcome(int status, Object body) {}
+  record Outcome(int status, Object body) {}
 
   private final Expectations table;
   private final Supplier<Future<ExpectationsAnswer>> counts;
@@ -69,10 +69,7 @@ public final class ExpectationsApi {
 
   private Future<Outcome> expect(
       HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
-    String length = request.getHeader("content-length");
-    if (length != null && !length.equals("0")) {
-      throw new Unreadable("give the parameters in the URL, as ?min=2, and send no body");
-    }
+    RequestGuard.refuseBody(request, "?min=2");
     String secret = PingSecrets.random();
     Expectation wanted;
     try {
@@ -136,13 +133,12 @@ public final class ExpectationsApi {
                     : Future.succeededFuture(reply instanceof Reply.Applied));
   }
 
-  private static Future<Outcome> forbidden(String id) {
+  static Future<Outcome> forbidden(String id) {
     return Future.succeededFuture(
         new Outcome(403, "this request needs the expect right for " + id));
   }
 
-  private static void answer(
-      HttpResponses answers, HttpServerRequest request, Future<Outcome> outcome) {
+  static void answer(HttpResponses answers, HttpServerRequest request, Future<Outcome> outcome) {
     answers.later(
         request,
         outcome.recover(

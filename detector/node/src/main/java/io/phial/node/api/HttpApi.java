@@ -11,6 +11,7 @@ import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.owner.Mutes;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.FairShares;
@@ -128,6 +129,11 @@ public final class HttpApi {
   /** Serves the endpoints for administrators too. Call before starting. */
   public void admin(AdminApi admin) {
     admin.addTo(routes, answers);
+  }
+
+  /** Serves mutes too. Call before starting. */
+  public void mutes(Mutes mutes) {
+    new MutesApi(mutes).addTo(routes, answers);
   }
 
   /** Serves expectations and their ping URLs too. Call before starting. */

@@ -4,6 +4,7 @@ import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.sockets.ConnectionCloser;
 import io.vertx.core.Future;
@@ -105,6 +106,14 @@ final class RequestGuard {
       ConnectionCloser.afterAnswer(request);
     }
     answers.error(request, status, reason);
+  }
+
+  /** Throws if the request has a body, whose parameters would otherwise be ignored. */
+  static void refuseBody(HttpServerRequest request, String example) throws Unreadable {
+    String length = request.getHeader("content-length");
+    if (length != null && !length.equals("0")) {
+      throw new Unreadable("give the parameters in the URL, as " + example + ", and send no body");
+    }
   }
 
   static boolean isRead(HttpServerRequest request) {

@@ -11,7 +11,7 @@ import java.util.List;
  * @param subject names the caller in logs and quotas; empty without a token or certificate
  * @param beat prefixes of the ids that it may send beats and goodbyes for
  * @param read prefixes of the ids that it may see
- * @param expect prefixes of the ids that it may expect and forget
+ * @param expect prefixes of the ids that it may expect, forget and mute
  * @param admin whether it may drain a node, set its log level and read its configuration
  * @param expiresAtMillis the Unix time at which these rights end
  */
@@ -42,7 +42,7 @@ public record Rights(
     this(subject, beat, read, List.of(), admin, expiresAtMillis);
   }
 
-  /** True if the caller may expect and forget this id. */
+  /** True if the caller may expect, forget and mute this id. */
   public boolean mayExpect(String id) {
     return matches(expect, id);
   }

@@ -102,6 +102,7 @@ public final class Main {
     commands.put("check", () -> new CheckCommand(environment));
     commands.put("expect", () -> new ExpectCommand(environment));
     commands.put("forget", () -> new ForgetCommand(environment));
+    commands.put("mute", () -> new MuteCommand(environment));
     commands.put("watch", () -> new WatchCommand(environment));
     commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
     commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));

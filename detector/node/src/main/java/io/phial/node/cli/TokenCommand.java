@@ -54,7 +54,7 @@ final class TokenCommand implements Callable<Integer> {
   @Option(
       names = "--expect",
       paramLabel = "PREFIX",
-      description = "Allow expecting and forgetting these ids. Repeatable.")
+      description = "Allow expecting, forgetting and muting these ids. Repeatable.")
   private List<String> expect = new ArrayList<>();
 
   @Option(

@@ -202,7 +202,8 @@ public final class BeatUrlParameters {
     return (int) millis("quiet", text, "24h");
   }
 
-  private static long millis(String name, @Nullable String text, String longest) throws Unreadable {
+  /** Parses a duration from 10 ms to the longest. Returns 0 for null. */
+  public static long millis(String name, @Nullable String text, String longest) throws Unreadable {
     if (text == null) {
       return 0;
     }

@@ -49,6 +49,11 @@ public final class Expectations {
     public String scope(Expectation row) {
       return row.scope();
     }
+
+    @Override
+    public int rowsMax() {
+      return Expectation.COUNT_MAX;
+    }
   }
 
   private final Vertx vertx;

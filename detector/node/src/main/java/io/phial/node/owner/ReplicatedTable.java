@@ -1,7 +1,6 @@
 package io.phial.node.owner;
 
 import io.phial.core.wire.ClientIds;
-import io.phial.node.config.Expectation;
 import io.phial.node.sockets.FairShares;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
@@ -36,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicatedTable<T> {
 
-  private static final int ROWS_MAX = Expectation.COUNT_MAX;
   private static final long TICK_MILLIS = 1_000;
 
   /** Changes are announced on the bus. Reading every so many ticks covers a lost message. */
@@ -46,8 +44,8 @@ public final class ReplicatedTable<T> {
   private static final int WAITING_PER_RIGHT_MAX = 8;
   private static final int ATTEMPTS_MAX = 8;
 
-  /** The limit for a caller whose right does not cover all ids. */
-  private static final int PER_TENANT_MAX = 100;
+  /** A caller whose right does not cover all ids may fill one of this many shares. */
+  private static final int SHARES = 10;
 
   /** A change that breaks a rule. The message is for the caller. */
   public static final class RefusedException extends RuntimeException {
@@ -68,6 +66,9 @@ public final class ReplicatedTable<T> {
 
     /** Returns the text that a right must cover. */
     String scope(T row);
+
+    /** Returns the most rows. The table keeps as many removals. */
+    int rowsMax();
 
     /** Returns whether the row has expired. It then counts as removed. */
     default boolean hasEnded(T row) {
@@ -197,11 +198,11 @@ public final class ReplicatedTable<T> {
             .filter(change -> !isGone(change))
             .map(change -> format.scope(change.row()))
             .toList();
-    if (others.size() >= ROWS_MAX) {
-      throw new RefusedException("the cluster stores at most " + ROWS_MAX + " " + name);
-    } else if (!granted.contains("*")
-        && others.stream().filter(sharesLimit).count() >= PER_TENANT_MAX) {
-      throw new RefusedException("a tenant may have at most " + PER_TENANT_MAX + " " + name);
+    int shareMax = format.rowsMax() / SHARES;
+    if (others.size() >= format.rowsMax()) {
+      throw new RefusedException("the cluster stores at most " + format.rowsMax() + " " + name);
+    } else if (!granted.contains("*") && others.stream().filter(sharesLimit).count() >= shareMax) {
+      throw new RefusedException("a tenant may have at most " + shareMax + " " + name);
     }
   }
 
@@ -294,7 +295,7 @@ public final class ReplicatedTable<T> {
         .filter(this::isGone)
         .sorted(Change.ORDER)
         .forEach(change -> removals.add(change.id(), Integer.toString(change.by())));
-    while (removals.size() > ROWS_MAX) {
+    while (removals.size() > format.rowsMax()) {
       String oldest = Objects.requireNonNull(removals.oldestOfLargest(0));
       removals.remove(oldest);
       next.remove(oldest);

@@ -224,6 +224,68 @@ paths:
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/mutes:
+    get:
+      operationId: listMutes
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: List the mutes
+      responses:
+        '200':
+          description: The mutes whose whole prefix the caller may read.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Mutes'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/mutes/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: A client's id or a prefix, percent-encoded. Only `*` also covers the alerts about Phial itself.
+        schema: *idText
+    put:
+      operationId: mute
+      security: [{token: [expect]}, {certificate: [expect]}]
+      tags: [clients]
+      summary: Send no alerts about these clients for a while
+      description: Replaces an earlier mute with this prefix. Verdicts and events do not change.
+      parameters:
+        - name: for
+          in: query
+          description: How long the mute lasts, up to 7 days.
+          schema: {type: string, default: 1h, examples: [2h30m, 7d]}
+        - name: reason
+          in: query
+          description: Why, for those who read the list.
+          schema: *idText
+      responses:
+        '200':
+          description: The cluster has stored the mute.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Mute'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: There are too many mutes.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      operationId: unmute
+      security: [{token: [expect]}, {certificate: [expect]}]
+      tags: [clients]
+      summary: End a mute early
+      responses:
+        '200':
+          description: No mute has exactly this prefix any more.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/UnmuteReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/traces/{id}:
     get:
       operationId: getTrace

@@ -319,6 +319,30 @@ ForgetReply:
     retired: {type: boolean, description: The client was DEAD and is now LEFT.}
     alerted: {type: boolean, description: An alert stood for it and no longer waits for it.}
 
+Mutes:
+  description: What nobody wants to hear about now.
+  type: object
+  required: [partial, mutes]
+  properties:
+    partial: {type: boolean, description: 'This node cannot read the store, so the list may be out of date.'}
+    mutes: {type: array, items: {$ref: '#/Mute'}, description: Sorted by id.}
+
+Mute:
+  description: Receivers hear of no new alert about these clients.
+  type: object
+  required: [id, until, reason]
+  properties:
+    id: {type: string, description: A client's id or a prefix.}
+    until: {$ref: '#/Time', description: When the mute ends.}
+    reason: {type: string, description: 'Why, or empty.'}
+
+UnmuteReply:
+  description: Confirms the end of a mute.
+  type: object
+  required: [ended]
+  properties:
+    ended: {type: boolean, description: There was a mute with this prefix.}
+
 VerdictCounts:
   description: The number of clients with each verdict.
   type: object

@@ -60,7 +60,7 @@ class MainTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "|COMMAND must be one of node, agent, members, format-level, clients, groups, explain, check, expect, forget, watch, beat, run, config, keygen, token, plan, completion, was empty",
+        "|COMMAND must be one of node, agent, alerts, members, format-level, clients, groups, explain, check, expect, forget, mute, watch, beat, run, config, keygen, token, plan, completion, was empty",
         "nod|'nod'",
         "node --nope|--nope",
         "node --gossip-port|--gossip-port",

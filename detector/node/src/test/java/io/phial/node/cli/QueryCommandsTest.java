@@ -96,6 +96,10 @@ class QueryCommandsTest {
       send(exchange, 200, expectations);
     } else if (path.startsWith("/v1/expectations/")) {
       send(exchange, 200, "{\"id\":\"shop/web\",\"removed\":" + path.contains("shop") + "}");
+    } else if (path.startsWith("/v1/mutes")) {
+      String mute = "\"id\":\"shop/\",\"until\":7200123,\"reason\":\"new disk\"";
+      String reply = "{%s,\"mutes\":[{%s}],\"ended\":%s}";
+      send(exchange, 200, reply.formatted(mute, mute, path.contains("shop")));
     } else if (path.startsWith("/v1/groups")) {
       send(exchange, 200, GROUPS.formatted(path.endsWith("cut")));
     } else if (path.equals("/v1/summary")) {
@@ -176,6 +180,19 @@ class QueryCommandsTest {
     assertThat(phial.output())
         .contains("! group shop is below its minimum: 2 of 3", "may be too low");
     assertThat(phial.run("check", "shop", api())).isEqualTo(4);
+  }
+
+  @Test
+  void shouldStartListAndEndMutes() {
+    assertThat(phial.run("mute", "shop/", "--for", "2h", "--reason", "a & b", api())).isZero();
+    assertThat(asked).containsExactly("/v1/mutes/shop%2F?for=2h&reason=a%20%26%20b");
+    assertThat(phial.output()).contains("Muted shop/ until 1970-01-01T02:00:00Z\n");
+    assertThat(phial.run("mute", api())).isZero();
+    assertThat(phial.output()).contains("shop/   1970-01-01T02:00:00Z  new disk");
+    assertThat(phial.run("mute", "shop/", "--end", api())).isZero();
+    assertThat(phial.run("mute", "typo", "--end", api())).isOne();
+    assertThat(phial.run("mute", "--for", "2h", api())).isEqualTo(2);
+    assertThat(phial.run("mute", "shop/", "--end", "--for", "2h", api())).isEqualTo(2);
   }
 
   @Test

@@ -1,0 +1,69 @@
+package io.phial.node.api;
+
+import io.phial.node.api.ExpectationsApi.Outcome;
+import io.phial.node.auth.Rights;
+import io.phial.node.ingress.BeatUrlParameters;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.owner.Mutes;
+import io.phial.node.owner.Mutes.Mute;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerRequest;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/** Serves {@code /v1/mutes} on the API's event loop, and logs who changed what. */
+final class MutesApi {
+
+  private final Mutes mutes;
+
+  MutesApi(Mutes mutes) {
+    this.mutes = mutes;
+  }
+
+  void addTo(HttpRoutes routes, HttpResponses answers) {
+    routes.add("listMutes", (request, none, rights) -> answers.json(request, 200, list(rights)));
+    routes.add(
+        "mute",
+        (request, parameters, rights) ->
+            ExpectationsApi.answer(answers, request, mute(request, parameters, rights)));
+    routes.add(
+        "unmute",
+        (request, parameters, rights) ->
+            ExpectationsApi.answer(answers, request, end(request, parameters.get("id"), rights)));
+  }
+
+  private Map<String, Object> list(Rights rights) {
+    List<Mute> readable =
+        mutes.active(System.currentTimeMillis()).stream()
+            .filter(mute -> rights.mayRead(Mutes.scopeOf(mute.id())))
+            .toList();
+    return Map.of("partial", mutes.mayBeOutdated(), "mutes", readable);
+  }
+
+  private Future<Outcome> mute(
+      HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
+    RequestGuard.refuseBody(request, "?for=2h");
+    long millis = BeatUrlParameters.millis("for", parameters.get("for"), "7d");
+    String reason = parameters.getOrDefault("reason", "");
+    var mute = new Mute(parameters.get("id"), System.currentTimeMillis() + millis, reason);
+    if (!rights.mayExpect(Mutes.scopeOf(mute.id()))) {
+      return ExpectationsApi.forbidden(mute.id());
+    }
+    String action = "mutes " + mute.id() + " until " + Instant.ofEpochMilli(mute.until());
+    return mutes
+        .put(mute, rights.expect())
+        .onSuccess(stored -> AdminApi.audit(request, rights, action + " (" + reason + ")"))
+        .map(new Outcome(200, mute));
+  }
+
+  private Future<Outcome> end(HttpServerRequest request, String id, Rights rights) {
+    if (!rights.mayExpect(Mutes.scopeOf(id))) {
+      return ExpectationsApi.forbidden(id);
+    }
+    return mutes
+        .end(id, rights.expect())
+        .onSuccess(done -> AdminApi.audit(request, rights, "ends the mute of " + id))
+        .map(ended -> new Outcome(200, Map.of("ended", ended)));
+  }
+}

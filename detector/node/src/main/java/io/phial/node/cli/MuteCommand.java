@@ -1,0 +1,83 @@
+package io.phial.node.cli;
+
+import java.io.IOException;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Starts, ends or lists mutes. */
+@Command(
+    name = "mute",
+    description = "Send no alerts about some clients for a while, or list the mutes.")
+final class MuteCommand implements Callable<Integer> {
+
+  @Parameters(
+      paramLabel = "PREFIX",
+      arity = "0..1",
+      description = "A client's id, a prefix such as shop/, or '*'. Without it, list all.")
+  private String id = "";
+
+  @Option(names = "--for", paramLabel = "DURATION", description = "How long, up to 7d. Default: 1h")
+  private @Nullable String duration;
+
+  @Option(names = "--reason", paramLabel = "TEXT", description = "Why, in up to 128 bytes.")
+  private String reason = "";
+
+  @Option(names = "--end", description = "End the mute of this prefix now.")
+  private boolean isEnd;
+
+  @Mixin private ApiOptions api;
+  @Mixin private OutputOptions output = new OutputOptions();
+  @Spec private CommandSpec spec;
+
+  MuteCommand(Map<String, String> environment) {
+    api = new ApiOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    String query =
+        (duration == null ? "" : "&for=" + ApiOptions.encoded(duration))
+            + (reason.isEmpty() ? "" : "&reason=" + ApiOptions.encoded(reason));
+    String path = "/v1/mutes/" + ApiOptions.encoded(id) + query.replaceFirst("&", "?");
+    String name = Terminal.escape(id);
+    if (id.isEmpty() ? isEnd || !query.isEmpty() : isEnd && !query.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(), "give a PREFIX, and then either --end or --for and --reason");
+    } else if (id.isEmpty()) {
+      Fields answer = api.list("/v1/mutes", "mutes");
+      output.print(answer, terminal -> table(answer, terminal));
+    } else if (isEnd) {
+      Fields answer = api.call("DELETE", path);
+      if (!answer.is("ended")) {
+        throw new IOException("no mute has the prefix " + name + "; `phial mute` lists them");
+      }
+      output.print(answer, terminal -> "Ended the mute of " + name + "\n");
+    } else {
+      Fields mute = api.call("PUT", path);
+      output.print(mute, terminal -> "Muted " + name + " until " + until(mute) + "\n");
+    }
+    return Main.OK;
+  }
+
+  private static String table(Fields answer, Terminal terminal) {
+    TextTable table = new TextTable("PREFIX", "UNTIL", "REASON");
+    answer
+        .objects("mutes")
+        .forEach(mute -> table.row(mute.text("id"), until(mute), mute.text("reason")));
+    return (answer.list("mutes").isEmpty() ? "Nothing is muted.\n" : table.render(terminal))
+        + (answer.is("partial") ? "The list may be out of date.\n" : "");
+  }
+
+  private static String until(Fields mute) {
+    return mute.time("until").truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+}
