@@ -133,6 +133,7 @@ class PingUrlsTest {
     start(Map.of());
     assertThat(status("PUT", BACKUP + "?new-url=true")).isEqualTo(409);
     assertThat(status("PUT", BACKUP + "?grace=1h")).isEqualTo(400);
+    assertThat(call("PUT", WEEKDAYS + "&grace=5", "").body()).contains("grace must be a duration");
     assertThat(status("PUT", WEEKDAYS + "&min=1")).isEqualTo(400);
     assertThat(declare(BACKUP)).isNull();
     String first = declare(WEEKDAYS);

@@ -3,6 +3,7 @@ package io.phial.node.cli;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -44,7 +45,11 @@ final class ExplainCommand implements Callable<Integer> {
         (topic, sentences) ->
             text.append(terminal.bold(Explanation.capitalized(topic)))
                 .append(" ".repeat(LABEL_WIDTH - topic.length()))
-                .append(terminal.wrap(sentences, LABEL_WIDTH))
+                .append(
+                    sentences
+                        .lines()
+                        .map(line -> terminal.wrap(line, LABEL_WIDTH))
+                        .collect(Collectors.joining("\n" + " ".repeat(LABEL_WIDTH))))
                 .append('\n'));
     return text + ClientsCommand.history(subject.row(), terminal);
   }

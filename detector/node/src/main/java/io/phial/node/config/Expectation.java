@@ -63,10 +63,20 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
             : new Schedule(
                 options.getOrDefault("cron", ""),
                 options.getOrDefault("tz", ""),
-                Durations.parse(options.getOrDefault("interval", "0s")).toNanos(),
-                Durations.parse(options.getOrDefault("grace", "0s")).toNanos(),
-                Durations.parse(options.getOrDefault("max-run", "0s")).toNanos());
+                nanos("interval", options),
+                nanos("grace", options),
+                nanos("max-run", options));
     return new Expectation(id, Integer.parseInt(options.getOrDefault("min", "0")), schedule, "");
+  }
+
+  private static long nanos(String name, Map<String, String> options) {
+    String text = options.getOrDefault(name, "0s");
+    try {
+      return Durations.parse(text).toNanos();
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          name + " must be a duration such as 90s or 2h30m, was " + ClientIds.printable(text), e);
+    }
   }
 
   /** Returns the schedule in the words of the settings and the API. Empty if there is none. */

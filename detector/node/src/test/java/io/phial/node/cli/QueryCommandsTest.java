@@ -386,6 +386,14 @@ class QueryCommandsTest {
     assertThat(phial.err.toString()).startsWith("PHIAL_NODE must be a URL");
   }
 
+  @Test
+  void shouldExplainALogLineByLine() throws IOException {
+    serveClient(Map.of("id", "x", "verdict", "DEAD", "payload", "copying\ndisk full\n"));
+
+    assertThat(phial.run("explain", api(), "x")).isZero();
+    assertThat(phial.out.toString()).contains("copying\n          disk full\n");
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0x1b, 0x0d, 0x7f, 0x85, 0x9b, 0x2028, 0x202e})
   void shouldEscapeHostileTextInEveryFormat(int character) throws IOException {
