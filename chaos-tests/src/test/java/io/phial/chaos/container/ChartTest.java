@@ -69,6 +69,14 @@ class ChartTest extends ChartClaims {
   }
 
   @Test
+  void shouldReadTheReceiversOfAlertsFromASecret() throws IOException {
+    assertThat(charts.nodes()).doesNotContain("PHIAL_ALERTS_RECEIVERS_FILE");
+    assertThat(charts.nodes("secrets: {alerts: {existingSecret: mine, key: list}}"))
+        .contains("value: /etc/phial/alerts/receivers", "mountPath: /etc/phial/alerts")
+        .contains("secretName: mine", "{key: list, path: receivers}");
+  }
+
+  @Test
   void shouldInstallAlertsAndDashboardOnlyWhenAsked() throws IOException {
     assertThat(charts.nodes()).doesNotContain("PrometheusRule", "grafana_dashboard");
   }

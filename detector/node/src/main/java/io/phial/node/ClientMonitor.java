@@ -128,10 +128,6 @@ final class ClientMonitor {
     return alerts;
   }
 
-  Delivery delivery() {
-    return delivery;
-  }
-
   Mutes mutes() {
     return mutes;
   }

@@ -106,7 +106,7 @@ public final class PhialNode implements NodeHandle {
             authenticator,
             meters);
     ingresses.attachTo(api, clients.expectationsApi());
-    admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.delivery()::test);
+    admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.alerts()::test);
     api.admin(admin);
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());

@@ -278,7 +278,7 @@ class AlertsTest {
     assertThat(phial.run("alerts", "test", "--node", "http://" + node.info().http())).isOne();
     assertThat(phial.output())
         .containsPattern("slack +slack +HTTP status 200\nphone +text +HTTP status 200\ngone ")
-        .doesNotContain("s3cret");
+        .doesNotContain("s3cret", "Exception");
     assertThat(receiver.requests)
         .anyMatch(
             one -> one.matches("(?s)/chat .*Basic bWU6cEBzcw==.*\\{\"text\":.*test message.*"))

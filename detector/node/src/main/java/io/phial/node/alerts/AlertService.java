@@ -136,6 +136,11 @@ public final class AlertService {
     vertx.cancelTimer(timer);
   }
 
+  /** Sends a test message to each receiver. Fails while the node starts and could send no alert. */
+  public Future<List<Delivery.TestResult>> test() {
+    return timer < 0 ? Future.failedFuture("the node is starting") : delivery.test();
+  }
+
   /** Returns the open alerts that a caller may read, from this node's copy. */
   public AlertsAnswer list(Rights rights) {
     List<AlertsAnswer.Row> rows = new ArrayList<>();

@@ -233,7 +233,7 @@ public final class Delivery {
   }
 
   /** Sends a test message from this node to each receiver. Never fails. */
-  public Future<List<TestResult>> test() {
+  Future<List<TestResult>> test() {
     List<Future<TestResult>> results = settings.receivers().stream().map(this::test).toList();
     return Future.all(results).map(done -> results.stream().map(Future::result).toList());
   }
@@ -241,6 +241,12 @@ public final class Delivery {
   private Future<TestResult> test(Receiver receiver) {
     String format = receiver.format().word();
     return send(receiver, messages.get().test(receiver.format(), System.currentTimeMillis()))
-        .map(answer -> new TestResult(receiver.name(), format, answer.isOk(), answer.text()));
+        .map(
+            answer ->
+                new TestResult(
+                    receiver.name(),
+                    format,
+                    answer.isOk(),
+                    answer.text().replaceFirst("^[\\w.$]+: ", "")));
   }
 }

@@ -100,7 +100,10 @@ public final class AdminApi {
         (request, none, rights) -> {
           audit(request, rights, "sends a test alert");
           // A receiver may take longer than a query.
-          testAlert.get().onSuccess(all -> answers.json(request, 200, Map.of("receivers", all)));
+          testAlert
+              .get()
+              .onSuccess(all -> answers.json(request, 200, Map.of("receivers", all)))
+              .onFailure(cause -> answers.failed(request, cause));
         });
     routes.add(
         "getConfig",

@@ -94,6 +94,7 @@ class ApiRightsTest {
     assertThat(send("GET", "/v1/admin/config", "admin").body())
         .contains("https://a/", "/keys")
         .doesNotContain("secret");
+    assertThat(send("POST", "/v1/admin/test-alert", "*").statusCode()).isEqualTo(403);
     assertThat(send("POST", "/v1/admin/drain", "*").statusCode()).isEqualTo(403);
     assertThat(api.admin.drainRequested().isComplete()).isFalse();
     send("POST", "/v1/admin/drain", "admin");
