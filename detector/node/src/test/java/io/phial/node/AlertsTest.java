@@ -60,6 +60,22 @@ class AlertsTest {
     return node;
   }
 
+  private PhialNode start(String id, int port) throws Exception {
+    settings.put("gossip.port", Integer.toString(port));
+    settings.put("hazelcast.port", Integer.toString(port + 1));
+    return start(id);
+  }
+
+  /** Makes the next nodes share a store, and returns the first of their ports. */
+  private int cluster(int seedOffset) {
+    int port = NodeFixture.freePorts(6);
+    settings.put("clients.dead-retention", "8s");
+    settings.put("cluster.view", "hazelcast");
+    settings.put("cluster.name", "t" + UUID.randomUUID());
+    settings.put("join", "127.0.0.1:" + (port + seedOffset));
+    return port;
+  }
+
   /** Repeats the request while the node asks for that. */
   private HttpResponse<String> call(PhialNode node, String method, String path, String body)
       throws Exception {
@@ -221,19 +237,24 @@ class AlertsTest {
 
   @Test
   void shouldKeepTheAlertOfAnUnlistedClientWhenAllNodesRestart() throws Exception {
-    settings.put("clients.dead-retention", "8s");
-    settings.put("node.data-dir", directory.resolve("n1").toString());
-    var second = Map.of("node.data-dir", directory.resolve("n2").toString());
-    running.addAll(NodeFixture.two(settings, second));
+    int port = cluster(0);
+    start("n1", port);
+    start("n2", port + 2);
+    until(
+        "two owners",
+        () -> NodeFixture.json(running.get(0), "/v1/nodes").at("/nodes/1/slots").asInt() > 0);
     crash(running.get(0), "gone");
     crash(running.get(0), "back");
     var before = untilOpen(running.get(1), "client:gone", "client:back").get("client:gone");
     untilUnlisted(running.get(0), "gone");
     stop();
-    // The copy of a node that did not evaluate is enough.
-    Files.delete(directory.resolve("n1/alerts.snapshot"));
 
-    running.addAll(NodeFixture.two(settings, second));
+    // The evaluating node has lost its disk, and changes its empty copy before the other starts.
+    Files.move(directory.resolve("n1"), directory.resolve("lost"));
+    crash(start("n1", port), "back");
+    untilOpen(running.get(0), "client:back");
+    start("n2", port + 2);
+    untilOpen(running.get(1), "client:gone", "client:back");
     beat(running.get(0), "back", "interval=59s", "");
     for (PhialNode node : running) {
       assertThat(untilOpen(node, "client:gone").get("client:gone")).isEqualTo(before);
@@ -333,11 +354,7 @@ class AlertsTest {
 
   @Test
   void shouldContinueWhenTheEvaluatingNodeIsKilled() throws Exception {
-    int port = NodeFixture.freePorts(6);
-    settings.put("clients.dead-retention", "8s");
-    settings.put("cluster.view", "hazelcast");
-    settings.put("cluster.name", "t" + UUID.randomUUID());
-    settings.put("join", "127.0.0.1:" + (port + 2));
+    int port = cluster(2);
     settings.put("alerts.receivers", receiver.url("/api/v2/alerts"));
     List<String> command = new ArrayList<>();
     command.addAll(
@@ -348,13 +365,8 @@ class AlertsTest {
     command.addAll(List.of("--id=n1", "--tcp-port=0", "--udp-port=0", "--http-port=0"));
     command.addAll(List.of("--gossip-port=" + port, "--hazelcast-port=" + (port + 1)));
     settings.forEach((name, value) -> command.add("--" + name.replace('.', '-') + "=" + value));
-    for (int i = 1; i <= 2; i++) {
-      settings.put("gossip.port", Integer.toString(port + 2 * i));
-      settings.put("hazelcast.port", Integer.toString(port + 2 * i + 1));
-      start("n" + (i + 1));
-    }
-    PhialNode next = running.get(0);
-    PhialNode last = running.get(1);
+    PhialNode next = start("n2", port + 2);
+    PhialNode last = start("n3", port + 4);
     JsonNode before;
     try (Program first = Program.start(command)) {
       while (!first.output().contains("this node evaluates the alerts")) {

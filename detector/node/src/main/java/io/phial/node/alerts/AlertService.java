@@ -49,6 +49,9 @@ public final class AlertService {
   /** A node waits this long to be asked, and as long again for each live node with a lower id. */
   private static final long SILENCE_NANOS = 5 * Nanos.SECOND;
 
+  /** For this long, a node that is alone may be the first of a cluster that restarts. */
+  private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
+
   /**
    * All that the next evaluating node needs.
    *
@@ -76,6 +79,7 @@ public final class AlertService {
   private final SavedValue file;
   private final Delivery delivery;
   private final Mutes mutes;
+  private final long startNanos = System.nanoTime();
   private final RateLimitedLog log = new RateLimitedLog(LOG);
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
   private volatile Copy copy = new Copy(0, List.of(), Map.of());
@@ -285,11 +289,11 @@ public final class AlertService {
     table.dropClosed(delivery::isSettled, nowMillis);
     Copy next = new Copy(copy.version, table.rows(), delivery.state());
     if (!next.equals(copy)) {
+      boolean mayLackNodes =
+          present.isPartial()
+              || (survey.peers().isEmpty() && System.nanoTime() - startNanos < ALONE_NANOS);
       copy =
-          new Copy(
-              Math.max(copy.version + 1, present.isPartial() ? 0 : nowMillis),
-              next.rows,
-              next.told);
+          new Copy(Math.max(copy.version + 1, mayLackNodes ? 0 : nowMillis), next.rows, next.told);
     }
     evaluator = new Evaluator(selfId, copy.version, present.isPartial(), System.nanoTime());
     return true;
