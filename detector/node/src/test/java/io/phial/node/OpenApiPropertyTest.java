@@ -129,7 +129,8 @@ class OpenApiPropertyTest {
 
   @Example
   void shouldCallASessionBeyondTheLimitsInvalid() throws Exception {
-    for (var bad : List.of(Map.of("grace", "7d"), Map.of("interval", "25h"), Map.of("id", "a b"))) {
+    for (var bad :
+        List.of(Map.of("grace", "32d"), Map.of("interval", "25h"), Map.of("id", "a b"))) {
       assertThat(send(new Call("openSession", bad, 0))).as("%s", bad).isEqualTo(400);
     }
   }

@@ -377,8 +377,8 @@ paths:
         schema: {type: string, examples: ['0 3 * * 1-5']}
       - name: tz
         in: query
-        description: The time zone of `cron`. The default is UTC.
-        schema: {type: string, examples: [Europe/Berlin]}
+        description: The time zone of `cron`, such as Europe/Berlin. The default is UTC.
+        schema: {type: string}
       - name: max-run
         in: query
         description: A job is DEAD when a run has not ended this long after its start. 10ms to 31d.

@@ -248,7 +248,9 @@ public final class HttpIngress {
         counters.beats.increment();
         int chosen = applied.intervalMillis();
         long millis = chosen > 0 ? chosen : beat.spec().intervalNanos() / 1_000_000;
-        body.put("intervalMs", millis == 0 ? null : millis);
+        if (!request.method().equals(HttpMethod.DELETE)) {
+          body.put("intervalMs", millis == 0 ? null : millis);
+        }
       } else {
         (report instanceof Report.Failure ? counters.gone : counters.goodbyes).increment();
       }
