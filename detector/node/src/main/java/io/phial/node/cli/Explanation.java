@@ -29,7 +29,9 @@ final class Explanation {
     paragraphs.put("next", nextForClient(client));
     paragraphs.put(
         "interval",
-        "One beat every %s (%s)."
+        (client.text("intervalReason").startsWith("cron ")
+                ? "At most %s between runs (%s)."
+                : "One beat every %s (%s).")
             .formatted(client.duration("intervalMs"), client.text("intervalReason")));
     paragraphs.put(
         "beats",
