@@ -109,7 +109,6 @@ class CohortModelsTest {
   }
 
   private static ClientSpec inZone(String id, String zone) {
-    ClientSpec spec = udp(id, 0);
-    return new ClientSpec(id, 0, 1, spec.transport(), SECOND, false, "", zone, spec.terms(), 0);
+    return udp(id, 0).withZone(zone);
   }
 }
