@@ -148,7 +148,9 @@ public final class Main implements Callable<Integer> {
       Link link = new Link(loss, Duration.ofMillis(jitterMillis));
       Duration interval = Duration.ofMillis(intervalMillis);
       // The show has a job, and a node with jobs reports a problem unless it can save them.
-      List<String> nodeArgs = script ? List.of() : List.of("--node-data-dir={data}");
+      // Its alerts close quickly, so that the page is calm again before the next fault.
+      List<String> nodeArgs =
+          script ? List.of() : List.of("--node-data-dir={data}", "--alerts-close-after=10s");
       return new ClusterSpec(
           nodes, javaHome, options, nodeArgs, link, interval, python, logs, seed);
     } catch (IllegalArgumentException e) {

@@ -55,6 +55,7 @@ class PageAccessIT {
       const socket = new WebSocket(`ws://127.0.0.1:${websocketPort}/v1/beat?id=socket`);
       const attempts = await Promise.allSettled([
         fetch(`${api}/v1/clients`).then(() => "read"),
+        fetch(`${api}/v1/mutes/*`, { method: "PUT" }).then(() => "mute"),
         fetch(`${api}/v1/clients/put/beat`, { method: "PUT" }).then(() => "put"),
         new Promise((done, onerror) => Object.assign(socket, { onopen: () => done("ws"), onerror })),
       ]);
@@ -103,7 +104,7 @@ class PageAccessIT {
     browser.open(url);
     browser.await("[data-event]", "shop/web-1");
     browser.await("[data-count=ALIVE]", "1");
-    assertThat(browser.texts("body").get(0)).doesNotContain("bank", "null", "NaN");
+    assertThat(browser.texts("body").get(0)).doesNotContain("bank", "null", "NaN", "Mute");
     assertThat(browser.inspect("signed-in")).isEmpty();
     assertThat(browser.takeErrors()).isEmpty();
 
@@ -120,6 +121,23 @@ class PageAccessIT {
     browser.await(ALERT, "has expired");
     // The browser logs each refusal, and no page can prevent that.
     assertThat(browser.takeErrors()).allMatch(line -> line.contains("status of 401"));
+  }
+
+  @Test
+  void shouldMuteOnlyWhatTheTokenMayExpect(@TempDir Path dir) throws Exception {
+    Path keys = Files.writeString(dir.resolve("jwks.json"), ISSUER.jwks());
+    browser.open(start("auth.jwks", keys.toString()));
+    long expiry = System.currentTimeMillis() + VALID.toMillis();
+    signIn(
+        ISSUER.issue(new Rights("ada", List.of(), List.of("*"), List.of("shop/"), false, expiry)));
+    browser.await("#mute");
+    browser.tabToAndType("#mute", Keys.ENTER);
+
+    browser.tabToAndType("[name=prefix]", "shop", Keys.ENTER);
+    browser.await(".banner", "needs the expect right for shop");
+
+    browser.tabToAndType("[name=prefix]", "/", Keys.ENTER);
+    browser.await("[data-mute='shop/']");
   }
 
   @Test
@@ -144,7 +162,7 @@ class PageAccessIT {
 
     browser.open(url);
     browser.await("h2", "No clients yet");
-    assertThat(browser.texts("#caller *, form")).isEmpty();
+    assertThat(browser.texts("#caller *, form, [data-mute]")).isEmpty();
   }
 
   private String start(String setting, String value) throws Exception {

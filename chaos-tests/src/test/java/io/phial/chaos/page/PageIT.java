@@ -168,28 +168,52 @@ class PageIT {
 
   @Test
   @Order(2)
+  void shouldOpenWithAnAlertAndMuteIt() throws Exception {
+    String alert = "[data-alert='client:db/main']";
+    request("PUT", "/v1/clients/db/main/beat?interval=100ms", PAYLOAD);
+    open("/");
+    browser.await(alert, "Open", "db/main", "since", PAYLOAD);
+    browser.await("h1", "alert", "open");
+
+    browser.tabToAndType(alert + " button", Keys.ENTER);
+    assertThat(browser.hasFocus("[name=prefix]")).isTrue();
+    browser.tabToAndType("[name=reason]", "<b>upgrade</b>");
+    assertThat(browser.inspect("mute-form")).isEmpty();
+    browser.tabToAndType("[name=reason]", Keys.ENTER);
+    browser.await(alert, "Muted", "muted until");
+    browser.await("[data-mute='db/main']", "<b>upgrade</b>");
+    browser.await("h1", "1 muted");
+    assertThat(browser.texts("form")).isEmpty();
+    assertThat(browser.inspect("muted")).isEmpty();
+
+    // Receivers link to this view.
+    open("/clients/db%2Fmain");
+    browser.await(alert, "Muted");
+    browser.await("h1", "Dead");
+    browser.tabToAndType("[data-mute] button", Keys.ENTER);
+    browser.await(alert, "Open");
+    browser.until("no mute", () -> browser.texts("[data-mute]").isEmpty());
+    assertThat(browser.texts("[data-alert]")).hasSize(1);
+    assertThat(browser.inspect("client-alert")).isEmpty();
+  }
+
+  @Test
+  @Order(2)
   void shouldShowUnmetExpectationsOnTheOverviewAndInTheTree() throws Exception {
     send("PUT", "mail/smtp/0");
+    request("PUT", "/v1/expectations/mail/smtp?min=2", "");
+    request("PUT", "/v1/expectations/mail/imap?min=3", "");
     open("/");
-    browser.run(
-        """
-        const { prototype } = Response;
-        const { json } = prototype;
-        const unmet = [{ id: "mail/smtp", min: 2, live: 1 }, { id: "mail/imap", min: 3, live: 0 }];
-        prototype.json = async function () {
-          return { ...(await json.call(this)), unmet };
-        };
-        """);
-    browser.await("h1", "2 expectations are not met");
-    browser.await("li", "Group mail/smtp has 1 of 2 live members");
+    browser.await("[data-alert='group:mail/smtp']", "1 of 2");
     assertThat(browser.inspect("unmet")).isEmpty();
 
-    browser.tabToAndType("li [href^='#/groups']", Keys.ENTER);
-
+    browser.tabToAndType("[data-alert='group:mail/smtp'] a", Keys.ENTER);
     browser.await("tr:first-child[data-group=mail]", "2 unmet");
     browser.await("[data-group='mail/smtp']", "1 of 2");
     browser.await("[data-group='mail/imap']", "0 of 3");
     assertThat(browser.inspect("unmet-groups")).isEmpty();
+    request("DELETE", "/v1/expectations/mail/smtp", "");
+    request("DELETE", "/v1/expectations/mail/imap", "");
   }
 
   @ParameterizedTest
@@ -204,6 +228,9 @@ class PageIT {
           summary.unmet = [{ id: 'a', min: 0, live: 0 }]  | Client a is missing.
           summary.nodes[0].problems = ['the disk is full'] | Node n1 reports a problem.
           summary.restarting = ['a']                      | Client a keeps restarting.
+          summary.alerts = [{ closesAt: 1 }]              | 1 alert is open.
+          summary.alerts = [{}, { mutedUntil: 1 }]        | 2 alerts are open, 1 muted.
+          summary.areAlertsPartial = true                 | The counts are not complete yet.
           summary.clients.DEAD = 1                        | 1 client is dead.
           """)
   void shouldSayAllIsWellOnlyWhenNothingIsWrong(String change, String headline) throws Exception {
@@ -216,6 +243,18 @@ class PageIT {
         """;
     assertThat(browser.run(script + change + "; return headlineOf(summary).text"))
         .isEqualTo(headline);
+  }
+
+  @Test
+  @Order(2)
+  void shouldShowTheScheduleAndTheRunsOfAJob() throws Exception {
+    String job = "/v1/clients/taxes/beat?cron=0+3+1+*+*&tz=Europe/Berlin&grace=1h";
+    request("PUT", job + "&run=start", "");
+    request("PUT", job + "&exit=0", "");
+    open("/clients/taxes");
+    browser.await(".facts", "Schedule", "0 3 1 * * in Europe/Berlin");
+    browser.await(".history li", "run succeeded after");
+    assertThat(browser.texts(".tile")).noneMatch(tile -> tile.contains("beats every"));
   }
 
   @Test
@@ -471,10 +510,14 @@ class PageIT {
   /** Sends a beat (PUT) that lasts for the whole run, or a goodbye (DELETE). */
   private static void send(String method, String id) throws InterruptedException {
     boolean isBeat = method.equals("PUT");
-    String url = cluster.node("n1").ports().url() + "/v1/clients/" + id + "/beat";
+    String path = "/v1/clients/" + id + "/beat";
+    request(method, isBeat ? path + "?interval=1h" : path, isBeat ? PAYLOAD : "");
+  }
+
+  private static void request(String method, String path, String body) throws InterruptedException {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create(isBeat ? url + "?interval=1h" : url))
-            .method(method, BodyPublishers.ofString(isBeat ? PAYLOAD : ""))
+        HttpRequest.newBuilder(URI.create(cluster.node("n1").ports().url() + path))
+            .method(method, BodyPublishers.ofString(body))
             .timeout(Browser.LIMIT)
             .build();
     Poll.Question isAccepted =

@@ -40,6 +40,7 @@ public final class PageHandler {
           "widgets.js",
           "health.js",
           "overview.js",
+          "alerts.js",
           "groups.js",
           "clients.js",
           "client.js",

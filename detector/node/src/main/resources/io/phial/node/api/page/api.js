@@ -6,10 +6,10 @@ const ANSWER_MS_MAX = 10_000;
 /** Nodes send a comment every 15 s, so a stream that is silent for longer is broken. */
 const STREAM_SILENCE_MS_MAX = 20_000;
 
-async function request(url, ...signals) {
+async function request(method, url, ...signals) {
   const signal = AbortSignal.any(signals.filter(Boolean));
   const headers = token ? { authorization: `Bearer ${token}` } : {};
-  const response = await fetch(url, { signal, headers, cache: "no-store" });
+  const response = await fetch(url, { method, signal, headers, cache: "no-store" });
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
   const error = new Error(problem.detail ?? `${url} answered with status ${response.status}`);
@@ -18,8 +18,11 @@ async function request(url, ...signals) {
 
 /** Reads a JSON document. If the server refuses, the error has its `status`. */
 export async function getJson(url, signal, timeoutMs = ANSWER_MS_MAX) {
-  return (await request(url, signal, AbortSignal.timeout(timeoutMs))).json();
+  return (await request("GET", url, signal, AbortSignal.timeout(timeoutMs))).json();
 }
+
+/** Changes something. Nodes allow browsers to do so only for their own page, so `path` is relative. */
+export const change = (method, path) => request(method, path, AbortSignal.timeout(ANSWER_MS_MAX));
 
 /**
  * Passes each message of a node's event stream as { event, id, data, retry, comment }, until the
@@ -30,7 +33,7 @@ export async function readEvents(url, signal, onMessage) {
   const watch = () => setTimeout(() => silence.abort(), STREAM_SILENCE_MS_MAX);
   let timer = watch();
   try {
-    const reader = (await request(url, signal, silence.signal)).body.getReader();
+    const reader = (await request("GET", url, signal, silence.signal)).body.getReader();
     const decoder = new TextDecoder();
     let rest = "";
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {

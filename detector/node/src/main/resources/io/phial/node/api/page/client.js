@@ -1,3 +1,4 @@
+import { AlertCard } from "./alerts.js";
 import { Poller } from "./api.js";
 import { element, h } from "./dom.js";
 import { duration, moment, number, percent, phi, withQuery } from "./format.js";
@@ -32,6 +33,7 @@ export class ClientDetail {
   constructor(page, id) {
     this.page = page;
     this.id = this.title = id;
+    this.alerts = new AlertCard(page, id);
   }
 
   close() {
@@ -64,6 +66,7 @@ export class ClientDetail {
     const head = [
       intro([h("span.id", this.id), " ", client && verdict(client.verdict)], client?.reason),
       warning(this.#error),
+      this.alerts.render(),
     ];
     if (!client) return [...head, !this.#error && empty("Loading…"), this.slot];
     const senders = client.duplicateAddresses?.join(" and ");
@@ -72,7 +75,7 @@ export class ClientDetail {
       warning(senders && `Two senders use this id: ${senders}. Give each its own id.`),
       warning(client.partial && "A node that is out of reach may know better."),
       tiles(client),
-      this.#trace && this.#chartCard(this.#trace),
+      this.#trace && !cronOf(client) && this.#chartCard(this.#trace),
       this.slot,
       h(
         "div.columns",
@@ -103,21 +106,26 @@ export class ClientDetail {
   }
 }
 
+const cronOf = ({ intervalReason }) => intervalReason?.match(/^cron .*/)?.[0];
+
 function tiles(client) {
+  const interval = duration(client.intervalMs);
   const tile = (label, value, note) =>
     h("div.card.tile", h("span", label), h("strong", value), h("small.muted", note));
   const deadline = (label, ms) =>
     tile(label, ms < 0 ? "Passed" : duration(ms), ms == null ? "no deadline" : "if no beat comes");
   return h(
     "div.tiles",
-    tile("Phi now", phi(client.phi), "rises with silence"),
-    tile("Silent for", duration(client.silenceMs), `beats every ${duration(client.intervalMs)}`),
+    client.graceMs
+      ? tile("Grace", duration(client.graceMs), "how late a run may be")
+      : tile("Phi now", phi(client.phi), "rises with silence"),
+    tile("Silent for", duration(client.silenceMs), cronOf(client) ?? `beats every ${interval}`),
     deadline("Suspect in", client.suspectInMs),
     deadline("Dead in", client.deadInMs),
   );
 }
 
-function historyCard({ id, history = [] }) {
+function historyCard({ id, graceMs, history = [] }) {
   const row = ({ at, verdict: state, reason }) =>
     h(
       "li",
@@ -127,15 +135,17 @@ function historyCard({ id, history = [] }) {
       h("span.reason", reason),
     );
   return card(
-    { title: "Last verdicts" },
+    { title: graceMs ? "Last runs and verdicts" : "Last verdicts" },
     history.length ? h("ol.history", history.map(row).reverse()) : empty("No changes recorded."),
   );
 }
 
 function intervalCard(client) {
+  const cron = cronOf(client);
   const facts = {
-    Interval: duration(client.intervalMs),
-    "Why this interval": client.intervalReason,
+    Schedule: cron,
+    Interval: !cron && duration(client.intervalMs),
+    "Why this interval": !cron && client.intervalReason,
     Received: `${number(client.beats)} since it registered`,
     "Beats lost recently": percent(client.lossRate),
     Protocol: client.protocol ?? client.transport.toLowerCase(),

@@ -16,6 +16,7 @@ export const RATE_HISTORY_MS = 120_000;
 export class Connection {
   /** "connecting", "live" or "stale". */
   state = "connecting";
+  /** The answer of /v1/summary, with `alerts`, `areAlertsPartial` and `mutes`. */
   summary = null;
   /** When the last summary arrived, by the browser's clock. */
   answeredAt = 0;
@@ -63,6 +64,11 @@ export class Connection {
     this.#wasHidden ||= document.hidden;
     this.#summaries.restart();
     if (this.summary) this.#events.restart();
+  }
+
+  /** Reads the summary again soon. */
+  hurry() {
+    this.#summaries.hurry();
   }
 
   get(path, signal) {
@@ -119,7 +125,11 @@ export class Connection {
   }
 
   async #ask(url, signal) {
-    const summary = await getJson(`${url}/v1/summary`, signal, SUMMARY_MS_MAX);
+    const get = (name) => getJson(`${url}/v1/${name}`, signal, SUMMARY_MS_MAX);
+    const list = (name) => get(name).catch(() => ({ partial: true, [name]: [] }));
+    const answers = await Promise.all([get("summary"), list("alerts"), list("mutes")]);
+    const [summary, { alerts, partial }, { mutes }] = answers;
+    Object.assign(summary, { alerts, mutes, areAlertsPartial: partial });
     // Seen through a tunnel, a peer's address may belong to something else.
     if (url !== this.urls[0] && this.summary && summary.cluster !== this.summary.cluster) {
       throw new Error(`${url} belongs to another cluster`);

@@ -64,8 +64,15 @@ export function unmetOf({ unmet }) {
 /** Says in one line whether all is well. */
 export function headlineOf(summary) {
   const { ALIVE, SUSPECT, DEAD, UNKNOWN } = summary.clients;
-  const are = (clients, state) =>
-    `${count(clients, "client")} ${clients === 1 ? "is" : "are"} ${state}.`;
+  const are = (amount, state, noun = "client") =>
+    `${count(amount, noun)} ${amount === 1 ? "is" : "are"} ${state}.`;
+  const { alerts = [] } = summary;
+  if (alerts.length) {
+    const muted = alerts.filter(({ mutedUntil }) => mutedUntil).length;
+    const isUrgent = alerts.some(({ mutedUntil, closesAt }) => !mutedUntil && !closesAt);
+    const text = are(alerts.length, muted ? `open, ${number(muted)} muted` : "open", "alert");
+    return { verdict: isUrgent ? "DEAD" : "SUSPECT", text };
+  }
   const [worst] = findingsOf(summary);
   const dead = summary.nodes.filter(({ state }) => state === "DEAD").length;
   const unmet = unmetOf(summary);
@@ -83,7 +90,8 @@ export function headlineOf(summary) {
   if (troubles.length)
     return { verdict: DEAD || dead || unmet.length ? "DEAD" : "SUSPECT", text: troubles.join(" ") };
   if (UNKNOWN) return { verdict: "UNKNOWN", text: are(UNKNOWN, "yet to be heard") };
-  if (summary.partial) return { verdict: "UNKNOWN", text: "The counts are not complete yet." };
+  if (summary.partial || summary.areAlertsPartial)
+    return { verdict: "UNKNOWN", text: "The counts are not complete yet." };
   return {
     verdict: "ALIVE",
     text: ALIVE ? `All is well. ${are(ALIVE, "alive")}` : "Ready and waiting for clients.",

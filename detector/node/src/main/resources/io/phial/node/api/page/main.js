@@ -54,6 +54,7 @@ let pressedAt = 0;
 const page = {
   connection,
   redraw,
+  mayMute: caller.expect?.length > 0,
   /** Keeps a view's state in the address, without opening the view anew. */
   setQuery(parameters) {
     history.replaceState(null, "", withQuery(location.hash.split("?")[0], parameters));

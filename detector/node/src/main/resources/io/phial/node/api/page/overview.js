@@ -1,10 +1,10 @@
+import { AlertCard } from "./alerts.js";
 import { RATE_HISTORY_MS } from "./connection.js";
 import { h } from "./dom.js";
-import { count, number, percent, withQuery } from "./format.js";
-import { clientTotal, findingsOf, headlineOf, unmetOf } from "./health.js";
+import { count, number, percent } from "./format.js";
+import { clientTotal, findingsOf, headlineOf } from "./health.js";
 import {
   card,
-  clientLink,
   empty,
   eventList,
   firstClientHelp,
@@ -29,8 +29,9 @@ export class Overview {
   title = "Overview";
   #events = [];
 
-  constructor({ connection }) {
-    this.connection = connection;
+  constructor(page) {
+    this.connection = page.connection;
+    this.alerts = new AlertCard(page);
   }
 
   render() {
@@ -49,9 +50,8 @@ export class Overview {
         "Phial listens to the heartbeats of your services, devices and jobs (its clients) ",
         "and tells you which have stopped.",
       ),
-      worst && findingCard(worst),
-      state === "live" && unmetCard(unmetOf(summary)),
-      state === "live" && restartingCard(summary.restarting ?? []),
+      this.alerts.render(),
+      worst && !isAlerted(worst, summary) && findingCard(worst),
       clientTotal(summary) === 0 && !summary.partial && firstClientHelp(url),
       h(
         "div",
@@ -72,24 +72,12 @@ export class Overview {
   }
 }
 
+const isAlerted = ({ title }, { alerts }) =>
+  alerts.some(({ kind, subject }) => kind === "PHIAL" && title.startsWith(`Node ${subject} `));
+
 function findingCard({ title, detail }) {
   const [firstProblem] = detail.split("\n");
   return h("p.card", h("a", { href: "#/nodes" }, h("b", title)), `: ${firstProblem}`);
-}
-
-function unmetCard(unmet) {
-  const item = ({ id, title }) => {
-    const href = withQuery("#/groups", { open: id.replace(/[^/]*\/?$/, "") });
-    return h("li", { key: id }, h("a.id", { href }, title));
-  };
-  const title = "Expectations that are not met";
-  return unmet.length > 0 && card({ title }, h("ul.findings.scrolling", unmet.map(item)));
-}
-
-function restartingCard(ids) {
-  const items = ids.map((id) => h("li", { key: id }, clientLink(id)));
-  const title = "Clients that keep restarting";
-  return ids.length > 0 && card({ title }, h("ul.findings.scrolling", items));
 }
 
 function countTile({ clients }, state) {
