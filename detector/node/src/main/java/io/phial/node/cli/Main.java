@@ -5,6 +5,7 @@ import io.phial.node.NodeHandle;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Secret;
 import io.phial.node.config.Version;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -144,7 +145,11 @@ public final class Main {
 
   private static int misused(CommandLine.ParameterException cause, String[] args) {
     CommandLine line = cause.getCommandLine();
-    line.getErr().println(cause.getMessage());
+    // A misspelled option or a missing quote must not put a receiver's secret into a log.
+    String secret = "(?<=://|password=|header=).*(?='$)";
+    boolean quotesArguments = cause instanceof CommandLine.UnmatchedArgumentException;
+    String message = cause.getMessage();
+    line.getErr().println(quotesArguments ? message.replaceFirst(secret, Secret.MASK) : message);
     CommandLine.UnmatchedArgumentException.printSuggestions(cause, line.getErr());
     line.getErr().println("See '" + line.getCommandSpec().qualifiedName() + " --help'.");
     return MISUSED;

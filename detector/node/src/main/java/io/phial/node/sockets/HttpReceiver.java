@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Posts to a URL that may hold a secret. Each request has its own connection and follows no
@@ -65,17 +66,24 @@ public final class HttpReceiver {
             options,
             timeoutMillis,
             request -> request.send(body).compose(HttpReceiver::read))
-        .otherwise(
-            cause ->
-                new Answer(0, cause.toString().replace(url.url().host(), url.maskedHost()), 0));
+        .otherwise(cause -> new Answer(0, describe(cause), 0));
+  }
+
+  private String describe(Throwable cause) {
+    // The parser quotes a malformed answer, and that may echo the request.
+    return cause instanceof IllegalArgumentException
+        ? "the answer is not HTTP"
+        : cause.toString().replace(url.url().host(), url.maskedHost());
   }
 
   private static Future<Answer> read(HttpClientResponse response) {
     int status = response.statusCode();
     String retryAfter = Objects.requireNonNullElse(response.getHeader("retry-after"), "");
     long pauseMillis = pauseMillis(retryAfter, System.currentTimeMillis());
-    response.handler(discarded -> {});
-    return response.end().map(new Answer(status, "HTTP status " + status, pauseMillis));
+    response.handler(discarded -> {}).exceptionHandler(discarded -> {});
+    // The status decides. Otherwise a body that never ends would repeat an accepted message.
+    Answer answer = new Answer(status, "HTTP status " + status, pauseMillis);
+    return response.end().timeout(1, TimeUnit.SECONDS).map(answer).otherwise(answer);
   }
 
   /** Reads seconds or a date (RFC 9110, section 10.2.3). Anything else asks for no pause. */

@@ -57,6 +57,27 @@ class HttpReceiverTest {
     assertThat(answer.text()).isNotEmpty().doesNotContain("hush");
   }
 
+  @Test
+  void shouldNotQuoteAnAnswerThatEchoesTheRequest() {
+    var server =
+        vertx
+            .createNetServer()
+            .connectHandler(socket -> socket.handler(request -> socket.write("/hush a b\r\n\r\n")));
+    int port = await(server.listen(0, "127.0.0.1")).actualPort();
+    assertThat(post("http://127.0.0.1:" + port + "/hush").text())
+        .isEqualTo("the answer is not HTTP");
+  }
+
+  @Test
+  void shouldTakeTheStatusOfAnAnswerThatNeverEnds() {
+    HttpServer server =
+        vertx
+            .createHttpServer()
+            .requestHandler(request -> request.response().setChunked(true).write("more"));
+    int port = await(server.listen(0, "127.0.0.1")).actualPort();
+    assertThat(post("http://127.0.0.1:" + port).isOk()).isTrue();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "7,7000",
