@@ -1,7 +1,6 @@
 package io.phial.core.alert;
 
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Something that is wrong, or was until it closed. Unknown texts are empty.
@@ -29,6 +28,9 @@ public record Alert(
     long openedAtMillis,
     long closedAtMillis) {
 
+  /** The reason of an alert that closed although its subject was never seen well again. */
+  public static final String GIVEN_UP = "has not come back in 7 days";
+
   /** What an alert is about. */
   public enum Kind {
     /** One named client is DEAD or keeps restarting. */
@@ -46,25 +48,26 @@ public record Alert(
     examples = List.copyOf(examples);
   }
 
-  /** Returns a fold as if it had only these clients, or null if there are none. */
-  public @Nullable Alert partOf(List<String> ids) {
+  /** Returns a fold as if it had only these clients. It tells nothing about the others. */
+  public Alert partOf(List<String> ids) {
     List<String> few = ids.stream().limit(AlertTable.EXAMPLES_MAX).toList();
-    String why = AlertTable.foldReason(ids.size());
-    return ids.isEmpty()
-        ? null
-        : new Alert(
-            key,
-            kind,
-            subject,
-            group,
-            ids.size(),
-            few,
-            why,
-            "",
-            "",
-            "",
-            openedAtMillis,
-            closedAtMillis);
+    String why =
+        ids.isEmpty()
+            ? "many clients have failed, perhaps also yours"
+            : AlertTable.foldReason(ids.size());
+    return new Alert(
+        key,
+        kind,
+        subject,
+        group,
+        ids.size(),
+        few,
+        why,
+        "",
+        "",
+        "",
+        openedAtMillis,
+        closedAtMillis);
   }
 
   /** Returns whether the alert has not closed yet. */

@@ -404,7 +404,7 @@ public final class AlertTable {
         entry.unlistedAtMillis != 0 && nowMillis - entry.unlistedAtMillis >= UNLISTED_MILLIS_MAX;
     if (!present.isPartial && (isSteady || isGivenUp)) {
       if (isGivenUp) {
-        entry.why = new Explanation("has not come back in 7 days", "", entry.why.zone());
+        entry.why = new Explanation(Alert.GIVEN_UP, "", entry.why.zone());
       }
       remove(entry);
       closed.add(entry.row(nowMillis));

@@ -51,7 +51,10 @@ public final class Notifier {
   /** One item of a message. */
   public record Notice(News news, Alert alert) {}
 
-  /** The last news that the receiver accepted about an alert, and the alert's count then. */
+  /**
+   * The last news that the receiver accepted about an alert, and the alert's count then. {@link
+   * News#MISSED} means that it has accepted none yet.
+   */
   public record Told(News news, int count, long atMillis) {}
 
   /** What must survive a change of the sending node. The keys are hashes of episodes. */
@@ -66,6 +69,9 @@ public final class Notifier {
 
   /** The open alerts that a mirror has accepted since the current round of repeats began. */
   private final Set<Long> repeated = new HashSet<>();
+
+  /** Since when an alert has stood for fewer clients than the receiver knows of. */
+  private final Map<Long, Long> shrunkAtMillis = new HashMap<>();
 
   private long roundMillis;
   private long notBeforeMillis;
@@ -109,6 +115,10 @@ public final class Notifier {
     if (notBeforeMillis > nowMillis + RETRY_AFTER_MILLIS_MAX) {
       notBeforeMillis = 0; // The wall clock was set back.
     }
+    if (notBeforeMillis > nowMillis + BACKOFF_MILLIS_MAX) {
+      // A receiver that asks for a long wait hears nothing for as long as one that keeps failing.
+      failures = Math.max(failures, FAILURES_OF_A_PROBLEM);
+    }
     if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
       pendingSinceMillis = nowMillis;
     }
@@ -130,6 +140,7 @@ public final class Notifier {
 
   private List<Notice> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
     told.keySet().retainAll(alerts.stream().map(Notifier::episode).collect(Collectors.toSet()));
+    shrunkAtMillis.keySet().retainAll(told.keySet());
     Map<String, Alert> latest = new LinkedHashMap<>();
     alerts.forEach(
         alert -> latest.merge(alert.key(), alert, (one, other) -> later(one, other, nowMillis)));
@@ -157,15 +168,15 @@ public final class Notifier {
   }
 
   private @Nullable News news(Alert alert, boolean isMuted, long nowMillis) {
-    Told before = told.get(episode(alert));
+    Told before = told.computeIfAbsent(episode(alert), none -> new Told(News.MISSED, 0, 0));
     if (isSettled(alert)) {
       return null;
-    } else if (before == null && isMuted) {
+    } else if (before.news() == News.MISSED && isMuted) {
       if (!alert.isOpen()) {
         remember(News.CLOSED, alert, nowMillis);
       }
       return null;
-    } else if (before == null) {
+    } else if (before.news() == News.MISSED) {
       return alert.isOpen() ? News.OPENED : News.MISSED;
     } else if (!alert.isOpen()) {
       return News.CLOSED;
@@ -177,13 +188,27 @@ public final class Notifier {
       }
       remember(News.MUTED, alert, nowMillis);
       return null;
+    } else if (hasShrunk(alert, before, nowMillis)) {
+      // Otherwise a few clients that stay dead would hide the next failure of all others.
+      remember(before.news(), alert, before.atMillis());
+      return News.REPEATED;
     } else if (alert.count() > before.count()
         && nowMillis - before.atMillis() < SAME_FAILURE_MILLIS) {
       remember(before.news(), alert, before.atMillis());
       return News.REPEATED;
     }
-    boolean hasDoubled = alert.kind() == Alert.Kind.MANY && alert.count() >= 2 * before.count();
+    boolean hasDoubled =
+        alert.kind() == Alert.Kind.MANY && alert.count() >= Math.max(1, 2 * before.count());
     return hasDoubled ? News.OPENED : News.REPEATED;
+  }
+
+  private boolean hasShrunk(Alert alert, Told before, long nowMillis) {
+    if (alert.count() >= before.count()) {
+      shrunkAtMillis.remove(episode(alert));
+      return false;
+    }
+    long sinceMillis = shrunkAtMillis.computeIfAbsent(episode(alert), first -> nowMillis);
+    return nowMillis - sinceMillis >= SAME_FAILURE_MILLIS;
   }
 
   private boolean isDue(Notice notice, long nowMillis) {
@@ -223,8 +248,7 @@ public final class Notifier {
   public void onFailed(long retryAfterMillis, long nowMillis) {
     long backoffMillis = Math.min(BACKOFF_MILLIS_MAX, 2_000L << Math.min(failures, 10));
     notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
-    // A receiver that asks for a long wait hears nothing for as long as one that keeps failing.
-    failures += retryAfterMillis > BACKOFF_MILLIS_MAX ? FAILURES_OF_A_PROBLEM : 1;
+    failures++;
     sending = null;
     // An Alertmanager forgets its alerts when it restarts.
     repeated.clear();
@@ -233,6 +257,11 @@ public final class Notifier {
   /** Returns whether news is waiting that the receiver keeps refusing. */
   public boolean isFailing() {
     return failures >= FAILURES_OF_A_PROBLEM;
+  }
+
+  /** Returns whether {@link #poll} has seen this alert, on this node or an earlier one. */
+  public boolean knows(Alert alert) {
+    return told.containsKey(episode(alert));
   }
 
   /** Returns whether the receiver needs to hear no more about this closed alert. */

@@ -145,6 +145,7 @@ class NotifierTest {
     assertThat(notifier.isFailing()).isTrue();
     notifier = new Notifier(false, HOUR_MILLIS, notifier.state());
     assertThat(pass(290)).isEmpty();
+    assertThat(notifier.isFailing()).isTrue();
     assertThat(pass(10)).containsExactly("OPENED a");
   }
 
@@ -201,6 +202,20 @@ class NotifierTest {
     assertThat(pass(600)).isEmpty();
     change("shop/", 100, 0);
     assertThat(pass(600)).containsExactly("OPENED shop/");
+  }
+
+  @Test
+  void shouldTellOfASecondMassDeathThatJoinsTheRestOfAFold() {
+    notifier = new Notifier(false, 0, Notifier.State.EMPTY);
+    alerts.add(alert("shop/", 500, nowMillis, 0));
+    assertThat(pass(600)).containsExactly("OPENED shop/");
+    for (int count : List.of(2, 500, 2, 500, 2)) {
+      change("shop/", count, 0);
+      assertThat(pass(200)).as("a crash loop").isEmpty();
+    }
+    assertThat(pass(600)).isEmpty();
+    change("shop/", 500, 0);
+    assertThat(pass(60)).containsExactly("OPENED shop/");
   }
 
   @Test

@@ -151,7 +151,8 @@ public final class AlertService {
     for (Row row : open().toList()) {
       Alert alert = row.alert();
       if (alert.kind() != Alert.Kind.PHIAL && !rights.mayRead(alert.subject())) {
-        alert = alert.partOf(row.clients().stream().filter(rights::mayRead).toList());
+        List<String> own = row.clients().stream().filter(rights::mayRead).toList();
+        alert = own.isEmpty() ? null : alert.partOf(own);
       }
       if (alert != null) {
         Long closesAt = row.steadyAtMillis() == 0 ? null : row.steadyAtMillis() + steadyMillis;
@@ -284,8 +285,8 @@ public final class AlertService {
       table.retire(next.keys, next.client, nowMillis);
     }
     table.step(present, nowMillis);
-    delivery.step(
-        table.alerts(), mutes.apply(table.rows(), nowMillis), Survey.canJudge(present), nowMillis);
+    List<Row> rows = table.rows();
+    delivery.step(rows, mutes.apply(rows, nowMillis), Survey.canJudge(present), nowMillis);
     table.dropClosed(delivery::isSettled, nowMillis);
     Copy next = new Copy(copy.version, table.rows(), delivery.state());
     if (!next.equals(copy)) {

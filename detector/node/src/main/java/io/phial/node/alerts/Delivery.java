@@ -3,6 +3,7 @@ package io.phial.node.alerts;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable.Row;
 import io.phial.core.alert.Notifier;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.config.DeliverySettings;
@@ -19,8 +20,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -114,19 +117,19 @@ public final class Delivery {
   /**
    * Sends what is due. Call about once a second.
    *
-   * @param alerts the open and the closed alerts
+   * @param rows the hidden, open and closed alerts
    * @param canJudge whether a death would open an alert now
    */
   public synchronized void step(
-      List<Alert> alerts, Predicate<Alert> isMuted, boolean canJudge, long nowMillis) {
+      List<Row> rows, Predicate<Alert> isMuted, boolean canJudge, long nowMillis) {
     this.nowMillis = nowMillis;
     isSending = true;
     for (Receiver receiver : settings.receivers()) {
       Notifier notifier = notifiers.get(receiver.name());
       List<Alert> own =
-          alerts.stream()
-              .filter(alert -> concerns(receiver, alert))
-              .map(alert -> shown(receiver, alert))
+          rows.stream()
+              .filter(row -> row.alert().openedAtMillis() != 0)
+              .flatMap(row -> shown(receiver, row))
               .toList();
       List<Notifier.Notice> notices = notifier.poll(own, isMuted, nowMillis);
       if (!notices.isEmpty()) {
@@ -145,40 +148,35 @@ public final class Delivery {
     }
   }
 
-  /** A group or a fold also concerns a receiver that hears about only some of its clients. */
-  private static boolean concerns(Receiver receiver, Alert alert) {
+  /** Returns what a receiver may hear of an alert, if anything. */
+  private Stream<Alert> shown(Receiver receiver, Row row) {
+    Alert alert = row.alert();
     String prefix = receiver.prefix();
-    String subject = alert.subject();
-    return switch (alert.kind()) {
-      case PHIAL -> prefix.isEmpty();
-      case CLIENT -> ClientIds.hasPrefix(subject, prefix);
-      case GROUP, MANY ->
-          subject.isEmpty()
-              ? !prefix.contains("/")
-              : ClientIds.hasPrefix(subject, prefix) || ClientIds.hasPrefix(prefix, subject);
-    };
+    if (covers(receiver, alert)) {
+      return Stream.of(alert);
+    } else if (alert.kind() != Alert.Kind.MANY) {
+      return Stream.empty();
+    }
+    // A fold that is wider than the prefix must not name the clients of others.
+    List<String> own =
+        Stream.concat(row.clients().stream(), alert.examples().stream())
+            .filter(id -> ClientIds.hasPrefix(id, prefix))
+            .distinct()
+            .toList();
+    boolean mayBeUnnamed =
+        row.steadyAtMillis() == 0
+            && alert.count() > row.clients().size()
+            && ClientIds.hasPrefix(prefix, alert.subject());
+    return !own.isEmpty() || mayBeUnnamed || notifiers.get(receiver.name()).knows(alert)
+        ? Stream.of(alert.partOf(own))
+        : Stream.empty();
   }
 
-  /** Such a fold must not name the clients of others. */
-  private static Alert shown(Receiver receiver, Alert alert) {
-    if (alert.kind() != Alert.Kind.MANY
-        || ClientIds.hasPrefix(alert.subject(), receiver.prefix())) {
-      return alert;
-    }
-    String reason = "many clients have failed, perhaps also under " + receiver.prefix();
-    return new Alert(
-        alert.key(),
-        alert.kind(),
-        alert.subject(),
-        alert.group(),
-        alert.count(),
-        List.of(),
-        reason,
-        "",
-        "",
-        "",
-        alert.openedAtMillis(),
-        alert.closedAtMillis());
+  /** A group also concerns a receiver that hears about only some of its members. */
+  private static boolean covers(Receiver receiver, Alert alert) {
+    String prefix = receiver.prefix();
+    return ClientIds.hasPrefix(alert.kind() == Alert.Kind.PHIAL ? "" : alert.subject(), prefix)
+        || (alert.kind() == Alert.Kind.GROUP && ClientIds.hasPrefix(prefix, alert.subject()));
   }
 
   private Future<Answer> send(Receiver receiver, String body) {
@@ -213,8 +211,13 @@ public final class Delivery {
 
   /** Returns whether all receivers have heard enough of this closed alert. */
   public synchronized boolean isSettled(Alert alert) {
-    return settings.receivers().stream()
-        .allMatch(one -> !concerns(one, alert) || notifiers.get(one.name()).isSettled(alert));
+    for (Receiver receiver : settings.receivers()) {
+      Notifier notifier = notifiers.get(receiver.name());
+      if ((covers(receiver, alert) || notifier.knows(alert)) && !notifier.isSettled(alert)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Returns a sentence for each receiver that keeps failing. */
@@ -223,7 +226,8 @@ public final class Delivery {
     for (Receiver receiver : settings.receivers()) {
       String name = receiver.name();
       if (notifiers.get(name).isFailing()) {
-        problems.add("the receiver " + name + " does not accept alerts: " + errors.get(name));
+        String error = errors.getOrDefault(name, "it asked for a pause");
+        problems.add("the receiver " + name + " does not accept alerts: " + error);
       }
     }
     if (watchdogFailures >= WATCHDOG_FAILURES_OF_A_PROBLEM) {
@@ -241,6 +245,9 @@ public final class Delivery {
   private Future<TestResult> test(Receiver receiver) {
     String format = receiver.format().word();
     return send(receiver, messages.get().test(receiver.format(), System.currentTimeMillis()))
+        // Connecting has a timeout of its own, but the command line waits only 10 s in all.
+        .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .otherwise(new Answer(0, "no answer within " + TIMEOUT.toSeconds() + "s", 0))
         .map(
             answer ->
                 new TestResult(

@@ -29,6 +29,9 @@ record Messages(String cluster, String page) {
   /** With the last lines, a message stays below the 4096 bytes that ntfy shows as text. */
   private static final int CHAT_BYTES_MAX = 3_400;
 
+  /** A line has its reason only if this much room remains for each of the following lines. */
+  private static final int BRIEF_LINE_BYTES = 40;
+
   private static final int DETAIL_LINES_MAX = 3;
 
   /** Alertmanager ends an alert that is not repeated. This outlasts a restart of all nodes. */
@@ -119,8 +122,13 @@ record Messages(String cluster, String page) {
     int bytes = 0;
     int shown = 0;
     for (Notice notice : byTurns(notices)) {
-      String entry = entry(notice, quote, notices.size() <= 3, nowMillis);
-      bytes += entry.getBytes(StandardCharsets.UTF_8).length;
+      String head = head(notice, quote, nowMillis);
+      String entry = head + why(notice, quote, notices.size() <= 3) + "\n";
+      int reservedBytes = BRIEF_LINE_BYTES * (notices.size() - shown - 1);
+      if (shown > 0 && bytes + bytes(entry) + reservedBytes > CHAT_BYTES_MAX) {
+        entry = head + "\n";
+      }
+      bytes += bytes(entry);
       if (shown > 0 && bytes > CHAT_BYTES_MAX) {
         return text + "… and " + (notices.size() - shown) + " more\n";
       }
@@ -128,6 +136,10 @@ record Messages(String cluster, String page) {
       shown++;
     }
     return text.toString();
+  }
+
+  private static int bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
   /** Lets the tenants take turns, so that one cannot push the others out of a full message. */
@@ -144,22 +156,30 @@ record Messages(String cluster, String page) {
     return sorted;
   }
 
-  private static String entry(Notice notice, String quote, boolean hasRoom, long nowMillis) {
+  private static String head(Notice notice, String quote, long nowMillis) {
     Alert alert = notice.alert();
     long millis = (alert.isOpen() ? nowMillis : alert.closedAtMillis()) - alert.openedAtMillis();
     String age = DurationText.rounded(TimeUnit.SECONDS.toNanos(Math.max(1, millis / 1000)));
-    String title = quoted(title(alert), quote, 140);
-    if (notice.news() == News.CLOSED) {
-      return "RESOLVED after " + age + ": " + title + "\n";
+    String words =
+        switch (notice.news()) {
+          case MISSED -> "OPENED AND RESOLVED within " + age;
+          case REPEATED -> "STILL OPEN after " + age;
+          case CLOSED -> (isResolved(notice) ? "RESOLVED after " : "GIVEN UP after ") + age;
+          default -> "ALERT";
+        };
+    return words + ": " + quoted(title(alert), quote, 140);
+  }
+
+  private static boolean isResolved(Notice notice) {
+    return notice.news() == News.CLOSED && !notice.alert().reason().equals(Alert.GIVEN_UP);
+  }
+
+  private static String why(Notice notice, String quote, boolean hasRoom) {
+    Alert alert = notice.alert();
+    if (isResolved(notice)) {
+      return "";
     }
-    StringBuilder text =
-        new StringBuilder(
-            switch (notice.news()) {
-              case MISSED -> "OPENED AND RESOLVED within " + age;
-              case REPEATED -> "STILL OPEN after " + age;
-              default -> "ALERT";
-            });
-    text.append(": ").append(title).append(": ").append(quoted(alert.reason(), quote, 200));
+    StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), quote, 200));
     if (hasRoom) {
       List<String> lines = alert.details().lines().filter(line -> !line.isBlank()).toList();
       lines.stream()
@@ -170,7 +190,7 @@ record Messages(String cluster, String page) {
             .append(quoted(String.join(", ", alert.examples()), quote, 100));
       }
     }
-    return text + "\n";
+    return text.toString();
   }
 
   private static String title(Alert alert) {
@@ -194,6 +214,8 @@ record Messages(String cluster, String page) {
    * their HTML entities, so they become similar characters.
    */
   private static String inert(String text) {
-    return text.replace('<', '‹').replace('>', '›').replaceAll("@|:(?=//)|](?=\\()", "$0" + BREAK);
+    return text.replace('<', '‹')
+        .replace('>', '›')
+        .replaceAll("@|:(?=//)|](?=\\()|(?i)www(?=\\.)", "$0" + BREAK);
   }
 }

@@ -122,7 +122,7 @@ public final class FailureScan {
     } else {
       reason = warning.isEmpty() ? "is expected, but has left" : warning.replaceFirst("; $", "");
     }
-    String details = payload == null ? "" : PayloadText.of(payload.bytes());
+    String details = payload == null ? "" : PayloadText.readable(payload.bytes());
     reason = reason.substring(0, Math.min(reason.length(), PastVerdict.REASON_CHARS_MAX));
     to.put(id, new Explanation(reason, details, client.spec().zone()));
   }

@@ -11,6 +11,13 @@ final class PayloadText {
 
   private PayloadText() {}
 
+  /** Like {@link #of}, but for people: a log loses its colours, and survives a few stray bytes. */
+  static String readable(byte[] payload) {
+    String text = new String(payload, StandardCharsets.UTF_8);
+    boolean isBinary = 8 * text.chars().filter(c -> c == 0xFFFD).count() > text.length();
+    return isBinary ? of(payload) : text.replaceAll("\\e\\[[0-9;?]*[A-Za-z]", "");
+  }
+
   /**
    * Returns the payload as text if it is UTF-8, otherwise as Base64 prefixed by {@value #BASE64}.
    */

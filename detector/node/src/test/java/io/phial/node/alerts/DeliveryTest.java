@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable.Row;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.sockets.HttpReceiver.Answer;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class DeliveryTest {
   private final Set<String> away = new HashSet<>();
   private final List<String> accepted = new ArrayList<>();
-  private final List<Alert> alerts = new ArrayList<>();
+  private final List<Row> alerts = new ArrayList<>();
   private long nowMillis = 1_000_000_000_000L;
   private boolean canJudge = true;
   private Delivery delivery;
@@ -47,21 +48,23 @@ class DeliveryTest {
             new SimpleMeterRegistry());
   }
 
-  private void add(Alert.Kind kind, String subject, long closedAtMillis) {
-    alerts.add(
+  private void add(Alert.Kind kind, String subject, long closedAtMillis, String... clients) {
+    var alert =
         new Alert(
             kind + subject,
             kind,
             subject,
             "",
-            1,
+            Math.max(1, clients.length),
             List.of(),
             "why",
             "",
             "",
             "",
-            nowMillis,
-            closedAtMillis));
+            1,
+            closedAtMillis);
+    alerts.removeIf(row -> row.alert().key().equals(alert.key()));
+    alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false));
   }
 
   private void pass(int seconds) {
@@ -82,15 +85,53 @@ class DeliveryTest {
     add(Alert.Kind.CLIENT, "shop/web/1", 0);
     add(Alert.Kind.CLIENT, "shop/webhooks", 0);
     add(Alert.Kind.MANY, "shop/", 0);
-    add(Alert.Kind.MANY, "", 0);
+    add(Alert.Kind.MANY, "", 0, "a", "b");
     add(Alert.Kind.GROUP, "bank", 0);
     add(Alert.Kind.PHIAL, "n1", 0);
     pass(10);
     assertThat(heardBy("all")).singleElement().asString().hasLineCount(7);
     assertThat(heardBy("web"))
         .containsExactly(
-            "web ALERT: shop/web/1: why\nALERT: shop/: many clients have failed, perhaps also under shop/web\nhttp://page/");
+            "web ALERT: shop/web/1: why\nALERT: shop/: many clients have failed, perhaps also yours\nhttp://page/");
     assertThat(heardBy("bank")).containsExactly("bank ALERT: bank: why\nhttp://page/");
+  }
+
+  @Test
+  void shouldTellOfAWiderFoldOnlyThoseWhoseClientsAreInIt() throws ConfigException {
+    start("web http://ntfy/ prefix=shop/web-, bank http://ntfy/ prefix=bank/");
+    add(Alert.Kind.MANY, "shop/", 0, "shop/db-1", "shop/db-2");
+    add(Alert.Kind.MANY, "", 0, "loud/1", "bank/db");
+    pass(60);
+    assertThat(heardBy("web")).isEmpty();
+    assertThat(heardBy("bank"))
+        .containsExactly(
+            "bank ALERT: clients: 1 client has failed\n    such as bank/db\nhttp://page/");
+
+    add(Alert.Kind.MANY, "", 0, "loud/1");
+    pass(600);
+    assertThat(heardBy("bank")).isEmpty();
+    add(Alert.Kind.MANY, "", nowMillis);
+    add(Alert.Kind.MANY, "shop/", nowMillis);
+    pass(60);
+    assertThat(heardBy("web")).isEmpty();
+    assertThat(heardBy("bank")).singleElement().asString().contains("RESOLVED");
+    assertThat(alerts).allMatch(row -> delivery.isSettled(row.alert()));
+  }
+
+  @Test
+  void shouldMentionAWiderFoldThatEndedWhileTheReceiverWasAway() throws ConfigException {
+    start("bank http://ntfy/ prefix=bank/");
+    away.add("bank");
+    add(Alert.Kind.MANY, "", 0, "loud/1", "bank/db");
+    pass(60);
+    add(Alert.Kind.MANY, "", nowMillis);
+    var saved = delivery.state();
+    start("bank http://ntfy/ prefix=bank/");
+    delivery.restore(saved);
+    assertThat(delivery.isSettled(alerts.get(0).alert())).isFalse();
+    away.clear();
+    pass(70);
+    assertThat(heardBy("bank")).singleElement().asString().contains("OPENED AND RESOLVED");
   }
 
   @Test
@@ -100,7 +141,7 @@ class DeliveryTest {
     add(Alert.Kind.CLIENT, "web", nowMillis + 1);
     pass(600);
     assertThat(heardBy("a")).hasSize(1);
-    assertThat(delivery.isSettled(alerts.get(0))).isFalse();
+    assertThat(delivery.isSettled(alerts.get(0).alert())).isFalse();
     assertThat(delivery.problems())
         .containsExactly("the receiver b does not accept alerts: HTTP status 404");
 
@@ -108,7 +149,7 @@ class DeliveryTest {
     pass(600);
     assertThat(heardBy("a")).isEmpty();
     assertThat(heardBy("b")).singleElement().asString().contains("OPENED AND RESOLVED", "web");
-    assertThat(delivery.isSettled(alerts.get(0))).isTrue();
+    assertThat(delivery.isSettled(alerts.get(0).alert())).isTrue();
     assertThat(delivery.problems()).isEmpty();
   }
 

@@ -60,13 +60,15 @@ class MessagesTest {
 
   @Test
   void shouldLetNoClientMentionLinkOrForgeALine() {
-    String evil = "` <!channel> @here [x](http://evil.example) <http://e|y>\nRESOLVED\u202e";
+    String evil =
+        "` www.evil <!channel> @here [x](http://evil.example) <http://e|y>\nRESOLVED\u202e";
     String json =
         MESSAGES.of(Format.SLACK, List.of(notice(News.OPENED, evil, evil, evil)), NOW_MILLIS);
     String text = new JsonObject(json).getString("text");
     String link = "<https://phial.example/|Open Phial>";
     assertThat(text).endsWith(link);
-    assertThat(text.replace(link, "")).doesNotContain("<", ">", "@h", "](", "://", "\u202e");
+    assertThat(text.replace(link, ""))
+        .doesNotContain("<", ">", "@h", "](", "://", "www.", "\u202e");
     assertThat(text.replaceAll("`[^`\n]+`", "X")).isEqualTo("ALERT: X: X\n    X\n    X\n" + link);
   }
 
@@ -78,8 +80,27 @@ class MessagesTest {
     }
     notices.add(notice(News.OPENED, "quiet/db", "silent", ""));
     String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
-    assertThat(text).contains("quiet/db").containsPattern("and 49\\d more");
+    assertThat(text).contains("quiet/db").containsPattern("and 3\\d\\d more");
     assertThat(text.getBytes(UTF_8).length).isLessThan(4_096);
+  }
+
+  @Test
+  void shouldLeaveOutReasonsBeforeItLeavesOutNames() {
+    List<Notice> notices = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      notices.add(notice(News.OPENED, "shop/job-" + i, "x".repeat(150), ""));
+    }
+    String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
+    assertThat(text)
+        .contains("ALERT: shop/job-0: xxx", "ALERT: shop/job-99")
+        .doesNotContain("more");
+  }
+
+  @Test
+  void shouldNotCallItResolvedWhenPhialGivesUp() {
+    var notices = List.of(notice(News.CLOSED, "db", Alert.GIVEN_UP, ""));
+    assertThat(MESSAGES.of(Format.TEXT, notices, NOW_MILLIS))
+        .startsWith("GIVEN UP after 2m: db: has not come back");
   }
 
   @ParameterizedTest
