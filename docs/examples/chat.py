@@ -7,7 +7,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 class Chat(BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        print(json.loads(body)["text"] if "json" in self.headers["Content-Type"] else body, flush=True)
+        print(json.loads(body).get("text", body) if body.startswith("{") else body, flush=True)
         self.send_response(200)
         self.end_headers()
 
