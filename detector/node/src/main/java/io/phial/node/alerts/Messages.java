@@ -43,6 +43,9 @@ record Messages(String cluster, String page) {
    */
   private static final long MISSED_MILLIS = 360_000;
 
+  /** Alertmanager ignores an earlier end if that is still in the future by its own clock. */
+  private static final long SKEW_MILLIS = 60_000;
+
   /** Shows as nothing, but keeps a chat from recognizing a mention or a link. */
   private static final String BREAK = "\u200b";
 
@@ -83,8 +86,8 @@ record Messages(String cluster, String page) {
         switch (notice.news()) {
           case OPENED, REPEATED -> nowMillis + OPEN_MILLIS;
           case MISSED -> nowMillis + MISSED_MILLIS;
-          case CLOSED -> alert.closedAtMillis();
-          case MUTED -> nowMillis;
+          case CLOSED -> Math.min(alert.closedAtMillis(), nowMillis - SKEW_MILLIS);
+          case MUTED -> nowMillis - SKEW_MILLIS;
         };
     String link =
         alert.kind() == Alert.Kind.CLIENT

@@ -104,7 +104,7 @@ class MessagesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"OPENED,25", "REPEATED,25", "MISSED,16", "MUTED,10", "CLOSED,03"})
+  @CsvSource({"OPENED,25", "REPEATED,25", "MISSED,16", "MUTED,09", "CLOSED,03"})
   void shouldTellAlertmanagerWhenTheAlertEnds(News news, String minute) {
     var notices = List.of(notice(news, "shop/a b", "exit code 2", "disk full"));
     JsonObject alert =
