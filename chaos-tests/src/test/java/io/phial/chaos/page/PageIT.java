@@ -80,7 +80,8 @@ class PageIT {
         new DemoCluster(
             ClusterSpec.defaults()
                 .withJvmArgs("-Xms256m", "-Xmx512m")
-                .withSettings(List.of("clients.max=1000000")));
+                // After another tenant's death, a flood passes only as fast as the log allows.
+                .withSettings(List.of("clients.max=1000000", "events.capacity=100000")));
     cluster.verdicts().keepOnly(sighting -> sighting.event().kind().equals(VerdictEvent.NODE));
     cluster.start();
     shop = startClients("shop/web-", "--clients=12", "--interval=500ms", "--jitter=50ms");
