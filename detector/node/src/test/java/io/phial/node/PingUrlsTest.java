@@ -122,6 +122,10 @@ class PingUrlsTest {
     for (String wrong : List.of("/256", "/-1", "/stop", "/fail/x")) {
       assertThat(status("GET", url + wrong)).isEqualTo(400);
     }
+    ping("POST", url + "/0", "all is well");
+    ping("GET", url + "/start", "");
+    assertThat(ping("DELETE", "/v1/clients/backup/beat?failure=full", "")).matches("DEAD.*\\|");
+    ping("GET", url, "");
     assertThat(status("DELETE", url)).isEqualTo(405);
     assertThat(status("GET", url + "0")).isEqualTo(404);
     assertThat(status("GET", "/ping/")).isEqualTo(404);

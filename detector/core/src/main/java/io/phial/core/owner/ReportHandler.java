@@ -36,8 +36,13 @@ final class ReportHandler {
   /** How recent a connection's last beat must be to count, if the client declared no interval. */
   private static final long UNDECLARED_NANOS = 30 * SECOND;
 
-  /** The connection that speaks for a client. Attached to the client's row. */
-  private record Holder(String node, int number, long openedNanos, ConnectionDetails details) {}
+  /**
+   * The connection that speaks for a client. Attached to the client's row.
+   *
+   * @param isRun whether it is one run of an expected job, so that its beats are no successes
+   */
+  private record Holder(
+      String node, int number, long openedNanos, ConnectionDetails details, boolean isRun) {}
 
   /** Attached instead if a datagram client has also beaten outside its session. */
   private static final Object OUTSIDE_SESSION = new Object();
@@ -187,7 +192,9 @@ final class ReportHandler {
 
   /** Counts a beat, and returns false if it is a duplicate. */
   private boolean countBeat(Delivery delivery, int row, long nowNanos) {
-    if (isLate(delivery, nowNanos)) {
+    if (isFromHolder(delivery, row) && isInRun(row)) {
+      return true;
+    } else if (isLate(delivery, nowNanos)) {
       long ageNanos = Math.max(0, nowNanos - delivery.readNanos());
       return shard.onLateBeat(row, sequence(delivery), ageNanos, nowNanos);
     }
@@ -201,9 +208,13 @@ final class ReportHandler {
   void countBeatOfHolder(int row, long nowNanos) {
     if (Objects.requireNonNull(holder(row)).details.isKeepAlive()) {
       shard.onKeepAlive(row, nowNanos);
-    } else {
+    } else if (!isInRun(row)) {
       shard.onBeat(row, -1, nowNanos);
     }
+  }
+
+  private boolean isInRun(int row) {
+    return Objects.requireNonNull(holder(row)).isRun && shard.runs().isExpected(row);
   }
 
   /** Returns the reply to a beat. Allocates only if the client must change its interval. */
@@ -228,7 +239,7 @@ final class ReportHandler {
     if (report.from() instanceof Sender.Connected && !isFromHolder(delivery, row)) {
       // The access node then describes the connection, with the time of this beat.
       boolean isJobBeat = report instanceof Report.Beat && shard.jobs().contains(row);
-      if (!isJobBeat || holder(row) != null) {
+      if (!isJobBeat || holder(row) != null || shard.runs().isRunning(row)) {
         return Status.UNKNOWN;
       }
     }
@@ -290,7 +301,8 @@ final class ReportHandler {
     if (isFromReplaced(delivery, row)) {
       return Status.REPLACED;
     }
-    if (shard.verdict(row) != Verdict.DEAD && report.equals(Report.Goodbye.retire(shard.id(row)))) {
+    boolean isRetirement = report.equals(Report.Goodbye.retire(shard.id(row)));
+    if (isRetirement && shard.verdict(row) != Verdict.DEAD) {
       return Status.OUTDATED;
     }
     boolean isOutdated = isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
@@ -300,17 +312,18 @@ final class ReportHandler {
     if (isOutdated) {
       return shard.verdict(row) == end ? Reply.APPLIED : Status.OUTDATED;
     }
-    if (end == Verdict.LEFT
-        && report.from() instanceof Sender.Connected
-        && shard.runs().isExpected(row)) {
+    int sequence = sequence(delivery);
+    if (end == Verdict.LEFT && !isRetirement && shard.runs().isExpected(row)) {
       // A program that does not know its schedule ends each good run with a goodbye.
-      shard.runs().onSuccess(row, nowNanos);
-      precedence.onStatement(shard.id(row), delivery);
+      if (sequence < 0 || shard.onBeat(row, sequence, nowNanos)) {
+        actions.onRunEnded(shard.id(row));
+        shard.runs().onSuccess(row, nowNanos);
+        precedence.onStatement(shard.id(row), delivery);
+      }
       return Reply.APPLIED;
     }
-    int sequence = sequence(delivery);
     if (report instanceof Report.Failure failure && isOfNewRun(failure, row, nowNanos)) {
-
+      actions.onRunEnded(shard.id(row));
       shard.runs().onFailure(row, failure.reason(), nowNanos);
     } else if (report instanceof Report.Failure failure) {
       if (failure.from() instanceof Sender.Named
@@ -334,11 +347,13 @@ final class ReportHandler {
 
   /** Whether a failure ends a job's run, or follows its last statement too late to be a repeat. */
   private boolean isOfNewRun(Report.Failure failure, int row, long nowNanos) {
+    if (shard.runs().isRunning(row)) {
+      return !(failure.from() instanceof Sender.Datagram);
+    }
     return failure.from() instanceof Sender.Named
-        && (shard.runs().isRunning(row)
-            || (shard.jobs().contains(row)
-                && shard.verdict(row) == Verdict.DEAD
-                && precedence.statementAgeNanos(shard.id(row), nowNanos) < 0));
+        && shard.jobs().contains(row)
+        && shard.verdict(row) == Verdict.DEAD
+        && precedence.statementAgeNanos(shard.id(row), nowNanos) < 0;
   }
 
   private Reply onRun(
@@ -426,8 +441,10 @@ final class ReportHandler {
       Delivery delivery, Report.Open open, int row, boolean mayBeKnown, long nowNanos) {
     ClientSpec spec = open.spec();
     long openedNanos = delivery.earliestNanos() - open.openNanos();
+    boolean isRun =
+        row != Shard.NONE && !open.details().isKeepAlive() && shard.runs().isOneRun(row, spec);
     Holder holder =
-        new Holder(delivery.origin(), open.from().number(), openedNanos, open.details());
+        new Holder(delivery.origin(), open.from().number(), openedNanos, open.details(), isRun);
     Holder rival = isFromHolder(delivery, row) ? null : holder(row);
     // One node reads its connections in the order of their age, even after a stall.
     boolean isNextAtSameNode =
@@ -476,6 +493,11 @@ final class ReportHandler {
     Reply reply = Reply.APPLIED;
     if (!isNews && !isKept) {
       return open.isRepeat() ? Status.OUTDATED : STALE;
+    } else if (isRun) {
+      if (spec.incarnation() != shard.spec(row).incarnation()) {
+        shard.runs().onStart(shard.declareJob(spec, nowNanos), nowNanos);
+        changed.add(spec.id());
+      }
     } else if ((wasConnected || (known != null && shard.verdict(row) == Verdict.DEAD))
         && isEndOfSameRun(row, spec, nowNanos)) {
       // It may only be back to repeat its goodbye or failure. If it lives, its next beat says so.

@@ -100,11 +100,14 @@ public record ClientRecord(
 
   /** Returns whether this record of a job has a later beat than the other, or the job's end. */
   public boolean supersedes(ClientRecord other) {
-    if (awaitsFirstRun() || other.awaitsFirstRun()) {
-      return spec.isJob() && !awaitsFirstRun();
-    }
     // Two records of the same beat differ by rounding and by the clocks of their nodes.
     long laterSeconds = (lastSeenEpochMillis - other.lastSeenEpochMillis) / 1000;
+    if (awaitsFirstRun()) {
+      // A restart lists an expected job anew, but its first run may have been due meanwhile.
+      return other.awaitsFirstRun() && laterSeconds < 0;
+    } else if (other.awaitsFirstRun()) {
+      return spec.isJob();
+    }
     return spec.isJob() && (laterSeconds > 0 || (laterSeconds == 0 && isOver() && !other.isOver()));
   }
 

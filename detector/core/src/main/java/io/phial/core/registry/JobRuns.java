@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.SECOND;
+
 import io.phial.core.DurationText;
 import java.util.Objects;
 
@@ -8,6 +10,8 @@ import java.util.Objects;
  * ALIVE. Use it only on the shard's thread.
  */
 public final class JobRuns {
+  private static final long FREQUENT_NANOS = 60 * SECOND;
+
   private final PauseAwareClock clock;
   private final ClientTable clients;
   private final ClientJudge judge;
@@ -29,6 +33,19 @@ public final class JobRuns {
   /** Returns whether the client is a job whose schedule comes from an operator. */
   public boolean isExpected(int row) {
     return judge.hasExpectedSchedule(row);
+  }
+
+  /**
+   * Returns whether a program that connects with this spec is one run of the job. It must promise
+   * frequent beats, and the operator must have described runs. A mere interval may be a service's.
+   */
+  public boolean isOneRun(int row, ClientSpec program) {
+    return isExpected(row)
+        && (job(row).cron != null || job(row).runNanosMax > 0)
+        && !program.isJob()
+        && program.incarnation() != 0
+        && program.intervalNanos() > 0
+        && program.intervalNanos() < FREQUENT_NANOS;
   }
 
   /** A run has started. */

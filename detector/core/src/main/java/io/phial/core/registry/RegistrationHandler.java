@@ -154,13 +154,16 @@ final class RegistrationHandler {
   /** Implements {@link Shard#reschedule}. */
   void reschedule(int row, Schedule schedule) {
     ClientSpec known = clients.spec(row, clients.jobs().intervalNanos(row));
-    if (schedule.isOf(known)) {
+    boolean hasLeft = judge.verdict(row) == Verdict.LEFT;
+    if (schedule.isOf(known) && !hasLeft) {
       return;
     }
-
     declareJob(known.withSchedule(schedule));
-    Job job = Objects.requireNonNull(clients.jobs().of(row));
-    if (!job.isRunning && !judge.verdict(row).isOver()) {
+    if (hasLeft) {
+      clients.jobs().beat(row, clock.nowNanos());
+      change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "its next run is expected");
+    } else if (!Objects.requireNonNull(clients.jobs().of(row)).isRunning
+        && judge.verdict(row) != Verdict.DEAD) {
       // The job cannot have missed a time that nobody had asked for.
       clients.jobs().beat(row, clock.nowNanos());
       judge.arm(row);

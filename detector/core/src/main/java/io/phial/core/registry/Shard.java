@@ -151,7 +151,7 @@ public final class Shard {
     judge.schedules(byId);
   }
 
-  /** Gives a client this schedule, unless it has it already. It counts from now. */
+  /** Starts this schedule now, unless the client has it already and is not LEFT. */
   public void reschedule(int row, Schedule schedule, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);

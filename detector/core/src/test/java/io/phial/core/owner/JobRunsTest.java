@@ -23,6 +23,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The fixture's time of day starts at 08:00:01 UTC on Friday, 15 January 2027. */
@@ -140,12 +141,80 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldTakeAnyOtherGoodbyeOfAnExpectedJobForASuccess() {
+    expectFor(1, Map.of(ID, SOON));
+    int session = f.n3.register(ClusterFixture.udp(1));
+    assertThat(f.n3.goodbye(session, 1)).containsExactly(Reply.APPLIED);
+    assertThat(f.n3.request(ClusterFixture.goodbye())).containsExactly(Reply.APPLIED);
+    assertThat(f.verdicts()).doesNotContain(LEFT);
+    expectFor(85, Map.of(ID, SOON));
+    assertThat(f.lastEvent().change().reason()).startsWith("missed its run");
+  }
+
+  @Test
+  void shouldAwaitTheRunOfAJobThatIsExpectedAgain() throws Exception {
+    expectFor(1, Map.of(ID, SOON));
+    expectFor(1, Map.of());
+    expectFor(2, Map.of(ID, SOON));
+    killOwner();
+    assertThat(f.verdict()).isEqualTo(UNKNOWN);
+    expectFor(85, Map.of(ID, SOON));
+    assertThat(f.verdicts()).containsExactly(LEFT, UNKNOWN, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldTakeTheConnectionOfAnExpectedJobForOneRun() throws Exception {
+    expectFor(1, Map.of(ID, SOON));
+    f.n2.owner.expect(Set.of(ID), Map.of(ID, SOON), 0, f.now);
+    report(ClientSpec.of(ID), FAILURE);
+    var second = f.n3.connect(ClusterFixture.tcp(2));
+    f.everySecond(2, second::beat);
+    killOwner();
+    expectFor(1, Map.of(ID, SOON));
+    f.everySecond(2, second::beat);
+    second.fail();
+    f.n2.connect(ClusterFixture.tcp(2)).fail();
+    var third = f.n2.connect(ClusterFixture.tcp(3));
+    f.everySecond(2, third::beat);
+    third.goodbye();
+    assertThat(f.verdicts()).containsExactly(DEAD, DEAD, ALIVE);
+    assertThat(reasons().get(1)).startsWith("still failing: run failed after 5");
+    assertThat(reasons().get(2)).startsWith("run succeeded after 2");
+  }
+
+  @Test
+  void shouldEndAnExpectedRunThatHangsAlthoughItBeats() {
+    expectFor(1, Map.of(ID, new Schedule("", "", 3_600 * SECOND, 0, 5 * SECOND)));
+    f.everySecond(7, f.n1.connect(ClusterFixture.tcp(1))::beat);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldCountTheBeatsOfAServiceThatIsExpectedAtAnInterval() {
+    expectFor(1, Map.of(ID, new Schedule("", "", 4 * SECOND, 0, 0)));
+    f.everySecond(9, f.n1.connect(ClusterFixture.tcp(1))::beat);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
   void shouldPreferAnyRecordToAJobThatHasNotRunYet() {
     expectFor(1, Map.of(ID, SOON));
     long beforeMillis = f.n1.epochMillisAt(f.now) - 9_000;
     f.n1.owner.restore(
         new ClientRecord(HOURLY, "n3", DEAD, beforeMillis, new byte[0]), null, 0, f.now);
     assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldMissAFirstRunThatWasDueBeforeTheSavedRecordCameBack() {
+    f.pass(90_000);
+    expectFor(1, Map.of(ID, SOON));
+    long beforeMillis = f.n1.epochMillisAt(f.now) - 80_000;
+    ClientSpec job = ClientSpec.of(ID).withSchedule(SOON);
+    f.n1.owner.restore(
+        new ClientRecord(job, "n3", UNKNOWN, beforeMillis, new byte[0]), null, 0, f.now);
+    expectFor(10, Map.of(ID, SOON));
+    assertThat(f.verdicts()).containsExactly(SUSPECT, DEAD);
   }
 
   @Test
