@@ -196,6 +196,25 @@ class ScheduledJobsTest {
   }
 
   @Test
+  void shouldRunTheCommandAlthoughAnOptionIsInvalid() {
+    for (String option : List.of("--every=soon", "--cron=@reboot", "--nodes=a:b")) {
+      CommandLineFixture cli = new CommandLineFixture();
+      assertThat(cli.run("run", "y", option, "--", "sh", "-c", "exit 9")).as(option).isEqualTo(9);
+      assertThat(cli.errors()).contains("NOT WATCHED");
+    }
+  }
+
+  @Test
+  void shouldLeaveALongLogOutOfLists() throws Exception {
+    URI uri = URI.create("http://" + node.info().http() + "/v1/clients/a/beat?exit=1");
+    var log = HttpRequest.BodyPublishers.ofString("x".repeat(1000));
+    HttpClient.newHttpClient()
+        .send(HttpRequest.newBuilder(uri).PUT(log).build(), HttpResponse.BodyHandlers.discarding());
+    assertThat(json(node, "/v1/clients/a").path("payload").asText()).hasSize(1000);
+    assertThat(json(node, "/v1/clients").toString()).contains("DEAD").doesNotContain("xxx");
+  }
+
+  @Test
   void shouldPassOnAnyArgumentWithoutALocale() throws Exception {
     String script =
         "exec \"$@\" run j --every 1d --nodes "

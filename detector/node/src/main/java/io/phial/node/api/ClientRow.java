@@ -61,6 +61,9 @@ public record ClientRow(
     @Nullable Long payloadAgeMs,
     @Nullable List<HistoryRow> history,
     @Nullable List<String> duplicateAddresses) {
+  /** A full page of longer logs would not fit into a message between nodes. */
+  private static final int LISTED_LOG_CHARS_MAX = 256;
+
   /** Checks the required fields, since a row may come from another node. */
   public ClientRow {
     Objects.requireNonNull(id, "id");
@@ -189,7 +192,9 @@ public record ClientRow(
         protocol,
         null,
         null,
-        payload,
+        graceMs != null && payload != null && payload.length() > LISTED_LOG_CHARS_MAX
+            ? null
+            : payload,
         null,
         null,
         duplicateAddresses);

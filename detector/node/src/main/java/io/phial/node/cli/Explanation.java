@@ -35,10 +35,13 @@ final class Explanation {
             .formatted(client.duration("intervalMs"), client.text("intervalReason")));
     paragraphs.put(
         "beats",
-        "Node %s monitors it over %s. It has been silent for %s."
+        "Node %s monitors it%s. It has been silent for %s."
             .formatted(
                 client.text("home"),
-                ClientsCommand.protocol(client),
+                // Only the node that took a job's last report knows its protocol.
+                client.has("graceMs") && !client.has("protocol")
+                    ? ""
+                    : " over " + ClientsCommand.protocol(client),
                 client.duration("silenceMs")));
     if (client.has("payload")) {
       paragraphs.put(
@@ -59,7 +62,9 @@ final class Explanation {
   private static String nextForClient(Fields client) {
     String verdict = client.text("verdict");
     if (verdict.equals("DEAD") || verdict.equals("LEFT")) {
-      return "It becomes ALIVE if it returns. Otherwise Phial forgets it after clients.dead-retention."
+      return "It becomes ALIVE "
+          + (client.has("graceMs") ? "when a run succeeds" : "if it returns")
+          + ". Otherwise Phial forgets it after clients.dead-retention."
           + " A DEAD job stays for 30 days, and an expected client until `phial forget`.";
     }
     String beat = verdict.equals("ALIVE") ? "" : "One beat makes it ALIVE. ";

@@ -15,10 +15,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Runs a command as a client. The command runs whether or not a node can be reached. */
+/** Runs a command as a client. The command runs even if it cannot be watched. */
 @Command(
     name = "run",
     description = {
@@ -82,9 +83,22 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (every != null || cron != null || timeZone != null || runMax != null) {
-      return runJob();
+    try {
+      boolean isJob = every != null || cron != null || timeZone != null || runMax != null;
+      return isJob ? runJob() : runBeating();
+    } catch (ParameterException e) {
+      // Nothing has started yet. A mistyped schedule must not cost a backup.
+      spec.commandLine().getErr().println("phial: NOT WATCHED: " + e.getMessage());
+      try {
+        return start().waitFor();
+      } catch (IOException failure) {
+        notStarted(failure);
+        return NOT_STARTED;
+      }
     }
+  }
+
+  private int runBeating() throws InterruptedException {
     Phial client = options.connect(Phial.builder().id(id).manual(), INTERVAL, false);
     try {
       Process started = start();

@@ -106,7 +106,8 @@ Client:
       type: string
       description: >-
         The latest payload, as text or as Base64 after `base64:`. It survives a takeover or
-        restart only if it is the log of an expected job that is DEAD.
+        restart only if it is the log of an expected job that is DEAD. Lists omit a job's log of
+        over 256 characters.
     duplicateAddresses:
       type: array
       items: {type: string}

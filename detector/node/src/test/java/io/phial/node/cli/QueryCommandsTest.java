@@ -363,6 +363,13 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldNotGuessTheProtocolOfAJob() throws IOException {
+    serveClient(Map.of("id", "x", "verdict", "DEAD", "graceMs", 1000, "transport", "UDP"));
+    assertThat(phial.run("explain", api(), "x")).isZero();
+    assertThat(phial.out.toString()).contains("when a run succeeds").doesNotContain("UDP");
+  }
+
+  @Test
   void shouldTellAnUnknownIdFromAFailedQuestion() {
     server.createContext("/v1/clients/busy", exchange -> send(exchange, 503, "{}"));
     server.createContext("/other", exchange -> send(exchange, 200, "{}"));
