@@ -46,10 +46,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PhialNodeTest {
   private static final Duration INTERVAL = Duration.ofMillis(100);
 
-  private static PhialNode node = new PhialNode(config("n1", Map.of()), "test");
+  private static PhialNode node;
 
   @BeforeAll
   static void start() throws Exception {
+    node = new PhialNode(config("n1", Map.of()), "test");
     await(node.start());
   }
 
@@ -127,6 +128,16 @@ class PhialNodeTest {
 
   @Test
   void shouldCloseItsPortsAndEndItsThreadsWhenItStops() throws Exception {
+    // The shared node starts worker threads as it needs them, and they would count as left over.
+    await(node.stop());
+    try {
+      startAndStopTwice();
+    } finally {
+      start();
+    }
+  }
+
+  private static void startAndStopTwice() throws Exception {
     Set<Thread> before = threads();
     for (int turn = 0; turn < 2; turn++) {
       PhialNode own = new PhialNode(config("n2", Map.of()), "test");
