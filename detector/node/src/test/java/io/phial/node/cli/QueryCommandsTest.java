@@ -15,6 +15,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -99,7 +100,7 @@ class QueryCommandsTest {
     } else if (path.startsWith("/v1/mutes")) {
       String mute = "\"id\":\"shop/\",\"until\":7200123,\"reason\":\"new disk\"";
       String reply = "{%s,\"mutes\":[{%s}],\"ended\":%s}";
-      send(exchange, 200, reply.formatted(mute, mute, path.contains("shop")));
+      send(exchange, 200, String.format(Locale.ROOT, reply, mute, mute, path.contains("shop")));
     } else if (path.startsWith("/v1/groups")) {
       send(exchange, 200, GROUPS.formatted(path.endsWith("cut")));
     } else if (path.equals("/v1/summary")) {
