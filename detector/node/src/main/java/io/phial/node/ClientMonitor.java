@@ -117,7 +117,9 @@ final class ClientMonitor {
     var survey =
         new Survey(vertx, config, bus, shards, queries, gossip, expectations, expectationCounts);
     var saved = new SavedValue(vertx, config, warm, "alerts");
-    alerts = new AlertService(vertx, config, cluster, survey, mutes, saved, delivery, meters);
+    alerts =
+        new AlertService(
+            vertx, config, cluster, survey, mutes, saved, delivery, events.journal()::end, meters);
   }
 
   ExpectationsApi expectationsApi() {

@@ -163,7 +163,7 @@ class AlertsTest {
   void shouldNotMissAFailedRunThatASuccessFollowsAtOnce() throws Exception {
     settings.put("alerts.close-after", "1h");
     PhialNode node = start("n1");
-    beat(node, "backup", "interval=1h&grace=1h", "disk full");
+    beat(node, "backup", "interval=1h&grace=1h", "disk\0full");
     report(node, "backup", "broken");
     beat(node, "backup", "interval=1h&grace=1h", "fine");
     assertThat(untilOpen(node, "client:backup").toString()).contains("broken", "disk full");
@@ -261,6 +261,29 @@ class AlertsTest {
     }
     assertThat(forget(running.get(1), "gone")).contains("\"alerted\":true");
     untilOpen(running.get(1));
+  }
+
+  @Test
+  void shouldDeliverWhatEachNodeFoundWhileItWasAlone() throws Exception {
+    int port = cluster(0);
+    settings.put("alerts.receivers", receiver.url("/api/v2/alerts"));
+    receiver.status = 503;
+    for (int i = 0; i < 2; i++) {
+      settings.put("join", "127.0.0.1:" + (port + 2 * i));
+      PhialNode node = start("n" + i, port + 2 * i);
+      crash(node, "back" + i);
+      untilOpen(node, "client:back" + i);
+      beat(node, "back" + i, "interval=59s", "");
+      untilOpen(node);
+      stop();
+    }
+    start("n1", port + 2);
+    PhialNode first = start("n0", port);
+    untilOpen(first);
+    until("n1 to follow", () -> metric(running.get(0), "phial_alerts_evaluating") == 0);
+    receiver.status = 200;
+    receiver.untilHeard("back0", "missed");
+    receiver.untilHeard("back1", "missed");
   }
 
   @Test

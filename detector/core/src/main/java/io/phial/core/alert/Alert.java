@@ -40,7 +40,12 @@ public record Alert(
     /** Many clients are DEAD or keep restarting. */
     MANY,
     /** Phial itself has a problem. */
-    PHIAL
+    PHIAL;
+
+    /** Returns whether such an alert stands for failing clients. */
+    public boolean isAboutClients() {
+      return this == CLIENT || this == MANY;
+    }
   }
 
   /** Copies the examples. */

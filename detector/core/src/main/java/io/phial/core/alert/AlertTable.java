@@ -31,6 +31,9 @@ public final class AlertTable {
 
   static final long GATHER_MILLIS_MAX = 15_000;
 
+  /** A fold takes single clients only this soon after its last. Later ones are another failure. */
+  private static final long JOIN_MILLIS_MAX = 60_000;
+
   /** An alert ends if none of its clients has been listed for this long. */
   static final long UNLISTED_MILLIS_MAX = 7 * 86_400_000L;
 
@@ -108,6 +111,7 @@ public final class AlertTable {
     long unlistedAtMillis;
     boolean isRetired;
     boolean mayFold;
+    long joinedAtMillis;
 
     // These two are about the current step.
     boolean isFound;
@@ -126,6 +130,7 @@ public final class AlertTable {
       why = new Explanation(row.alert.reason(), row.alert.details(), row.alert.zone());
       count = row.alert.count();
       openedAtMillis = row.alert.openedAtMillis();
+      joinedAtMillis = openedAtMillis;
       dueAtMillis = row.dueAtMillis;
       steadyAtMillis = row.steadyAtMillis;
       unlistedAtMillis = row.unlistedAtMillis;
@@ -256,7 +261,7 @@ public final class AlertTable {
     for (Entry entry : entries.values()) {
       follow(entry, present);
     }
-    admit(present.clients.failing());
+    admit(present.clients.failing(), nowMillis);
     for (Condition condition : present.conditions) {
       Entry entry = entry(condition.key, condition.kind, condition.subject);
       entry.isFound = true;
@@ -270,7 +275,7 @@ public final class AlertTable {
       describe(entry, present.clients.explanations());
       if (!entry.isHidden()) {
         closeIfSteady(entry, present, nowMillis);
-      } else if (isAboutClients(entry)) {
+      } else if (entry.kind.isAboutClients()) {
         // Even if they are back by now, they have failed.
         entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
       } else if (!entry.isFound) {
@@ -300,7 +305,7 @@ public final class AlertTable {
   }
 
   /** Gives each newly failing client an alert of its own or a place in a fold. */
-  private void admit(List<Tally.Count> failing) {
+  private void admit(List<Tally.Count> failing, long nowMillis) {
     Set<String> known = watched();
     Map<String, Integer> together = new HashMap<>();
     List<Entry> foldable =
@@ -314,22 +319,23 @@ public final class AlertTable {
       String group = Tenants.groupOf(single.subject);
       if (together.getOrDefault(group, 0) >= FOLD_MIN) {
         remove(single);
-        watch(place(Kind.MANY, group), single.subject);
+        watch(place(Kind.MANY, group), single.subject, nowMillis);
       }
     }
     for (Tally.Count count : failing) {
       String group = count.subject();
+      Entry fold = entries.get(key(Kind.MANY, group));
       boolean folds =
           count.isGroup()
               && (together.getOrDefault(group, 0) >= FOLD_MIN
-                  || entries.containsKey(key(Kind.MANY, group)));
+                  || (fold != null && nowMillis - fold.joinedAtMillis < JOIN_MILLIS_MAX));
       for (String id : count.ids()) {
         if (known.add(id)) {
           // A client that fails again before its alert has closed stays with that alert.
           boolean isSingle = !folds || entries.containsKey(key(Kind.CLIENT, id));
           Entry entry = isSingle ? place(Kind.CLIENT, id) : place(Kind.MANY, group);
           entry.mayFold = entry.kind == Kind.CLIENT && count.isGroup();
-          watch(entry, id);
+          watch(entry, id, nowMillis);
         }
       }
       // Without a fold, a later tally names them.
@@ -350,7 +356,8 @@ public final class AlertTable {
     return entry(key(Kind.MANY, rest), Kind.MANY, rest);
   }
 
-  private void watch(Entry entry, String id) {
+  private void watch(Entry entry, String id, long nowMillis) {
+    entry.joinedAtMillis = nowMillis;
     entry.isFound = true;
     boolean hasRoom =
         watchedUsed.of(entry.subject) < WATCHED_PER_TENANT_MAX && watchedUsed.total < WATCHED_MAX;
@@ -449,14 +456,10 @@ public final class AlertTable {
   }
 
   private void use(Entry entry, int sign) {
-    if (isAboutClients(entry)) {
+    if (entry.kind.isAboutClients()) {
       alertsUsed.add(entry.subject, sign);
       watchedUsed.add(entry.subject, sign * entry.clients.size());
     }
-  }
-
-  private static boolean isAboutClients(Entry entry) {
-    return entry.kind == Kind.CLIENT || entry.kind == Kind.MANY;
   }
 
   private static String key(Kind kind, String subject) {

@@ -1,5 +1,6 @@
 package io.phial.core.alert;
 
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Xxh64;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,12 +32,14 @@ public final class Notifier {
   private static final int FAILURES_OF_A_PROBLEM = 5;
   private static final int MIRRORED_PER_REQUEST_MAX = 200;
 
-  /** Deaths that join an alert this soon after a message are part of the same failure. */
-  private static final long SAME_FAILURE_MILLIS = 300_000;
+  /** The rest of a mass failure waits until it has stopped growing, but not for ever. */
+  private static final long WAVE_QUIET_MILLIS = 30_000;
+
+  private static final long WAVE_MILLIS_MAX = 300_000;
 
   /** What a message says about an alert. The most urgent comes first. */
   public enum News {
-    /** It is open, and the receiver does not know, or knows of far fewer clients. */
+    /** It is open, and the receiver does not know, or knows of fewer clients. */
     OPENED,
     /** It opened and closed before the receiver heard of it. */
     MISSED,
@@ -61,6 +64,19 @@ public final class Notifier {
   public record State(Map<Long, Told> told, long notBeforeMillis) {
     /** The state of a new receiver. */
     public static final State EMPTY = new State(Map.of(), 0);
+
+    /** Returns whether the receiver has heard of an alert. */
+    public boolean hasHeard(Alert alert) {
+      Told before = told.get(episode(alert));
+      return before != null && before.news() != News.MISSED;
+    }
+
+    /** Adds what another node told the receiver about other alerts. */
+    public State with(State other) {
+      Map<Long, Told> both = new HashMap<>(other.told);
+      both.putAll(told);
+      return new State(both, notBeforeMillis);
+    }
   }
 
   private final boolean isMirror;
@@ -77,6 +93,8 @@ public final class Notifier {
   private long notBeforeMillis;
   private long pendingSinceMillis = -1;
   private int failures;
+  private int waveSize;
+  private long waveGrewMillis;
   private @Nullable List<Notice> sending;
 
   /**
@@ -107,7 +125,8 @@ public final class Notifier {
       repeated.clear();
     }
     List<Notice> pending = pending(alerts, isMuted, nowMillis);
-    if (pending.stream().noneMatch(notice -> isDue(notice, nowMillis))) {
+    Predicate<Notice> waits = isMirror ? notice -> false : restOfWave(pending, nowMillis);
+    if (pending.stream().noneMatch(notice -> isDue(notice, nowMillis) && !waits.test(notice))) {
       pendingSinceMillis = -1;
       failures = 0;
       return List.of();
@@ -136,6 +155,37 @@ public final class Notifier {
             .limit(isMirror ? MIRRORED_PER_REQUEST_MAX : Long.MAX_VALUE)
             .toList();
     return sending;
+  }
+
+  /**
+   * Returns which deaths wait because the chat has just heard of many. The verdicts of a mass
+   * failure are spread over minutes. A single tenant's deaths make only its own wait.
+   */
+  private Predicate<Notice> restOfWave(List<Notice> pending, long nowMillis) {
+    Map<String, Integer> heard = new HashMap<>();
+    for (Notice notice : pending) {
+      Alert alert = notice.alert();
+      Told before = told.get(episode(alert));
+      if (before != null
+          && before.news() == News.OPENED
+          && alert.kind().isAboutClients()
+          && Math.abs(nowMillis - before.atMillis()) < WAVE_MILLIS_MAX) {
+        heard.merge(ClientIds.tenant(alert.subject()), before.count(), Integer::sum);
+      }
+    }
+    int others =
+        heard.values().stream().sorted(Comparator.reverseOrder()).skip(1).reduce(0, Integer::sum);
+    Predicate<Notice> isRest =
+        notice ->
+            notice.news() == News.OPENED
+                && notice.alert().kind().isAboutClients()
+                && Math.max(
+                        others, heard.getOrDefault(ClientIds.tenant(notice.alert().subject()), 0))
+                    >= AlertTable.FOLD_MIN;
+    int size = pending.stream().filter(isRest).mapToInt(notice -> notice.alert().count()).sum();
+    waveGrewMillis = size > waveSize ? nowMillis : waveGrewMillis;
+    waveSize = size;
+    return isRest.and(notice -> Math.abs(nowMillis - waveGrewMillis) < WAVE_QUIET_MILLIS);
   }
 
   private List<Notice> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
@@ -192,14 +242,9 @@ public final class Notifier {
       // Otherwise a few clients that stay dead would hide the next failure of all others.
       remember(before.news(), alert, before.atMillis());
       return News.REPEATED;
-    } else if (alert.count() > before.count()
-        && nowMillis - before.atMillis() < SAME_FAILURE_MILLIS) {
-      remember(before.news(), alert, before.atMillis());
-      return News.REPEATED;
     }
-    boolean hasDoubled =
-        alert.kind() == Alert.Kind.MANY && alert.count() >= Math.max(1, 2 * before.count());
-    return hasDoubled ? News.OPENED : News.REPEATED;
+    boolean hasGrown = alert.kind() == Alert.Kind.MANY && alert.count() > before.count();
+    return hasGrown && !isMirror ? News.OPENED : News.REPEATED;
   }
 
   private boolean hasShrunk(Alert alert, Told before, long nowMillis) {
@@ -208,7 +253,7 @@ public final class Notifier {
       return false;
     }
     long sinceMillis = shrunkAtMillis.computeIfAbsent(episode(alert), first -> nowMillis);
-    return nowMillis - sinceMillis >= SAME_FAILURE_MILLIS;
+    return nowMillis - sinceMillis >= WAVE_MILLIS_MAX;
   }
 
   private boolean isDue(Notice notice, long nowMillis) {

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,7 +69,7 @@ class ChatMessagesTest {
 
   /** The verdicts are spread over the clients' interval. A machine may run many tenants. */
   @ParameterizedTest
-  @CsvSource({"1,1", "1,30", "1,240", "25,1", "25,30", "500,10"})
+  @CsvSource({"1,1", "1,30", "1,240", "25,1", "25,30", "25,240", "500,10", "500,240"})
   void shouldSendAtMostTwoMessagesWhen500ClientsDieTogether(int groups, int seconds) {
     for (int second = 0; second < seconds; second++) {
       for (int i = second; i < 500; i += seconds) {
@@ -78,12 +79,43 @@ class ChatMessagesTest {
     }
     pass(600); // The recovery must end before the first reminder.
     assertThat(messages).hasSizeBetween(1, 2);
+    Map<String, Integer> counts = new HashMap<>();
+    messages.forEach(all -> all.forEach(n -> counts.put(n.alert().key(), n.alert().count())));
+    assertThat(counts.values().stream().mapToInt(count -> count).sum()).isEqualTo(500);
 
     messages.clear();
     listed.replaceAll((id, state) -> State.WELL);
     pass(1_000);
     assertThat(messages).hasSize(1);
     assertThat(table.alerts()).isEmpty();
+  }
+
+  @Test
+  void shouldTellOfLaterDeathsInAGroupWhoseFoldIsStillOpen() {
+    IntStream.range(0, 500).forEach(i -> listed.put("web/" + i, State.FAILING));
+    pass(60);
+    listed.replaceAll((id, state) -> id.equals("web/0") ? state : State.WELL);
+    pass(400);
+    listed.put("web/1", State.FAILING);
+    pass(15);
+    assertThat(heard()).containsExactly("OPENED web/", "OPENED web/1");
+
+    IntStream.range(100, 200).forEach(i -> listed.put("web/" + i, State.FAILING));
+    pass(60);
+    assertThat(heard()).containsExactly("OPENED web/", "OPENED web/1", "OPENED web/");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,50", "2,330"})
+  void shouldDelayADeathOnlyIfSeveralOtherTenantsKeepFailing(int tenants, int secondsMax) {
+    for (int second = 0; second < 60 + secondsMax; second++) {
+      for (int i = 0; i < 4; i++) {
+        listed.put("loud" + i % tenants + "/" + second + "-" + i, State.FAILING);
+      }
+      listed.put("quiet/db", second < 60 ? State.WELL : State.FAILING);
+      pass(1);
+    }
+    assertThat(heard()).contains("OPENED quiet/db");
   }
 
   @ParameterizedTest

@@ -85,11 +85,11 @@ class NotifierTest {
 
   @Test
   void shouldLeaveAGapBetweenChatMessages() {
-    for (int i = 0; i < 300; i++) {
+    for (int i = 0; i < 9; i++) {
       open("c" + i);
-      pass(1);
+      pass(10);
     }
-    assertThat(requests).isEqualTo(10);
+    assertThat(requests).isEqualTo(3);
   }
 
   @Test
@@ -193,13 +193,14 @@ class NotifierTest {
   }
 
   @Test
-  void shouldTellOfAFoldAgainOnlyWhenItDoublesLater() {
+  void shouldTellOfAFoldAgainOnceItHasStoppedGrowing() {
     alerts.add(alert("shop/", 12, nowMillis, 0));
     assertThat(pass(60)).containsExactly("OPENED shop/");
     change("shop/", 50, 0);
-    assertThat(pass(600)).isEmpty();
+    assertThat(pass(20)).isEmpty();
     change("shop/", 99, 0);
-    assertThat(pass(600)).isEmpty();
+    assertThat(pass(20)).isEmpty();
+    assertThat(pass(600)).containsExactly("OPENED shop/");
     change("shop/", 100, 0);
     assertThat(pass(600)).containsExactly("OPENED shop/");
   }

@@ -22,22 +22,25 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Evaluates the alerts on one node, and keeps a copy of them on every node. Thread-safe.
  *
- * <p>The live node with the lowest id evaluates. Its question of each second tells the others so. A
- * node that is no longer asked takes over, so the choice needs no store, and each side of a
- * partition evaluates. Nodes fetch the copy with the highest version from each other.
+ * <p>The live node with the lowest id evaluates. Its questions tell the others so. A node that is
+ * no longer asked takes over, so the choice needs no store, and each side of a partition evaluates.
+ * Nodes fetch the copy with the highest version from each other.
  */
 public final class AlertService {
   private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
@@ -46,22 +49,51 @@ public final class AlertService {
   private static final long TICK_MILLIS = 1_000;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** A node waits this long to be asked, and as long again for each live node with a lower id. */
+  /** Questions are this far apart once nothing has happened for a while. They cost traffic. */
+  private static final long IDLE_NANOS = 20 * Nanos.SECOND;
+
+  private static final long BUSY_NANOS = 20 * Nanos.SECOND;
+
+  /** A node waits this much longer to be asked, for each live node with a lower id. */
   private static final long SILENCE_NANOS = 5 * Nanos.SECOND;
 
   /** For this long, a node that is alone may be the first of a cluster that restarts. */
   private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
+
+  /** A replaced copy adds no alert that opened longer ago. */
+  private static final long MERGED_MILLIS_MAX = 86_400_000;
 
   /**
    * All that the next evaluating node needs.
    *
    * @param version the time of the last change, if the whole cluster was seen. Otherwise it only
    *     grows by one, so a node that was cut off cannot replace the alerts of the others.
+   * @param node the one that made the last change
    */
-  record Copy(long version, List<Row> rows, Map<String, Notifier.State> told) {
+  record Copy(long version, String node, List<Row> rows, Map<String, Notifier.State> told) {
     Copy {
       rows = List.copyOf(rows);
       told = Map.copyOf(told);
+    }
+
+    /**
+     * Adds the alerts that a node opened while it did not see the whole cluster. Its view of groups
+     * and nodes is outdated, so those count only if a receiver waits for their end.
+     */
+    Copy with(Copy other, long nowMillis) {
+      List<Row> both = new ArrayList<>(rows);
+      for (Row row : other.rows) {
+        Alert alert = row.alert();
+        if (alert.openedAtMillis() > Math.max(other.version, nowMillis - MERGED_MILLIS_MAX)
+            && rows.stream().noneMatch(own -> own.alert().key().equals(alert.key()))
+            && (alert.kind().isAboutClients()
+                || other.told.values().stream().anyMatch(state -> state.hasHeard(alert)))) {
+          both.add(row);
+        }
+      }
+      Map<String, Notifier.State> heard = new HashMap<>(told);
+      other.told.forEach((name, state) -> heard.merge(name, state, Notifier.State::with));
+      return both.size() == rows.size() ? this : new Copy(version, node, both, heard);
     }
   }
 
@@ -79,10 +111,12 @@ public final class AlertService {
   private final SavedValue file;
   private final Delivery delivery;
   private final Mutes mutes;
+  private final LongSupplier eventCount;
   private final long startNanos = System.nanoTime();
   private final RateLimitedLog log = new RateLimitedLog(LOG);
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
-  private volatile Copy copy = new Copy(0, List.of(), Map.of());
+  private final Queue<Copy> replaced = new ArrayBlockingQueue<>(16);
+  private volatile Copy copy = new Copy(0, "", List.of(), Map.of());
   private volatile Evaluator evaluator = new Evaluator("", 0, true, 0);
   private volatile long askedNanos;
   private volatile boolean isEvaluating;
@@ -91,6 +125,14 @@ public final class AlertService {
   // Only one turn runs at a time, and only turns use these.
   private Future<?> turn = Future.succeededFuture();
   private AlertTable table;
+
+  /** Only the first live node joins the copies. Any other evaluates until that one asks again. */
+  private boolean isFirst;
+
+  private AlertTable.@Nullable Present last;
+  private long lastNanos;
+  private long lastEventCount;
+  private long busyNanos;
   private Future<Long> onDisk = Future.succeededFuture(0L);
   private Future<Long> inStore = Future.succeededFuture(0L);
 
@@ -103,6 +145,7 @@ public final class AlertService {
       Mutes mutes,
       SavedValue file,
       Delivery delivery,
+      LongSupplier eventCount,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.selfId = config.node().id();
@@ -112,6 +155,7 @@ public final class AlertService {
     this.mutes = mutes;
     this.file = file;
     this.delivery = delivery;
+    this.eventCount = eventCount;
     table = new AlertTable(steadyMillis, List.of());
     for (Alert.Kind kind : Alert.Kind.values()) {
       Gauge.builder("phial.alerts.open", () -> open().filter(r -> r.alert().kind() == kind).count())
@@ -124,7 +168,18 @@ public final class AlertService {
   /** Reads the data directory and answers other nodes. Call before the store starts. */
   public Future<?> load() {
     survey.serve(this::onQuestion, () -> copy.version);
-    cluster.bus().serve(NAME, none -> encoded());
+    cluster
+        .bus()
+        .serve(
+            NAME,
+            own ->
+                vertx
+                    .executeBlocking(
+                        () ->
+                            own.length() > 0
+                                && replaced.offer(Json.decode(own.getBytes(), Copy.class)),
+                        false)
+                    .compose(taken -> encoded()));
     cluster.bus().serve(RETIRE, body -> queue(Json.decode(body.getBytes(), Retirement.class)));
     return file.read().compose(this::adopt).otherwiseEmpty();
   }
@@ -161,9 +216,9 @@ public final class AlertService {
       }
     }
     rows.sort(Comparator.comparingLong(AlertsAnswer.Row::openedAt).reversed());
-    Evaluator last = evaluator;
+    Evaluator sign = evaluator;
     return new AlertsAnswer(
-        last.isPartial || System.nanoTime() - last.atNanos > SILENCE_NANOS, rows);
+        sign.isPartial || System.nanoTime() - sign.atNanos > IDLE_NANOS + SILENCE_NANOS, rows);
   }
 
   /**
@@ -215,9 +270,17 @@ public final class AlertService {
   }
 
   private Future<?> nextTurn() {
+    for (Copy other = replaced.poll(); other != null; other = replaced.poll()) {
+      Copy both = copy.with(other, System.currentTimeMillis());
+      if (!both.equals(copy)) {
+        restore(both);
+        copy = new Copy(copy.version + 1, selfId, both.rows, both.told);
+      }
+    }
     long lower = survey.peers().stream().filter(peer -> peer.compareTo(selfId) < 0).count();
+    isFirst = lower == 0;
     boolean wasEvaluating = isEvaluating;
-    isEvaluating = lower == 0 || System.nanoTime() - askedNanos > (lower + 1) * SILENCE_NANOS;
+    isEvaluating = isFirst || System.nanoTime() - askedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
     Future<?> work;
     if (!isEvaluating) {
       delivery.rest();
@@ -226,6 +289,7 @@ public final class AlertService {
       work = evaluate();
     } else {
       LOG.info("this node evaluates the alerts");
+      last = null;
       work = readStore().transform(read -> evaluate());
     }
     return work.andThen(done -> save())
@@ -241,9 +305,14 @@ public final class AlertService {
   }
 
   private Future<Boolean> fetch(String node, long version) {
-    return version <= copy.version
-        ? Future.succeededFuture(false)
-        : cluster.bus().request(node, NAME, Buffer.buffer(), TIMEOUT).compose(this::adopt);
+    if (version <= copy.version) {
+      return Future.succeededFuture(false);
+    }
+    // A node that has stopped evaluating hands over what only it may know.
+    boolean handsOver = !isEvaluating && selfId.equals(copy.node);
+    return (handsOver ? encoded() : Future.succeededFuture(Buffer.buffer()))
+        .compose(own -> cluster.bus().request(node, NAME, own, TIMEOUT))
+        .compose(this::adopt);
   }
 
   /** Continues from a copy if it is newer, and returns whether it was. */
@@ -254,15 +323,38 @@ public final class AlertService {
           if (other.version <= copy.version) {
             return false;
           }
-          table = new AlertTable(steadyMillis, other.rows);
-          delivery.restore(other.told);
+          if (isEvaluating && selfId.equals(copy.node)) {
+            replaced.offer(copy);
+          }
+          restore(other);
           copy = other;
           return true;
         },
         false);
   }
 
+  private void restore(Copy from) {
+    table = new AlertTable(steadyMillis, from.rows);
+    delivery.restore(from.told);
+    last = null;
+  }
+
   private Future<?> evaluate() {
+    long nowNanos = System.nanoTime();
+    long events = eventCount.getAsLong();
+    AlertTable.Present known = last;
+    if (known == null
+        || known.isPartial()
+        || !known.conditions().isEmpty()
+        || events != lastEventCount
+        || !retirements.isEmpty()
+        || survey.peers().isEmpty()) {
+      busyNanos = nowNanos;
+    } else if (nowNanos - busyNanos > BUSY_NANOS && nowNanos - lastNanos < IDLE_NANOS) {
+      return vertx.executeBlocking(() -> step(known), false);
+    }
+    lastNanos = nowNanos;
+    lastEventCount = events;
     var question =
         new Survey.Question(
             selfId, copy.version, evaluator.isPartial, table.watched(), table.toExplain());
@@ -270,7 +362,7 @@ public final class AlertService {
         .ask(question)
         .compose(
             result ->
-                fetch(result.newestNode(), result.newestVersion())
+                fetch(result.newestNode(), isFirst ? result.newestVersion() : 0)
                     .otherwise(false)
                     .compose(
                         // The answers are about the clients of the table that was replaced.
@@ -288,13 +380,20 @@ public final class AlertService {
     List<Row> rows = table.rows();
     delivery.step(rows, mutes.apply(rows, nowMillis), Survey.canJudge(present), nowMillis);
     table.dropClosed(delivery::isSettled, nowMillis);
-    Copy next = new Copy(copy.version, table.rows(), delivery.state());
+    last = present;
+    Copy next = new Copy(copy.version, copy.node, table.rows(), delivery.state());
     if (!next.equals(copy)) {
+      busyNanos = System.nanoTime();
       boolean mayLackNodes =
           present.isPartial()
+              || !isFirst
               || (survey.peers().isEmpty() && System.nanoTime() - startNanos < ALONE_NANOS);
       copy =
-          new Copy(Math.max(copy.version + 1, mayLackNodes ? 0 : nowMillis), next.rows, next.told);
+          new Copy(
+              Math.max(copy.version + 1, mayLackNodes ? 0 : nowMillis),
+              selfId,
+              next.rows,
+              next.told);
     }
     evaluator = new Evaluator(selfId, copy.version, present.isPartial(), System.nanoTime());
     return true;

@@ -156,8 +156,17 @@ public final class Survey {
 
   private Result sum(List<Answer> answers, ExpectationsAnswer groups) {
     List<Condition> conditions = new ArrayList<>();
+    List<String> silent = new ArrayList<>(peers());
+    answers.forEach(answer -> silent.remove(answer.node));
+    if (!silent.isEmpty()) {
+      String reason =
+          "cannot ask these live nodes for their failures: " + String.join(", ", silent);
+      conditions.add(
+          new Condition("problem:" + selfId, Kind.PHIAL, selfId, 0, reason, UNCERTAIN_MILLIS));
+    }
     for (ExpectationsAnswer.Row row : groups.expectations()) {
-      if (row.min() > 0 && !row.met()) {
+      // A live node that does not answer still has its members.
+      if (row.min() > 0 && !row.met() && silent.isEmpty()) {
         conditions.add(
             new Condition(
                 "group:" + row.id(),

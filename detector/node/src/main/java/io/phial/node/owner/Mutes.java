@@ -52,6 +52,11 @@ public final class Mutes {
     }
 
     @Override
+    public int syncSeconds() {
+      return 30; // These reads are much of an idle cluster's traffic.
+    }
+
+    @Override
     public boolean hasEnded(Mute row) {
       return row.until <= System.currentTimeMillis();
     }

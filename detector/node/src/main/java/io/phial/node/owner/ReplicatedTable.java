@@ -37,9 +37,6 @@ public final class ReplicatedTable<T> {
 
   private static final long TICK_MILLIS = 1_000;
 
-  /** Changes are announced on the bus. Reading every so many ticks covers a lost message. */
-  private static final int TICKS_PER_SYNC = 10;
-
   private static final int WAITING_MAX = 64;
   private static final int WAITING_PER_RIGHT_MAX = 8;
   private static final int ATTEMPTS_MAX = 8;
@@ -69,6 +66,11 @@ public final class ReplicatedTable<T> {
 
     /** Returns the most rows. The table keeps as many removals. */
     int rowsMax();
+
+    /** Changes are announced on the bus. Reading the store this often covers a lost message. */
+    default int syncSeconds() {
+      return 10;
+    }
 
     /** Returns whether the row has expired. It then counts as removed. */
     default boolean hasEnded(T row) {
@@ -347,7 +349,7 @@ public final class ReplicatedTable<T> {
   }
 
   private void tick() {
-    if ((++ticks % TICKS_PER_SYNC == 0 || !isCurrent) && waiting.isEmpty()) {
+    if ((++ticks % format.syncSeconds() == 0 || !isCurrent) && waiting.isEmpty()) {
       sync(List.of());
     }
   }

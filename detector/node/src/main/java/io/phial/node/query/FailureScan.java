@@ -123,6 +123,8 @@ public final class FailureScan {
       reason = warning.isEmpty() ? "is expected, but has left" : warning.replaceFirst("; $", "");
     }
     String details = payload == null ? "" : PayloadText.readable(payload.bytes());
+    // In JSON, a control character takes six bytes, and the alerts must fit into one message.
+    details = details.replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
     reason = reason.substring(0, Math.min(reason.length(), PastVerdict.REASON_CHARS_MAX));
     to.put(id, new Explanation(reason, details, client.spec().zone()));
   }

@@ -1,0 +1,43 @@
+package io.phial.node.alerts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.Alert.Kind;
+import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Notifier;
+import io.phial.node.alerts.AlertService.Copy;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class AlertCopiesTest {
+  private static final long CUT_MILLIS = 1_000_000_000_000L;
+
+  private static Row row(String key, Kind kind, long openedAtMillis) {
+    var alert = new Alert(key, kind, key, "", 1, List.of(), "", "", "", "", openedAtMillis, 0);
+    return new Row(alert, List.of(), 0, 0, 0, false);
+  }
+
+  @Test
+  void shouldTakeOverOnlyWhatANodeOpenedWhileItWasCutOff() {
+    long later = CUT_MILLIS + 9_000;
+    Row both = row("both", Kind.CLIENT, later);
+    Row client = row("client", Kind.CLIENT, later);
+    Row told = row("told", Kind.PHIAL, later);
+    var chat = new Notifier(false, 0, Notifier.State.EMPTY);
+    chat.poll(List.of(told.alert()), any -> false, later);
+    chat.poll(List.of(told.alert()), any -> false, later + Notifier.BATCH_MILLIS);
+    chat.onAccepted(later + Notifier.BATCH_MILLIS);
+    Row untold = row("untold", Kind.GROUP, later);
+    chat.poll(List.of(told.alert(), untold.alert()), any -> false, later + Notifier.BATCH_MILLIS);
+    List<Row> rows = List.of(row("old", Kind.CLIENT, CUT_MILLIS), both, client, told, untold);
+    var cutOff = new Copy(CUT_MILLIS + 3, "n2", rows, Map.of("chat", chat.state()));
+    var newer = new Copy(later, "n1", List.of(both), Map.of("chat", Notifier.State.EMPTY));
+
+    Copy merged = newer.with(cutOff, later + 60_000);
+    assertThat(merged.rows()).containsExactly(both, client, told);
+    assertThat(merged.told().get("chat").hasHeard(told.alert())).isTrue();
+    assertThat(newer.with(cutOff, later + 86_400_000)).isEqualTo(newer);
+  }
+}
