@@ -99,8 +99,15 @@ class QueryCommandsTest {
       send(exchange, 200, "{\"id\":\"shop/web\",\"removed\":" + path.contains("shop") + "}");
     } else if (path.startsWith("/v1/mutes")) {
       String mute = "\"id\":\"shop/\",\"until\":7200123,\"reason\":\"new disk\"";
-      String reply = "{%s,\"mutes\":[{%s}],\"ended\":%s}";
-      send(exchange, 200, String.format(Locale.ROOT, reply, mute, mute, path.contains("shop")));
+      send(
+          exchange,
+          200,
+          String.format(
+              Locale.ROOT,
+              "{%s,\"mutes\":[{%s}],\"ended\":%s}",
+              mute,
+              mute,
+              path.contains("shop")));
     } else if (path.startsWith("/v1/groups")) {
       send(exchange, 200, GROUPS.formatted(path.endsWith("cut")));
     } else if (path.equals("/v1/summary")) {
