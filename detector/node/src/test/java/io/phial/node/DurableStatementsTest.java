@@ -56,7 +56,7 @@ class DurableStatementsTest {
     nodes.add(node);
     await(node.start());
     address = node.info().http().toString();
-    until("the records are loaded", () -> !json(node, "/v1/clients").path("partial").asBoolean());
+    until("the records are loaded", () -> !json(node, "/v1/summary").path("partial").asBoolean());
   }
 
   /** Copies the files as a crash would leave them. A snapshot has what the journal forgets. */

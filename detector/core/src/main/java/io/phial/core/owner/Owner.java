@@ -611,9 +611,9 @@ public final class Owner {
     return isLoading;
   }
 
-  /** Returns how many slots this node owns and has loaded, in all its shards together. */
+  /** Returns how many slots this node owns, in all its shards together, or 0 while it loads any. */
   public int loadedSlots() {
-    return loadedSlots;
+    return isLoading ? 0 : loadedSlots;
   }
 
   /** Returns whether statements are confirmed without the store, because it does not answer. */

@@ -6,7 +6,6 @@ import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.alert.Findings;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
-import io.phial.core.placement.Slots;
 import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.config.Expectation;
@@ -148,7 +147,11 @@ public final class Survey {
                 problems.add(PAUSED);
               }
               nodes.problems().stream().limit(PROBLEMS_PER_NODE_MAX).forEach(problems::add);
-              int slots = parts.stream().mapToInt(part -> part.result().slots()).min().orElse(0);
+              int slots =
+                  parts.stream()
+                      .mapToInt(part -> part.result().slots())
+                      .reduce(Shards::steadySlots)
+                      .orElse(0);
               var found = parts.stream().map(part -> part.result().findings()).toList();
               return new Answer(selfId, version, slots, Findings.sum(found), problems);
             });
@@ -194,11 +197,7 @@ public final class Survey {
         conditions.add(Condition.lostNode(member.node().id(), reason, patienceMillis));
       }
     }
-    // A slot that is moving may be seen by neither of its owners, or by both.
-    boolean isPartial =
-        answers.stream().mapToInt(Answer::slots).sum() != Slots.COUNT
-            || queries.view().partial()
-            || groups.partial();
+    boolean isPartial = queries.isPartial(answers, Answer::slots) || groups.partial();
     var present =
         new AlertTable.Present(
             Findings.sum(answers.stream().map(Answer::clients).toList()),

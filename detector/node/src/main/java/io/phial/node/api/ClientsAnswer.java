@@ -6,7 +6,7 @@ import java.util.List;
  * A page of clients.
  *
  * @param total the number of matching clients across all pages
- * @param partial true if a node that may have matching clients did not respond
+ * @param partial true if matching clients may be missing
  * @param clients sorted by id
  */
 public record ClientsAnswer(long total, boolean partial, List<ClientRow> clients) {}

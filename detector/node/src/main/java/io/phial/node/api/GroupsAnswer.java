@@ -11,7 +11,7 @@ import java.util.Map;
 /**
  * One level of the tree that the slashes in client ids form.
  *
- * @param partial true if the counts may lack the clients of a node
+ * @param partial true if the counts may lack some clients, or count some twice
  * @param total all clients that match the prefix
  * @param groups the next level, worst first
  * @param rest the clients of the groups that are not listed

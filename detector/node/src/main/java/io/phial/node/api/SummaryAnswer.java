@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param at Unix time in milliseconds
  * @param self the answering node
  * @param cluster the cluster's name
- * @param partial true if the totals may lack the clients of a node
+ * @param partial true if the totals may lack some clients, or count some twice
  * @param clients the number of clients for each verdict
  * @param beatsPerSecond beats accepted in the last second
  * @param mistakes counted since each node started
@@ -56,7 +56,7 @@ public record SummaryAnswer(
 
   /** Returns a copy with these counts and the readable ids. Other figures on clients are null. */
   public SummaryAnswer withOnly(
-      Map<String, Map<Verdict, Long>> countsByNode, Predicate<String> mayRead) {
+      Map<String, Map<Verdict, Long>> countsByNode, boolean arePartial, Predicate<String> mayRead) {
     Map<Verdict, Long> total = new EnumMap<>(Verdict.class);
     for (Verdict verdict : Verdict.values()) {
       total.put(
@@ -65,11 +65,10 @@ public record SummaryAnswer(
               .mapToLong(counts -> counts.getOrDefault(verdict, 0L))
               .sum());
     }
-    boolean isPartial = partial;
+    boolean isPartial = partial || arePartial;
     List<Node> cut = new ArrayList<>();
     for (Node node : nodes) {
       Map<Verdict, Long> counts = countsByNode.get(node.id());
-      isPartial |= node.answered() && counts == null;
       Long sum = counts == null ? null : counts.values().stream().reduce(0L, Long::sum);
       cut.add(node.with(node.url(), sum, null));
     }

@@ -37,6 +37,10 @@ final class MembersCommand implements Callable<Integer> {
           node.list("problems").forEach(text -> problems.add(node.text("id") + ": " + text));
         }
       }
+      if (summary.is("partial")) {
+        problems.add(
+            "the counts of clients may be incomplete, because a node is loading clients, or a node or the store did not answer");
+      }
       List<?> ids = summary.list("restarting");
       if (!ids.isEmpty()) {
         problems.add(

@@ -22,6 +22,7 @@ final class ShardGauges {
 
   // Any thread may read these. They are updated at each tick.
   volatile int sizeSeen;
+  volatile int slotsSeen;
   volatile boolean isStoreAwaySeen;
   volatile boolean hasJobsSeen;
 
@@ -72,11 +73,14 @@ final class ShardGauges {
     Shard shard = owner.shard();
     isStoreAwaySeen = owner.isStoreAway();
 
+    // No reader may take the counts of some slots for those of others.
+    slotsSeen = Shards.steadySlots(slotsSeen, owner.loadedSlots());
     sizeSeen = shard.size();
     hasJobsSeen = shard.jobs().size() > 0;
     for (Verdict verdict : VERDICTS) {
       counter(verdict).lazySet(shard.count(verdict));
     }
+    slotsSeen = owner.loadedSlots();
   }
 
   void onSecond(Shard shard, long nowNanos) {

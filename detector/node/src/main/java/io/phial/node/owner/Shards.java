@@ -142,6 +142,22 @@ public final class Shards {
     return shards.stream().mapToInt(s -> s.gauges().sizeSeen).sum();
   }
 
+  /** Number of loaded slots as of each shard's last tick, or 0 if they differ. Thread-safe. */
+  public int loadedSlots() {
+    return shards.stream()
+        .mapToInt(s -> s.gauges().slotsSeen)
+        .reduce(Shards::steadySlots)
+        .orElse(0);
+  }
+
+  /**
+   * Combines two readings of {@link Owner#loadedSlots}, from different shards or times. If slots
+   * have moved in between, an answer covers none for certain.
+   */
+  public static int steadySlots(int one, int other) {
+    return one == other ? one : 0;
+  }
+
   /** Number of clients with this verdict as of each shard's last tick. Thread-safe. */
   public long count(Verdict verdict) {
     return shards.stream().mapToLong(s -> s.gauges().countSeen(verdict)).sum();

@@ -51,26 +51,37 @@ final class ClientPages {
   }
 
   /** Returns one page, sorted by id. Fails if a shard is overloaded. */
-  Future<ClientsAnswer> page(ClientsQuery query) {
+  Future<Part<ClientsAnswer>> page(ClientsQuery query) {
     List<Search> searches =
         clients.all().stream().map(shard -> new Search(shard, query, null)).toList();
-    return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
-        .compose(found -> rows(query, searches));
+    return run(searches).compose(slots -> rows(query, searches, slots));
   }
 
-  /** Counts clients by group. The answer is partial during a takeover. */
-  Future<GroupsAnswer> count(GroupTally.Query wanted) {
+  /** Counts clients by group. */
+  Future<Part<GroupsAnswer>> count(GroupTally.Query wanted) {
     ClientsQuery query = new ClientsQuery(null, 0, "", true, wanted.prefix(), wanted.readable());
-    List<Future<GroupsAnswer>> parts = new ArrayList<>();
+    List<GroupTally> tallies = new ArrayList<>();
+    List<Search> searches = new ArrayList<>();
     for (ShardLoop shard : clients.all()) {
       GroupTally tally = new GroupTally(wanted);
-      Search search = new Search(shard, query, tally);
-      parts.add(run(shard, search).map(done -> tally.answer(search.wasLoading)));
+      tallies.add(tally);
+      searches.add(new Search(shard, query, tally));
     }
-    return Future.all(parts).map(done -> GroupsAnswer.sum(done.list(), false, wanted.limit()));
+    return run(searches)
+        .map(
+            slots -> {
+              var answers = tallies.stream().map(GroupTally::answer).toList();
+              return new Part<>(GroupsAnswer.sum(answers, false, wanted.limit()), slots);
+            });
   }
 
-  private Future<ClientsAnswer> rows(ClientsQuery query, List<Search> searches) {
+  /** Returns how many slots a scan would cover. The number may be a tick old. */
+  int loadedSlots() {
+    return clients.loadedSlots();
+  }
+
+  private Future<Part<ClientsAnswer>> rows(
+      ClientsQuery query, List<Search> searches, int slotsSearched) {
     List<String> ids =
         searches.stream()
             .flatMap(search -> search.page.stream())
@@ -79,17 +90,18 @@ final class ClientPages {
             .toList();
     List<Rows> parts = clients.all().stream().map(shard -> new Rows(shard, query, ids)).toList();
     long total = searches.stream().mapToLong(search -> search.total).sum();
-    return Future.all(parts.stream().map(part -> run(part.shard, part)).toList())
+    return run(parts)
         .map(
-            made ->
-                new ClientsAnswer(
-                    total,
-                    false,
-                    parts.stream()
-                        .flatMap(part -> part.made.stream())
-                        .sorted(Comparator.comparing(ClientRow::id))
-                        .limit(query.limit())
-                        .toList()));
+            slots -> {
+              List<ClientRow> rows =
+                  parts.stream()
+                      .flatMap(part -> part.made.stream())
+                      .sorted(Comparator.comparing(ClientRow::id))
+                      .limit(query.limit())
+                      .toList();
+              return new Part<>(
+                  new ClientsAnswer(total, false, rows), Shards.steadySlots(slotsSearched, slots));
+            });
   }
 
   private static int roomOf(ClientsQuery query) {
@@ -102,20 +114,29 @@ final class ClientPages {
     boolean next(long nowNanos);
   }
 
-  private static Future<Void> run(ShardLoop shard, Stretches work) {
-    Promise<Void> end = Promise.promise();
-    if (!shard.offer((asked, now) -> step(asked, work, end, now))) {
-      end.fail("shard overloaded");
+  /** Runs one piece of work on each shard, and returns how many slots were loaded throughout. */
+  private Future<Integer> run(List<? extends Stretches> byShard) {
+    List<Future<Integer>> ends = new ArrayList<>();
+    for (Stretches work : byShard) {
+      ShardLoop shard = clients.all().get(ends.size());
+      Promise<Integer> end = Promise.promise();
+      ends.add(end.future());
+      if (!shard.offer((own, now) -> step(own, work, own.owner().loadedSlots(), end, now))) {
+        end.fail("shard overloaded");
+      }
     }
-    return end.future();
+    return Future.all(ends)
+        .map(done -> ends.stream().map(Future::result).reduce(Shards::steadySlots).orElse(0));
   }
 
-  private static void step(ShardLoop shard, Stretches work, Promise<Void> end, long nowNanos) {
+  private static void step(
+      ShardLoop shard, Stretches work, int slotsSoFar, Promise<Integer> end, long nowNanos) {
+    int slots = Shards.steadySlots(slotsSoFar, shard.owner().loadedSlots());
     try {
       if (work.next(nowNanos)) {
-        shard.later(PAUSE_MILLIS, (asked, now) -> step(asked, work, end, now));
+        shard.later(PAUSE_MILLIS, (asked, now) -> step(asked, work, slots, end, now));
       } else {
-        end.complete();
+        end.complete(slots);
       }
     } catch (RuntimeException e) {
       end.fail(e);
@@ -131,7 +152,6 @@ final class ClientPages {
     private final byte[] start;
     private final byte[][] readableStarts;
     private final @Nullable GroupTally tally;
-    private boolean wasLoading;
     private int bound = Integer.MAX_VALUE;
     private long total;
     private int idsRead;
@@ -162,7 +182,6 @@ final class ClientPages {
     @Override
     public boolean next(long nowNanos) {
       Shard rows = shard.shard();
-      wasLoading |= shard.owner().isLoading();
       if (tally == null
           && query.limit() == 0
           && query.prefix().isEmpty()

@@ -2,6 +2,7 @@ package io.phial.node.query;
 
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
+import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
@@ -35,6 +36,7 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,18 +46,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers API queries from this node's shards and, over the bus, from the other nodes. If a node
- * times out, the answer is marked partial.
+ * Answers API queries from this node's shards and, over the bus, from the other nodes. {@link
+ * #isPartial} decides for all of them whether an answer is complete.
  */
 public final class ClusterQueries implements NodeQueries {
   private static final String CLIENTS = "clients";
   private static final String CLIENT = "client";
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
-  private static final Class<ClientsAnswer> ANSWER = ClientsAnswer.class;
+  private static final Part<ClientsAnswer> UNANSWERED =
+      new Part<>(new ClientsAnswer(0, true, List.of()), 0);
 
   /** Larger pages are encoded, decoded and merged on a worker thread. */
   private static final int ROWS_ON_LOOP_MAX = 128;
@@ -98,7 +102,7 @@ public final class ClusterQueries implements NodeQueries {
     this.memory = memory;
     this.problems = problems;
     String selfId = slotOwners.selfId();
-    this.prefixCounts = new PrefixCounts(pages, bus);
+    this.prefixCounts = new PrefixCounts(this, selfId, bus);
     this.traces = new TraceQueries(selfId, clients, bus);
     this.summary =
         new ClusterSummary(
@@ -113,10 +117,9 @@ public final class ClusterQueries implements NodeQueries {
     bus.serve(
         CLIENTS,
         body ->
-            localPage(Json.decode(body.getBytes(), ClientsQuery.class))
-                .compose(
-                    answer ->
-                        work(answer.clients().size(), () -> Buffer.buffer(Json.encode(answer)))));
+            pages
+                .page(Json.decode(body.getBytes(), ClientsQuery.class))
+                .compose(part -> work(part.value().clients().size(), part::encode)));
     bus.serve(
         CLIENT,
         body -> localClient(body.toString(StandardCharsets.UTF_8)).compose(ClusterQueries::told));
@@ -152,20 +155,13 @@ public final class ClusterQueries implements NodeQueries {
   @Override
   public Future<SummaryAnswer> summary(Rights rights) {
     Future<SummaryAnswer> whole = summary.get(System.nanoTime());
-    return rights.mayReadAll()
-        ? whole
-        : prefixCounts
-            .of(rights.read(), slotOwners.selfId(), peers())
-            .compose(counts -> whole.map(answer -> answer.withOnly(counts, rights::mayRead)));
+    return rights.mayReadAll() ? whole : prefixCounts.narrow(whole, rights);
   }
 
   @Override
   public Future<GroupsAnswer> groups(String prefix, int limit, Rights rights) {
     var query = new GroupTally.Query(prefix, rights.read(), limit == 0 ? Set.of() : null, false);
-    boolean partial = !allAsked();
-    return prefixCounts
-        .groups(query, limit, slotOwners.selfId(), peers())
-        .map(answer -> GroupsAnswer.sum(List.of(answer), partial, limit));
+    return prefixCounts.groups(query, limit);
   }
 
   @Override
@@ -197,8 +193,7 @@ public final class ClusterQueries implements NodeQueries {
   @Override
   public ViewAnswer view() {
     View view = slotOwners.view();
-    boolean partial =
-        !members.all().majority() || !allAsked() || (view != null && !slotOwners.isConfirmed());
+    boolean partial = isViewPartial();
     if (view == null) {
       return new ViewAnswer(0, partial, List.of(), List.of());
     }
@@ -208,6 +203,21 @@ public final class ClusterQueries implements NodeQueries {
     }
     List<String> nodes = view.nodes().stream().map(NodeInfo::id).toList();
     return new ViewAnswer(view.epoch(), partial, nodes, owners);
+  }
+
+  private boolean isViewPartial() {
+    return !members.all().majority() || !allAsked() || !slotOwners.isConfirmed();
+  }
+
+  /**
+   * Returns whether the answers of the nodes may lack clients, or count some twice. Every query
+   * over all owners must ask this. A slot is missing while its owner loads it or does not answer,
+   * and one that is moving may be covered by neither of its owners, or by both.
+   *
+   * @param slots how many loaded slots an answer covers; see {@link Shards#steadySlots}
+   */
+  public <T> boolean isPartial(Collection<T> answers, ToIntFunction<T> slots) {
+    return answers.stream().mapToInt(slots).sum() != Slots.COUNT || isViewPartial();
   }
 
   private static int[] slotCounts(@Nullable View view) {
@@ -232,41 +242,25 @@ public final class ClusterQueries implements NodeQueries {
   @Override
   public Future<ClientsAnswer> clients(ClientsQuery query) {
     if (query.local()) {
-      return localPage(query);
+      return pages.page(query).map(this::ownPage);
     }
-    List<Future<@Nullable ClientsAnswer>> parts = new ArrayList<>();
-    parts.add(localPage(query).map(answer -> answer));
+    List<Future<Part<ClientsAnswer>>> parts = new ArrayList<>(List.of(pages.page(query)));
     Buffer question = Buffer.buffer(Json.encode(query.asLocal()));
     for (String peer : peers()) {
       parts.add(
           bus.request(peer, CLIENTS, question, PEER_TIMEOUT)
-              .compose(body -> work(query.limit(), () -> Json.decode(body.getBytes(), ANSWER)))
-              .otherwiseEmpty());
+              .compose(body -> work(query.limit(), () -> Part.decode(body, ClientsAnswer.class)))
+              .otherwise(UNANSWERED));
     }
-    if (!allAsked()) {
-      parts.add(Future.succeededFuture(new ClientsAnswer(0, true, List.of())));
-    }
-    return Future.join(parts)
-        .compose(
-            done ->
-                work(
-                    query.limit(),
-                    () -> merge(query, parts.stream().map(Future::result).toList())));
+    return Future.join(parts).compose(done -> work(query.limit(), () -> merge(query, done.list())));
   }
 
-  /** Lists this node's clients. The answer is partial during a takeover. */
-  private Future<ClientsAnswer> localPage(ClientsQuery query) {
-    return Future.all(
-            clients.all().stream()
-                .map(shard -> shard.ask((asked, now) -> asked.owner().isLoading()))
-                .toList())
-        .compose(
-            asked -> {
-              boolean isLoading = asked.<Boolean>list().contains(true);
-              return pages
-                  .page(query)
-                  .map(page -> new ClientsAnswer(page.total(), isLoading, page.clients()));
-            });
+  /** This node's own list is partial unless it covers all of this node's slots. */
+  private ClientsAnswer ownPage(Part<ClientsAnswer> part) {
+    View view = slotOwners.view();
+    boolean isPartial =
+        view == null || part.slots() != slotsOf(view, slotCounts(view), slotOwners.selfId());
+    return new ClientsAnswer(part.value().total(), isPartial, part.value().clients());
   }
 
   /** Runs a task inline for a small page, or on a worker for a large one. */
@@ -282,19 +276,13 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   // A moving client can briefly appear on two nodes. The node with the latest beat wins.
-  private static ClientsAnswer merge(ClientsQuery query, List<@Nullable ClientsAnswer> answers) {
+  private ClientsAnswer merge(ClientsQuery query, List<Part<ClientsAnswer>> parts) {
     TreeMap<String, ClientRow> rows = new TreeMap<>();
     long total = 0;
     long doubles = 0;
-    boolean partial = false;
-    for (ClientsAnswer answer : answers) {
-      if (answer == null) {
-        partial = true;
-        continue;
-      }
-      total += answer.total();
-      partial |= answer.partial();
-      for (ClientRow row : answer.clients()) {
+    for (Part<ClientsAnswer> part : parts) {
+      total += part.value().total();
+      for (ClientRow row : part.value().clients()) {
         ClientRow other = rows.get(row.id());
         if (other != null) {
           doubles++;
@@ -305,7 +293,9 @@ public final class ClusterQueries implements NodeQueries {
       }
     }
     return new ClientsAnswer(
-        total - doubles, partial, rows.values().stream().limit(query.limit()).toList());
+        total - doubles,
+        isPartial(parts, Part::slots),
+        rows.values().stream().limit(query.limit()).toList());
   }
 
   @Override

@@ -6,7 +6,6 @@ import io.phial.node.api.Json;
 import io.phial.node.api.NodeRow;
 import io.phial.node.api.NodesAnswer;
 import io.phial.node.api.SummaryAnswer;
-import io.phial.node.api.ViewAnswer;
 import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -125,12 +124,11 @@ final class ClusterSummary {
       statistics = statistics.plus(report.statistics());
       beatsPerSecond += report.beatsPerSecond();
     }
-    ViewAnswer view = queries.view();
     return new SummaryAnswer(
         System.currentTimeMillis(),
         known.self(),
         clusterName,
-        view.partial() || !reports.keySet().containsAll(view.nodes()),
+        queries.isPartial(reports.values(), NodeReport::slots),
         clients,
         beatsPerSecond,
         SummaryAnswer.Mistakes.of(statistics),

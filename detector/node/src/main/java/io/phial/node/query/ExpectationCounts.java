@@ -3,7 +3,6 @@ package io.phial.node.query;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
-import io.phial.core.placement.Slots;
 import io.phial.core.registry.Shard;
 import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.GroupsAnswer;
@@ -19,7 +18,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,9 +40,6 @@ public final class ExpectationCounts {
   /** For this long, the last complete count makes up for members that a takeover hides. */
   private static final long BRIDGE_NANOS = 30_000_000_000L;
 
-  /** A scan whose results are valid while this node has that many slots. */
-  private record Scan(GroupScan groups, int slots) {}
-
   /**
    * What one node counted.
    *
@@ -52,8 +47,8 @@ public final class ExpectationCounts {
    * @param settings the node's {@link Expectations#settingsHash}
    * @param slots how many slots it has counted
    */
-  record Counts(boolean partial, Map<String, Long> live, int settings, int slots) {
-    static final Counts MISSING = new Counts(true, Map.of(), 0, 0);
+  record Counts(Map<String, Long> live, int settings, int slots) {
+    static final Counts MISSING = new Counts(Map.of(), 0, 0);
 
     Counts {
       live = Map.copyOf(live);
@@ -65,11 +60,11 @@ public final class ExpectationCounts {
   private final ClusterQueries queries;
   private final NodeBus bus;
   private final MultiGauge spare;
+  private final GroupScan scan = new GroupScan();
   private final Map<String, Integer> settingsOfPeers = new ConcurrentHashMap<>();
   private @Nullable Future<ExpectationsAnswer> round;
   private Map<String, Expectation> asked = Map.of();
   private long roundNanos;
-  private volatile Scan scan = new Scan(new GroupScan(), 0);
   private Map<String, Long> complete = Map.of();
   private long completeNanos;
 
@@ -133,14 +128,12 @@ public final class ExpectationCounts {
   }
 
   private synchronized ExpectationsAnswer sum(Map<String, Expectation> all, List<Counts> nodes) {
-    // A slot that is moving may be counted by neither of its owners, or by both.
-    boolean isMoving = nodes.stream().mapToInt(Counts::slots).sum() != Slots.COUNT;
     boolean isPartial =
-        table.mayBeOutdated() || (!all.isEmpty() && (isMoving || queries.view().partial()));
+        table.mayBeOutdated() || (!all.isEmpty() && queries.isPartial(nodes, Counts::slots));
     List<String> keys = all.values().stream().map(Expectation::text).toList();
     Map<String, Long> counted = new HashMap<>();
     for (Counts node : nodes) {
-      isPartial |= node.partial() || !node.live().keySet().containsAll(keys);
+      isPartial |= !node.live().keySet().containsAll(keys);
       node.live().forEach((key, live) -> counted.merge(key, live, Long::sum));
     }
     if (!isPartial) {
@@ -171,12 +164,11 @@ public final class ExpectationCounts {
   }
 
   private Future<Counts> local() {
-    Scan used = scan;
     Map<String, Expectation> all = table.all();
     Map<String, Long> live = new ConcurrentHashMap<>();
-    List<Future<Boolean>> partial = new ArrayList<>();
+    List<Future<Integer>> slots = new ArrayList<>();
     for (ShardLoop shard : shards.all()) {
-      partial.add(shard.ask((own, now) -> lookUp(own, all, live)));
+      slots.add(shard.ask((own, now) -> lookUp(own, all, live)));
     }
     Map<String, String> groups =
         all.values().stream()
@@ -184,43 +176,28 @@ public final class ExpectationCounts {
             .collect(Collectors.toMap(Expectation::id, Expectation::text));
     if (!groups.isEmpty()) {
       var query = new GroupTally.Query("", Rights.ALL.read(), groups.keySet(), true);
-      partial.add(used.groups.get(queries.pages, query).map(found -> copy(found, groups, live)));
+      slots.add(scan.get(queries.pages, query).map(found -> copy(found, groups, live)));
     }
-    return Future.all(partial)
-        .compose(done -> loadedSlots())
-        .compose(
-            slots -> {
-              if (slots != used.slots) {
-                scan = new Scan(new GroupScan(), slots);
-                return local();
-              }
-              boolean isPartial = partial.stream().anyMatch(Future::result);
-              return Future.succeededFuture(
-                  new Counts(isPartial, live, table.settingsHash(), slots));
-            });
+    return Future.all(slots)
+        .map(done -> slots.stream().map(Future::result).reduce(Shards::steadySlots).orElse(0))
+        .map(covered -> new Counts(live, table.settingsHash(), covered));
   }
 
-  private Future<Integer> loadedSlots() {
-    var answers =
-        shards.all().stream().map(each -> each.ask((own, now) -> own.owner().loadedSlots()));
-    return Future.all(answers.toList()).map(done -> Collections.min(done.<Integer>list()));
-  }
-
-  private static boolean copy(GroupsAnswer from, Map<String, String> keys, Map<String, Long> to) {
-    from.groups().stream()
+  private static int copy(Part<GroupsAnswer> from, Map<String, String> keys, Map<String, Long> to) {
+    from.value().groups().stream()
         .filter(group -> keys.containsKey(group.id()))
         .forEach(group -> to.put(keys.get(group.id()), group.live()));
-    return from.partial();
+    return from.slots();
   }
 
-  /** Counts the single clients of one shard, and returns whether some may be missing. */
-  private boolean lookUp(ShardLoop shard, Map<String, Expectation> all, Map<String, Long> live) {
+  /** Counts the single clients of one shard, and returns how many slots that covers. */
+  private int lookUp(ShardLoop shard, Map<String, Expectation> all, Map<String, Long> live) {
     for (Expectation one : all.values()) {
       if (!one.isGroup() && shards.ofId(one.id()) == shard) {
         int row = shard.shard().rowOf(one.id());
         live.put(one.text(), row != Shard.NONE && shard.shard().isLive(row) ? 1L : 0L);
       }
     }
-    return shard.owner().isLoading();
+    return shard.owner().loadedSlots();
   }
 }

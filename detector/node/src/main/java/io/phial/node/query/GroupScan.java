@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Counts this node's clients, one scan at a time, and reuses a result for twenty times as long as
- * its scan took. Nothing runs between requests. Thread-safe.
+ * its scan took, unless slots move. Nothing runs between requests. Thread-safe.
  */
 final class GroupScan {
   private static final int REUSE_FACTOR = 20;
@@ -18,16 +18,17 @@ final class GroupScan {
   /** After this wait, the previous result stands in for a running scan. */
   private static final long WAIT_MILLIS = 100;
 
-  private Future<GroupsAnswer> scan = Future.failedFuture("no scan has run");
+  private Future<Part<GroupsAnswer>> scan = Future.failedFuture("no scan has run");
   private GroupTally.@Nullable Query scanned;
-  private @Nullable GroupsAnswer last;
+  private @Nullable Part<GroupsAnswer> last;
   private long validUntilNanos;
 
   /** Returns the counts. If the query has just changed, they may be those of the previous one. */
-  synchronized Future<GroupsAnswer> get(ClientPages pages, GroupTally.Query query) {
+  synchronized Future<Part<GroupsAnswer>> get(ClientPages pages, GroupTally.Query query) {
     long nowNanos = System.nanoTime();
     long overdueNanos = nowNanos - validUntilNanos;
-    if (scan.failed() || (scan.succeeded() && (overdueNanos > 0 || !query.equals(scanned)))) {
+    boolean isOld = overdueNanos > 0 || last == null || last.slots() != pages.loadedSlots();
+    if (scan.failed() || (scan.succeeded() && (isOld || !query.equals(scanned)))) {
       scanned = query;
       scan = pages.count(query).map(counts -> keep(counts, nowNanos));
     }
@@ -37,7 +38,7 @@ final class GroupScan {
         : scan.timeout(WAIT_MILLIS, TimeUnit.MILLISECONDS).otherwise(last);
   }
 
-  private synchronized GroupsAnswer keep(GroupsAnswer counts, long startNanos) {
+  private synchronized Part<GroupsAnswer> keep(Part<GroupsAnswer> counts, long startNanos) {
     long nowNanos = System.nanoTime();
     long reuseNanos = Math.min(REUSE_NANOS_MAX, REUSE_FACTOR * (nowNanos - startNanos));
     validUntilNanos = nowNanos + Math.max(REUSE_NANOS_MIN, reuseNanos);

@@ -97,11 +97,11 @@ final class GroupTally {
   }
 
   /** Returns the counts. Unless the rest is empty, it may hold some clients of a listed group. */
-  GroupsAnswer answer(boolean partial) {
+  GroupsAnswer answer() {
     List<Group> all =
         groups.entrySet().stream().map(group -> group.getValue().named(group.getKey())).toList();
     Group others = rest.named("");
     return GroupsAnswer.sum(
-        List.of(new GroupsAnswer(partial, others, all, others)), false, query.limit());
+        List.of(new GroupsAnswer(false, others, all, others)), false, query.limit());
   }
 }

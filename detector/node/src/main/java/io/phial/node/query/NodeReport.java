@@ -22,7 +22,8 @@ record NodeReport(
     @Nullable String impaired,
     List<String> problems,
     List<SummaryAnswer.Peer> peers,
-    List<String> restarting) {
+    List<String> restarting,
+    int slots) {
   // Rejects missing values, since a report may come from another node.
   NodeReport {
     clients = Map.copyOf(clients);
@@ -35,6 +36,7 @@ record NodeReport(
 
   static NodeReport of(
       String selfId, Shards shards, MembershipSource members, List<String> problems) {
+    int slotsBefore = shards.loadedSlots();
     Map<Verdict, Long> clients = new EnumMap<>(Verdict.class);
     for (Verdict verdict : Verdict.values()) {
       clients.put(verdict, shards.count(verdict));
@@ -56,7 +58,8 @@ record NodeReport(
         gossip.impaired() ? reason + ", so it has paused judging" : null,
         problems,
         peers,
-        shards.restarting());
+        shards.restarting(),
+        Shards.steadySlots(slotsBefore, shards.loadedSlots()));
   }
 
   long clientsTotal() {

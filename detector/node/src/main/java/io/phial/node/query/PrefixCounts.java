@@ -4,12 +4,15 @@ import io.phial.core.registry.Verdict;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
 import io.phial.node.api.Json;
+import io.phial.node.api.SummaryAnswer;
+import io.phial.node.auth.Rights;
 import io.phial.node.query.GroupTally.Query;
 import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,75 +29,75 @@ final class PrefixCounts {
   private static final int TOTALS_MAX = 1024;
   private static final int LISTS_MAX = 128;
 
-  private final ClientPages pages;
+  private final ClusterQueries queries;
+  private final String self;
   private final NodeBus bus;
   private final Map<Query, GroupScan> totals = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<Query, GroupScan> lists = new LinkedHashMap<>(16, 0.75f, true);
 
-  PrefixCounts(ClientPages pages, NodeBus bus) {
-    this.pages = pages;
+  PrefixCounts(ClusterQueries queries, String self, NodeBus bus) {
+    this.queries = queries;
+    this.self = self;
     this.bus = bus;
   }
 
   void serve() {
     bus.serve(
-        OPERATION,
-        body ->
-            local(Json.decode(body.getBytes(), Query.class))
-                .map(counts -> Buffer.buffer(Json.encode(counts))));
+        OPERATION, body -> local(Json.decode(body.getBytes(), Query.class)).map(Part::encode));
   }
 
-  /** Returns the counts of each node that answered. */
-  Future<Map<String, Map<Verdict, Long>>> of(
-      List<String> prefixes, String self, List<String> peers) {
-    return ask(new Query("", prefixes, Set.of(), false), self, peers)
-        .map(
-            parts ->
-                parts.entrySet().stream()
-                    .collect(
-                        Collectors.toMap(
-                            Map.Entry::getKey, node -> node.getValue().total().clients())));
+  /** Returns a summary with only the clients that the caller may read. */
+  Future<SummaryAnswer> narrow(Future<SummaryAnswer> whole, Rights rights) {
+    return ask(new Query("", rights.read(), Set.of(), false))
+        .compose(
+            parts -> {
+              Map<String, Map<Verdict, Long>> counts = new HashMap<>();
+              parts.forEach((node, part) -> counts.put(node, part.value().total().clients()));
+              boolean isPartial = queries.isPartial(parts.values(), Part::slots);
+              return whole.map(answer -> answer.withOnly(counts, isPartial, rights::mayRead));
+            });
   }
 
   /** Returns the worst groups of the whole cluster, at most {@code limit}. */
-  Future<GroupsAnswer> groups(Query query, int limit, String self, List<String> peers) {
-    return ask(query, self, peers)
+  Future<GroupsAnswer> groups(Query query, int limit) {
+    return ask(query)
         .compose(
             parts -> {
+              List<GroupsAnswer> all = parts.values().stream().map(Part::value).toList();
               GroupsAnswer sum =
-                  GroupsAnswer.sum(parts.values(), parts.size() <= peers.size(), limit);
+                  GroupsAnswer.sum(all, queries.isPartial(parts.values(), Part::slots), limit);
               if (query.only() != null
-                  || parts.values().stream().allMatch(part -> part.rest().hasNoClients())) {
+                  || all.stream().allMatch(part -> part.rest().hasNoClients())) {
                 return Future.succeededFuture(sum);
               }
               // One shard may have listed a group that another folded into its rest. A second scan
               // for the chosen groups makes their counts exact.
               Set<String> chosen = sum.groups().stream().map(Group::id).collect(Collectors.toSet());
               Query again = new Query(query.prefix(), query.readable(), chosen, false);
-              return groups(again, limit, self, peers)
+              return groups(again, limit)
                   .map(exact -> GroupsAnswer.sum(List.of(exact), sum.partial(), limit));
             });
   }
 
   /** Returns the answers of the nodes that gave one. */
-  private Future<Map<String, GroupsAnswer>> ask(Query query, String self, List<String> peers) {
-    Map<String, GroupsAnswer> answers = new ConcurrentHashMap<>();
+  private Future<Map<String, Part<GroupsAnswer>>> ask(Query query) {
+    Map<String, Part<GroupsAnswer>> answers = new ConcurrentHashMap<>();
     List<Future<?>> asked = new ArrayList<>();
     asked.add(local(query).map(own -> answers.put(self, own)));
-    for (String peer : peers) {
+    for (String peer : queries.peers()) {
       asked.add(
           bus.request(peer, OPERATION, Buffer.buffer(Json.encode(query)), PEER_TIMEOUT)
-              .map(body -> answers.put(peer, Json.decode(body.getBytes(), GroupsAnswer.class))));
+              .map(body -> answers.put(peer, Part.decode(body, GroupsAnswer.class))));
     }
     return Future.join(asked).otherwiseEmpty().map(answers);
   }
 
-  private synchronized Future<GroupsAnswer> local(Query query) {
+  private synchronized Future<Part<GroupsAnswer>> local(Query query) {
     Map<Query, GroupScan> scans = query.limit() == 0 ? totals : lists;
     GroupScan scan = scans.computeIfAbsent(query, absent -> new GroupScan());
     if (scans.size() > (query.limit() == 0 ? TOTALS_MAX : LISTS_MAX)) {
       scans.remove(scans.keySet().iterator().next());
     }
-    return scan.get(pages, query);
+    return scan.get(queries.pages, query);
   }
 }

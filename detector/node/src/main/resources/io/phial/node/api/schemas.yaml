@@ -42,7 +42,7 @@ ClientPage:
       type: boolean
       description: >-
         The list may be incomplete, because a node did not respond within a second, a takeover is
-        running, or this node has no view yet.
+        running, or the view is partial.
     clients: {type: array, items: {$ref: '#/Client'}, description: Sorted by id.}
 
 Groups:
@@ -54,7 +54,7 @@ Groups:
       type: boolean
       description: >-
         The counts may be too low, because a node did not respond in time, a takeover is running, or
-        this node has no view yet.
+        the view is partial.
     total: {$ref: '#/Group', description: All clients that match the prefix.}
     groups:
       type: array
@@ -215,7 +215,8 @@ Summary:
     partial:
       type: boolean
       description: >-
-        The view is partial, or one of its nodes did not answer and is missing from the totals.
+        The totals may be wrong, because a node did not answer, a node is loading clients after a
+        start or a takeover, or the view is partial.
     clients:
       $ref: '#/VerdictCounts'
       description: >-

@@ -13,7 +13,7 @@ class SummaryAnswerTest {
     var all =
         new SummaryAnswer(1, "n1", "c", false, Map.of(), 0.0, null, List.of(), List.of(), ids);
 
-    assertThat(all.withOnly(Map.of(), id -> id.startsWith("shop/")).restarting())
+    assertThat(all.withOnly(Map.of(), false, id -> id.startsWith("shop/")).restarting())
         .containsExactly("shop/0");
   }
 }

@@ -495,6 +495,14 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldSayWhenTheSummaryIsPartial() {
+    summary = "{\"nodes\":[],\"partial\":true}";
+
+    assertThat(phial.run("members", api())).isZero();
+    assertThat(phial.output()).contains("! the counts of clients may be incomplete");
+  }
+
+  @Test
   void shouldNameTheClientsThatKeepRestarting() {
     summary = "{\"nodes\":[],\"restarting\":[\"a\",\"b\"]}";
 

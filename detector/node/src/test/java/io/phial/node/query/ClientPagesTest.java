@@ -64,6 +64,10 @@ class ClientPagesTest {
     return new ClientsQuery(null, limit, after, true, "");
   }
 
+  private Future<ClientsAnswer> page(ClientsQuery query) {
+    return pages.page(query).map(Part::value);
+  }
+
   private static <T> T answer(Future<T> page) {
     return page.toCompletionStage().toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
   }
@@ -76,7 +80,7 @@ class ClientPagesTest {
   void shouldListAllPageByPage() {
     List<String> all = new ArrayList<>();
     for (String after = ""; all.size() < CLIENTS; after = all.get(all.size() - 1)) {
-      ClientsAnswer page = answer(pages.page(query(2_500, after)));
+      ClientsAnswer page = answer(page(query(2_500, after)));
       assertThat(page.total()).isEqualTo(CLIENTS);
       assertThat(page.clients()).isNotEmpty();
       all.addAll(ids(page));
@@ -91,7 +95,7 @@ class ClientPagesTest {
         shard
             .ask(
                 (loop, now) -> {
-                  Future<ClientsAnswer> page = pages.page(query(CLIENTS, ""));
+                  Future<ClientsAnswer> page = page(query(CLIENTS, ""));
                   return loop.ask((again, later) -> page.isComplete());
                 })
             .compose(asked -> asked);
@@ -109,7 +113,7 @@ class ClientPagesTest {
 
   @Test
   void shouldFillThePageThoughSomeOfItGoMeanwhile() {
-    Future<ClientsAnswer> page = pages.page(query(1_000, ""));
+    Future<ClientsAnswer> page = page(query(1_000, ""));
     for (int i = 0; i < 100; i++) {
       String id = id(i);
       parts.shards.ofId(id).later(1 + i / 20, (loop, now) -> drop(id));
@@ -125,7 +129,7 @@ class ClientPagesTest {
       }
     }
     for (int i = 0; i < 20; i++) {
-      Future<ClientsAnswer> page = pages.page(query(CLIENTS, ""));
+      Future<ClientsAnswer> page = page(query(CLIENTS, ""));
       assertThat(ids(answer(page))).hasSize(CLIENTS / 10).doesNotHaveDuplicates();
     }
   }
@@ -136,9 +140,9 @@ class ClientPagesTest {
         .shards
         .ofId(id(3))
         .command((loop, now) -> loop.shard().onGoodbye(loop.shard().rowOf(id(3)), now));
-    Future<ClientsAnswer> all = pages.page(query(0, ""));
-    Future<ClientsAnswer> left = pages.page(new ClientsQuery(Verdict.LEFT, 0, "", true, ""));
-    Future<ClientsAnswer> some = pages.page(new ClientsQuery(null, 0, "", true, "c0000*"));
+    Future<ClientsAnswer> all = page(query(0, ""));
+    Future<ClientsAnswer> left = page(new ClientsQuery(Verdict.LEFT, 0, "", true, ""));
+    Future<ClientsAnswer> some = page(new ClientsQuery(null, 0, "", true, "c0000*"));
 
     assertThat(answer(all)).isEqualTo(new ClientsAnswer(CLIENTS, false, List.of()));
     assertThat(answer(left)).isEqualTo(new ClientsAnswer(1, false, List.of()));
@@ -162,17 +166,15 @@ class ClientPagesTest {
       add(id);
     }
     Rights rights = new Rights("a", List.of(), List.of("eu/db", "us/", "us/0"), false, 0);
-    assertThat(answer(pages.page(query(0, "").within(rights))).total()).isEqualTo(3);
-    assertThat(ids(answer(pages.page(query(2, "eu/db/0").within(rights).asLocal()))))
+    assertThat(answer(page(query(0, "").within(rights))).total()).isEqualTo(3);
+    assertThat(ids(answer(page(query(2, "eu/db/0").within(rights).asLocal()))))
         .containsExactly("eu/db/1", "us/0");
-    assertThat(
-            answer(pages.page(new ClientsQuery(null, 9, "", true, "eu/dba*").within(rights)))
-                .total())
+    assertThat(answer(page(new ClientsQuery(null, 9, "", true, "eu/dba*").within(rights))).total())
         .isZero();
   }
 
   private List<String> idsWith(String prefix) {
-    return answer(pages.page(new ClientsQuery(null, 9, "", true, prefix))).clients().stream()
+    return answer(page(new ClientsQuery(null, 9, "", true, prefix))).clients().stream()
         .map(ClientRow::id)
         .toList();
   }

@@ -174,10 +174,10 @@ class GroupsTest {
   @Test
   void shouldKeepFewListsAndNotLetThemDisplaceTotals() throws Exception {
     groups("", 0, "*");
-    var counts = new PrefixCounts(queries.pages, first.bus);
+    var counts = new PrefixCounts(queries, "n1", first.bus);
     for (int i = 0; i < 300; i++) {
       var query = new GroupTally.Query("p" + i, List.of("*"), i % 2 == 0 ? null : Set.of(), false);
-      NodeFixture.await(counts.groups(query, 9, "n1", List.of()));
+      NodeFixture.await(counts.groups(query, 9));
     }
     assertThat(counts).extracting("lists", InstanceOfAssertFactories.MAP).hasSize(128);
     assertThat(counts).extracting("totals", InstanceOfAssertFactories.MAP).hasSize(150);

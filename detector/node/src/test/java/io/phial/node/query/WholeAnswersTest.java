@@ -8,6 +8,8 @@ import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
 import io.phial.node.NodeFixture;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.StatusFeed;
@@ -23,6 +25,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -70,7 +73,7 @@ class WholeAnswersTest {
             .toList();
   }
 
-  private Present answer(Future<Present> question) {
+  private <T> T answer(Future<T> question) {
     for (int i = 0; i < 4; i++) {
       first.pass(SOON);
       second.pass(SOON);
@@ -115,6 +118,66 @@ class WholeAnswersTest {
     assertWhole(false);
     store.answer();
     assertWhole(true);
+  }
+
+  /** Asks through new queries, which have no earlier answers to reuse. */
+  private void assertAllPartial(boolean isPartial) {
+    queries(second).serve();
+    first.bus.others.put("n2", second.bus);
+    first.pass(SOON);
+    second.pass(SOON);
+    ClusterQueries fresh = queries(first);
+    Rights tenant = new Rights("a", List.of(), List.of("shop/"), false, 0);
+    var everyone = new ClientsQuery(null, 9, "", false);
+    assertThat(
+            Map.of(
+                "summary", answer(fresh.summary(Rights.ALL)).partial(),
+                "a tenant's summary", answer(fresh.summary(tenant)).partial(),
+                "groups", answer(fresh.groups("", 9, Rights.ALL)).partial(),
+                "a group's total", answer(fresh.groups("shop", 0, Rights.ALL)).partial(),
+                "clients", answer(fresh.clients(everyone)).partial()))
+        .allSatisfy((query, partial) -> assertThat(partial).as(query).isEqualTo(isPartial));
+  }
+
+  @Test
+  void shouldMarkEveryAnswerWhileRecordsAreLoading() {
+    join();
+    first.adopt(view);
+    store.holding = true;
+    second.adopt(view);
+    assertAllPartial(true);
+    store.answer();
+    assertAllPartial(false);
+  }
+
+  @Test
+  void shouldMarkEveryAnswerWhileASlotHasNoOwner() {
+    join();
+    first.adopt(view);
+    second.adopt(view);
+    second.adopt(ShardsFixture.after(view, "n1"));
+    assertAllPartial(true);
+    assertWhole(false);
+  }
+
+  @Test
+  void shouldMarkEveryAnswerWhileASlotHasTwoOwners() {
+    join();
+    first.adopt(view);
+    second.adopt(ShardsFixture.after(view, "n2"));
+    assertAllPartial(true);
+  }
+
+  @Test
+  void shouldMarkALocalListOnlyWhileItsOwnNodeLoads() {
+    var own = new ClientsQuery(null, 9, "", true);
+    assertThat(answer(queries.clients(own)).partial()).isTrue();
+    store.holding = true;
+    first.adopt(view);
+    assertThat(answer(queries.clients(own)).partial()).isTrue();
+    store.answer();
+    first.turn();
+    assertThat(answer(queries.clients(own)).partial()).isFalse();
   }
 
   @Test
