@@ -65,17 +65,18 @@ final class ChangeTracker {
     Last last = clients.get(client.id());
     Instant at = Instant.ofEpochMilli(event.atMillis());
     Verdict from = event.from();
+    boolean hasFailedAgain = from == Verdict.DEAD && client.verdict() == Verdict.DEAD;
     // The first list may already show a change whose event was still on its way.
     if (last != null
         && !(last.isBaseline && event.atMillis() <= last.atMillis + CLOCK_SLACK_MILLIS)) {
       from = last.client.verdict();
       if (isOvertaken(event, last)) {
-        if (from != client.verdict()) {
+        if (from != client.verdict() || hasFailedAgain) {
           out.onMissed(OptionalLong.of(1));
         }
         return false;
       }
-      if (hasRestartedUnseen(event, last)) {
+      if (!hasFailedAgain && hasRestartedUnseen(event, last)) {
         out.onChange(
             new ClientChange(client.id(), from, Verdict.ALIVE, "restarted", at, false, true));
         from = Verdict.ALIVE;
@@ -87,7 +88,7 @@ final class ChangeTracker {
     long certainMillis =
         last != null && client.verdict() == Verdict.SUSPECT ? last.certainMillis : event.atMillis();
     remember(new Last(client, event.atMillis(), certainMillis, dueNanos, event, false));
-    if (from != client.verdict()) {
+    if (from != client.verdict() || hasFailedAgain) {
       out.onChange(
           new ClientChange(
               client.id(), from, client.verdict(), client.reason(), at, event.partial(), false));

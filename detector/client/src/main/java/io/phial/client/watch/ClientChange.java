@@ -4,7 +4,8 @@ import io.phial.core.registry.Verdict;
 import java.time.Instant;
 
 /**
- * A change of a client's verdict.
+ * A change of a client's verdict, or another failed run of a DEAD job, which goes from DEAD to
+ * DEAD.
  *
  * @param id the client's id
  * @param from the previous verdict; UNKNOWN for a new client

@@ -71,7 +71,7 @@ public final class PhialWatcher implements AutoCloseable {
     return new Builder();
   }
 
-  /** Calls the listener when a client becomes DEAD, but not for those that already are. */
+  /** Calls the listener when a client becomes DEAD, and for each further failed run of a job. */
   public PhialWatcher onDead(String prefix, Consumer<ClientChange> listener) {
     return on(Verdict.DEAD, prefix, listener);
   }

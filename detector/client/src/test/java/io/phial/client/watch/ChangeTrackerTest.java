@@ -92,6 +92,19 @@ class ChangeTrackerTest implements GroupListener {
   }
 
   @Test
+  void shouldReportEachFailedRunOfADeadJobAndNoRecovery() {
+    list(0, false, "a DEAD");
+    for (int run = 2; run <= 4; run++) {
+      var failed =
+          new NodeJson.Event(
+              "n", run, run * 1_000L, true, Verdict.DEAD, client("a DEAD"), run, false);
+      tracker.onEvent(failed, run * SECOND);
+    }
+    list(10, false, "a DEAD");
+    assertThat(reported).containsExactly("a DEAD", "a DEAD", "a DEAD");
+  }
+
+  @Test
   void shouldHideATakeover() {
     list(0, false, "a ALIVE", "b ALIVE");
     event(5, "b DEAD");
