@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A request without a timely 2xx response is retried with exponential backoff and full jitter. A
  * longer {@code Retry-After} takes precedence. Events wait in the journal. Those that it overwrites
- * are counted and reported to the receiver as {@code missed}. If their number is unknown, the
- * receiver also gets every client that is still DEAD. All methods run on one context.
+ * are counted and reported to the receiver as {@code missed}. The receiver then also gets every
+ * client that is still DEAD. All methods run on one context.
  */
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);
@@ -153,7 +153,7 @@ public final class Webhook {
               EventJournal.Start start = journal.after(last);
               position = start.position();
               missedBefore = start.missed();
-              deadAfter = missedBefore == EventJournal.Start.UNKNOWN ? "" : null;
+              deadAfter = null;
               listNanos = nowNanos;
               failures = 0;
               notBeforeNanos = nowNanos;
@@ -217,7 +217,7 @@ public final class Webhook {
               }
               stage = Stage.READY;
               if (answer.isOk()) {
-                deadAfter = deadAfterThen;
+                deadAfter = lost == 0 ? deadAfterThen : "";
                 onDelivered(page, lost);
               } else {
                 onFailure(answer);

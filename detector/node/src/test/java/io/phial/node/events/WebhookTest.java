@@ -274,7 +274,7 @@ class WebhookTest {
   }
 
   @Test
-  void shouldTellTheReceiverWhatTheJournalForgotMeanwhile() throws Exception {
+  void shouldSayWhatTheJournalForgotAndSendWhoIsStillDead() throws Exception {
     mine = null;
     append(1);
     mine = first;
@@ -283,10 +283,11 @@ class WebhookTest {
     for (int i = 2; i <= 13; i++) {
       append(i);
     }
+    dead.add(new VerdictEvent(99, VerdictEvent.Kind.CLIENT, "bank/1", "DEAD", "DEAD", "", 0, 0));
     mine = second;
-    until(() -> count("phial.webhooks.events.delivered") == 9);
+    until(() -> count("phial.webhooks.events.delivered") == 10);
     assertThat(new JsonMapper().readTree(bodies.get(1)).path("missed").longValue()).isEqualTo(4);
-    assertThat(received()).startsWith(1L, 6L).endsWith(13L);
+    assertThat(received()).startsWith(1L, 6L).endsWith(13L, 99L);
     assertThat(count("phial.webhooks.events.missed")).isEqualTo(4);
   }
 }
