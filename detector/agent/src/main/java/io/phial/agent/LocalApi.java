@@ -114,7 +114,7 @@ final class LocalApi {
   }
 
   private Answer beat(String body) {
-    reporter.push(BeatLine.shortened(body).replaceAll("[^!-~]", "_"));
+    reporter.push(BeatLine.toPayload(body));
     return self();
   }
 

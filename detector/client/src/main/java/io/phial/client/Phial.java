@@ -130,14 +130,10 @@ public final class Phial implements AutoCloseable {
     }
   }
 
-  /**
-   * Replaces the {@linkplain Builder#payload payload} from the next beat on. Never blocks.
-   *
-   * @throws IllegalArgumentException if the payload is invalid
-   */
+  /** Replaces the {@linkplain Builder#payload payload} from the next beat on. Never blocks. */
   public void payload(String value) {
-    requirePayload(value);
-    channel.submit(() -> channel.beater().payload(value));
+    String payload = BeatLine.toPayload(value);
+    channel.submit(() -> channel.beater().payload(payload));
   }
 
   /** Returns the client id. */
@@ -222,15 +218,13 @@ public final class Phial implements AutoCloseable {
   /**
    * Sends a beat with a payload. Requires {@link Builder#manual manual} beats. Never blocks.
    *
-   * @param payload up to 64 printable ASCII characters without spaces; empty to keep the previous
-   *     payload
-   * @throws IllegalArgumentException if the payload is invalid
+   * @param payload as for {@link Builder#payload}; empty to keep the previous payload
    * @throws IllegalStateException if the client does not use manual beats
    */
   public void beat(String payload) {
     requireManual();
-    requirePayload(payload);
-    channel.submit(() -> channel.beater().beat(payload, System.nanoTime()));
+    String fitting = BeatLine.toPayload(payload);
+    channel.submit(() -> channel.beater().beat(fitting, System.nanoTime()));
   }
 
   /**
@@ -294,11 +288,6 @@ public final class Phial implements AutoCloseable {
         limit.compareTo(Duration.ofMillis(10)) >= 0 && limit.compareTo(Duration.ofDays(1)) <= 0;
     check(fits, "limit", "10ms to 24h", DurationText.exact(limit));
     return state(Statement.silence(Kind.HANDOVER, limit::toMillis));
-  }
-
-  private static void requirePayload(String payload) {
-    String bound = "at most 64 printable characters without spaces";
-    check(BeatLine.isPayload(payload), "payload", bound, payload);
   }
 
   private void requireManual() {
@@ -565,12 +554,11 @@ public final class Phial implements AutoCloseable {
     /**
      * Sends a text with the beats, such as the program's address or version.
      *
-     * @param value up to 64 printable ASCII characters without spaces; empty sends none
-     * @throws IllegalArgumentException if the payload is invalid
+     * @param value empty sends none. The last 64 characters are sent, with {@code _} for spaces and
+     *     for all that is not printable ASCII.
      */
     public Builder payload(String value) {
-      requirePayload(value);
-      payload = value;
+      payload = BeatLine.toPayload(value);
       return this;
     }
 
@@ -653,15 +641,14 @@ public final class Phial implements AutoCloseable {
      * Creates a driven client that adds a fixed payload to every beat that requests an ack.
      *
      * @param network sends the client's datagrams
-     * @param payload up to 64 printable ASCII characters without spaces; empty for none
+     * @param payload as for {@link #payload}; empty for none
      */
     public DrivenClient driven(DrivenClient.Network network, String payload) {
-      requirePayload(payload);
       check(transport != Transport.TCP, "transport", "UDP", Transport.TCP);
       check(!security().needsHandshake(), "token and TLS", "unset for a driven client", "set");
       check(healthCheck == null, "healthyWhen", "unset for a driven client", "set");
       return new DrivenClient(
-          options(Transport.UDP, payload),
+          options(Transport.UDP, BeatLine.toPayload(payload)),
           new GuardedListener(listener, id, warning -> {}),
           random,
           network);

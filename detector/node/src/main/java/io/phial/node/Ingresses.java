@@ -70,7 +70,7 @@ final class Ingresses {
   /** Longest keep-alive of an MQTT 5 client. */
   private static final int KEEP_ALIVE_SECONDS_MAX = 300;
 
-  private static final int MQTT_PACKET_BYTES_MAX = 8192;
+  private static final int MQTT_PACKET_BYTES_MAX = 65_536;
   private static final int UDP_RETRY_MILLIS = 2_000;
   private static final int UDP_UNSENT_BYTES_MAX = 1 << 20;
 

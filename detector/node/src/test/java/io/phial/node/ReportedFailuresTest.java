@@ -267,6 +267,9 @@ class ReportedFailuresTest {
       until("the payload", () -> json(node, path).toString().contains("host:1"));
       phial.payload("host:2");
       until("the new payload", () -> json(node, path).toString().contains("host:2"));
+      phial.payload("x".repeat(10_000) + " is full\n");
+      String end = "x".repeat(55) + "_is_full_";
+      until("its end", () -> json(node, path).path("payload").asText().equals(end));
     }
   }
 

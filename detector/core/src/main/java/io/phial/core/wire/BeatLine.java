@@ -47,8 +47,12 @@ public record BeatLine(
         && text.chars().allMatch(c -> c > ' ' && c < 127);
   }
 
-  /** Returns as much of a text's end as a payload can hold. */
-  public static String shortened(String text) {
+  /** Makes a payload of any text: its end, with an underscore for each forbidden character. */
+  public static String toPayload(String text) {
+    return shortened(text).replaceAll("[^!-~]", "_");
+  }
+
+  private static String shortened(String text) {
     return text.substring(Math.max(0, text.length() - PAYLOAD_CHARACTERS_MAX));
   }
 

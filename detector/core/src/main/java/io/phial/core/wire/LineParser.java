@@ -41,6 +41,11 @@ public final class LineParser {
   private static final Pattern OUTER_BLANKS = Pattern.compile("^ +|(?<! ) ++\\z");
 
   private static final int LINE_BYTES_MIN = 16;
+  private static final String PAYLOAD_KEY = " payload=";
+
+  /** A payload that never ends must not keep its connection open. */
+  private static final int DROPPED_BYTES_MAX = 65_536;
+
   private static final byte[] NOTHING = {};
 
   private final int errorsMax;
@@ -137,6 +142,7 @@ public final class LineParser {
   private void discard(byte b, LineParserListener sink) {
     if (b == '\n') {
       discarding = false;
+      discarded = 0;
     } else if (++discarded % LINE_BYTES_MAX == 0) {
       fail("the line is still too long", true, sink);
     }
@@ -144,10 +150,9 @@ public final class LineParser {
 
   private void append(byte b, LineParserListener sink) {
     lineEndOwed = false;
-    if (length == LINE_BYTES_MAX) {
+    if (length == LINE_BYTES_MAX && !shortenPayload()) {
       startMessage();
       discarding = true;
-      discarded = 0;
       fail("a line must be at most " + LINE_BYTES_MAX + " bytes", true, sink);
       return;
     }
@@ -155,6 +160,21 @@ public final class LineParser {
       line = Arrays.copyOf(line, Math.max(LINE_BYTES_MIN, Math.min(2 * length, LINE_BYTES_MAX)));
     }
     line[length++] = b;
+  }
+
+  /** Makes room in a full line by dropping all but the end of its payload, if that is long. */
+  private boolean shortenPayload() {
+    String text = new String(line, StandardCharsets.ISO_8859_1) + " ";
+    int from = text.indexOf(PAYLOAD_KEY) + PAYLOAD_KEY.length();
+    int to = text.indexOf(' ', from) - BeatLine.PAYLOAD_CHARACTERS_MAX;
+    discarded += to - from;
+    boolean isLong = from > PAYLOAD_KEY.length() && to - from >= BeatLine.PAYLOAD_CHARACTERS_MAX;
+    if (!isLong || !text.startsWith("HEARTBEAT ") || discarded > DROPPED_BYTES_MAX) {
+      return false;
+    }
+    System.arraycopy(line, to, line, from, length - to);
+    length -= to - from;
+    return true;
   }
 
   private void endBeat(LineParserListener sink) {
@@ -284,6 +304,7 @@ public final class LineParser {
   private void startMessage() {
     line = NOTHING;
     length = 0;
+    discarded = 0;
     acked = false;
   }
 

@@ -255,6 +255,19 @@ class LineParserTest {
   }
 
   @Test
+  void shouldKeepTheEndOfAPayloadThatOverfillsTheLine() {
+    for (int length = 400; length <= 65_536; length += length < 1_000 ? 1 : 4_999) {
+      Recorder recorder = new Recorder();
+      String line = "HEARTBEAT a payload=" + "x".repeat(length) + "end";
+      feed(recorder, line + "\r\n", line + " can=ping\n");
+      String kept = "HEARTBEAT a payload=" + "x".repeat(61) + "end";
+      assertThat(recorder.calls).containsExactly(kept, kept + " can=ping");
+    }
+    assertThat(answers("HEARTBEAT a payload=" + "x".repeat(67_000) + "\n"))
+        .startsWith("ERR a line");
+  }
+
+  @Test
   void shouldRecoverAfterAnOversizedLine() {
     assertThat(answers("x".repeat(600) + "\nHEARTBEAT\n"))
         .isEqualTo("ERR a line must be at most 512 bytes\nACK\n");

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * disconnect reasons.
  */
 public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, MqttConnection> {
+  /** A stranger may not occupy as much memory as a client. */
+  private static final int CONNECT_BYTES_MAX = 8192;
+
   private static final long STOP_MILLIS = 500;
 
   /** The size of the session parameter cache; a power of two. */
@@ -50,7 +53,8 @@ public final class MqttIngress extends ConnectionIngress<MqttIngressOptions, Mqt
       ClientProfiles profiles,
       MeterRegistry meters) {
     super(vertx, "mqtt", options, sockets, tlsPort, authenticator, sink, profiles, meters);
-    unauthenticated = new PacketCodec(options.messageBytesMax(), false);
+    unauthenticated =
+        new PacketCodec(Math.min(CONNECT_BYTES_MAX, options.messageBytesMax()), false);
     before5 = new PacketCodec(options.messageBytesMax(), false);
     from5 = new PacketCodec(options.messageBytesMax(), true);
   }

@@ -47,7 +47,7 @@ public final class WebSocketIngress
       new TreeSet<>(
           Set.of(
               "id", "interval", "incarnation", "grace", "count", "profile", "mode", "nat", "zone"));
-  static final int MESSAGE_BYTES_MAX = 8192;
+  static final int MESSAGE_BYTES_MAX = 65_536;
   private static final long STOP_MILLIS = 500;
   private static final int STRANGERS_SPARE = 100;
 

@@ -141,7 +141,9 @@ class WebSocketIngressTest {
   @Test
   void shouldCloseAfterTooLongAMessage() throws Exception {
     Talk talk = connect("id=page");
-    talk.socket.sendText("x".repeat(8193), true).join();
+    talk.socket.sendText("x".repeat(65_536), true).join();
+    Await.until(() -> talk.heard, List.of("ACK"));
+    var unused = talk.socket.sendText("x".repeat(65_537), true);
     Await.isTrue(() -> sink.calls.contains("lost page"));
   }
 
