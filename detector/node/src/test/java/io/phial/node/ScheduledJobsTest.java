@@ -8,6 +8,7 @@ import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.phial.client.watch.PhialWatcher;
 import io.phial.node.cli.CommandLineFixture;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -20,9 +21,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +39,9 @@ class ScheduledJobsTest {
 
   @BeforeEach
   void start() throws Exception {
-    node = new PhialNode(config("n1", Map.of("node.data-dir", directory.toString())), "test");
+    node =
+        new PhialNode(
+            config("n1", Map.of("node.data-dir", directory.toString(), "mqtt.port", "0")), "test");
     await(node.start());
   }
 
@@ -201,6 +206,42 @@ class ScheduledJobsTest {
       CommandLineFixture cli = new CommandLineFixture();
       assertThat(cli.run("run", "y", option, "--", "sh", "-c", "exit 9")).as(option).isEqualTo(9);
       assertThat(cli.errors()).contains("NOT WATCHED");
+    }
+  }
+
+  @Test
+  void shouldKeepTheProtocolAndCountMissedRunsThroughARestart() throws Exception {
+    put("a", "?interval=1s&grace=1s&exit=3");
+    stop();
+    start();
+    String reason = "run failed: exit code 3; runs missed since then: ";
+    until("a missed run", () -> json(node, "/v1/clients/a").toString().contains(reason));
+    assertThat(json(node, "/v1/clients/a").path("protocol").asText()).isEqualTo("http");
+  }
+
+  @Test
+  void shouldTellAWatcherOfEachFailedRun() throws Exception {
+    List<String> reasons = new CopyOnWriteArrayList<>();
+    try (PhialWatcher watcher = PhialWatcher.connect("http://" + node.info().http())) {
+      watcher.onChange("", change -> reasons.add(change.reason()));
+      until("the stream", () -> put("probe", "?interval=1h&exit=1") > 0 && !reasons.isEmpty());
+      put("a", "?interval=1h&exit=3&incarnation=1");
+      put("a", "?interval=1h&exit=4&incarnation=2");
+      until("the second failure", () -> reasons.contains("still failing: run failed: exit code 4"));
+      assertThat(reasons).contains("run failed: exit code 3").doesNotContain("restarted");
+    }
+  }
+
+  @Test
+  void shouldCountAnMqttBeatWithALongBody() throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.ports().mqtt())) {
+      // CONNECT as "m", then the header of a PUBLISH with 49,152 more bytes.
+      socket.getOutputStream().write(HexFormat.of().parseHex("100d00044d5154540402003c00016d"));
+      assertThat(socket.getInputStream().readNBytes(4)).containsExactly(0x20, 2, 0, 0);
+      socket.getOutputStream().write(HexFormat.of().parseHex("30808003000d"));
+      String rest = "phial/beats/m" + "x".repeat(49_152 - 18) + "end";
+      socket.getOutputStream().write(rest.getBytes(StandardCharsets.US_ASCII));
+      until("its end", () -> json(node, "/v1/clients/m").path("payload").asText().endsWith("xend"));
     }
   }
 

@@ -622,6 +622,15 @@ final class ClientJudge {
     };
   }
 
+  /** Counts the runs that a DEAD job has missed, apart from the one that made it DEAD. */
+  long runsMissedWhileDead(int row) {
+    Job job = clients.jobs().of(row);
+    if (job == null || verdict(row) != Verdict.DEAD) {
+      return 0;
+    }
+    return Math.max(0, job.missedRuns(clock) - (isReported(row) || job.isRunning ? 0 : 1));
+  }
+
   private @Nullable String jobReason(int row, boolean isLate) {
     Job job = clients.jobs().of(row);
     return job == null ? null : job.reason(isLate, clock);

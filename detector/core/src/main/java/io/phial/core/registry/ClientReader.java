@@ -55,7 +55,8 @@ final class ClientReader {
         suspected ? Math.min(suspectIn, -1) : suspectIn,
         isFinal ? Math.min(deadIn, -1) : deadIn,
         judge.explain(row, numbers),
-        spec.cron() != null ? spec.cron().toString() : pacing.explain(row, numbers.lossRate()));
+        spec.cron() != null ? spec.cron().toString() : pacing.explain(row, numbers.lossRate()),
+        judge.runsMissedWhileDead(row));
   }
 
   ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {

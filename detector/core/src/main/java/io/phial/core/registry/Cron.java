@@ -43,6 +43,7 @@ public final class Cron {
   private static final CronParser PARSER =
       new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
   private static final Pattern FIELDS = Pattern.compile("([a-z0-9*/,-]+ +){4}[a-z0-9*/,-]+");
+  private static final String RANGES = ", with ranges that rise, as in 5-7 for Friday to Sunday";
   private static final ZonedDateTime EPOCH = LocalDate.EPOCH.atStartOfDay(ZoneOffset.UTC);
   private static final Map<String, String> NICKNAMES =
       Map.of(
@@ -85,12 +86,9 @@ public final class Cron {
     this.zoneName = zone;
     this.zone = zone(zone);
     String shown = ClientIds.printable(expression);
-    // The library reads "sun" as 7, so no range could start with it.
+    // Vixie cron reads "sun" as 0, even at the end of a range. The library would read 7.
     String text =
-        NICKNAMES
-            .getOrDefault(expression, expression)
-            .toLowerCase(Locale.ROOT)
-            .replace("sun-", "0-");
+        NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT).replace("sun", "0");
     String bound = "five fields such as 0 3 * * 1-5";
     check(text.length() <= CHARS_MAX, "cron", "at most " + CHARS_MAX + " characters", shown);
     check(FIELDS.matcher(text).matches(), "cron", bound, shown);
@@ -103,7 +101,7 @@ public final class Cron {
       long week = bits(fields.retrieve(CronFieldName.DAY_OF_WEEK), 0, 7);
       weekdays = week | (week & 1) << 7;
     } catch (RuntimeException e) {
-      throw new IllegalArgumentException("cron must be " + bound + ", was " + shown, e);
+      throw new IllegalArgumentException("cron must be " + bound + RANGES + ", was " + shown, e);
     }
     String[] words = text.split(" +", -1);
     isFixedTime = !words[0].startsWith("*") && !words[1].startsWith("*");
@@ -206,6 +204,41 @@ public final class Cron {
       }
     }
     return next;
+  }
+
+  /**
+   * Counts the runs after one Unix minute, up to and including another. It takes whole hours at
+   * once, and single minutes only where the clocks change.
+   */
+  long countRuns(long afterMinute, long lastMinute) {
+    long span = lastMinute - afterMinute;
+    long offset = offsetMinutes(lastMinute);
+    // Within a week, the clocks do not change and change back.
+    boolean isPlain =
+        span <= 7 * DAY_MINUTES && offset == offsetMinutes(afterMinute - SHIFT_MINUTES_MAX);
+    if (!isPlain && span > 1) {
+      long middle = afterMinute + span / 2;
+      return countRuns(afterMinute, middle) + countRuns(middle, lastMinute);
+    }
+    long last = lastMinute + offset;
+    long minute = afterMinute + Math.min(offset, offsetMinutes(afterMinute)) + 1;
+    long count = 0;
+    for (long step; span > 0 && minute <= last; minute += step) {
+      step = isPlain ? Math.min(60 - minute % 60, last + 1 - minute) : 1;
+      int runs = Long.bitCount((minutes >>> (minute % 60)) & ((1L << step) - 1));
+      if (runs > 0 && has(hours, minute / 60 % 24) && isRunDay(minute / DAY_MINUTES)) {
+        if (isPlain) {
+          count += runs;
+        } else if (runMillis(minute, afterMinute * 60_000) == lastMinute * 60_000) {
+          return 1;
+        }
+      }
+    }
+    return count;
+  }
+
+  private long offsetMinutes(long epochMinute) {
+    return at(epochMinute * 60_000).getOffset().getTotalSeconds() / 60;
   }
 
   /** Returns when a minute of the zone's clock runs. Of two runs, prefers one after the time. */

@@ -85,6 +85,19 @@ final class Job {
     return untilNextNanos;
   }
 
+  /** Counts the runs since the last report whose grace is over. None is due while one goes on. */
+  long missedRuns(PauseAwareClock clock) {
+    long fromNanos = isRunning ? startedNanos : lastNanos;
+    long lateNanos = clock.nowNanos() - graceNanos - fromNanos;
+    if (lateNanos <= 0 || (isRunning && lateNanos + graceNanos < waitNanos(0, clock))) {
+      return 0;
+    } else if (cron == null) {
+      return intervalNanos == 0 ? 0 : lateNanos / intervalNanos;
+    }
+    long millis = clock.epochMillisAt(fromNanos);
+    return cron.countRuns((millis + EARLY_MILLIS) / 60_000, (millis + lateNanos / MILLI) / 60_000);
+  }
+
   private long lateNanosMax() {
     return isRunning ? 0 : graceNanos;
   }

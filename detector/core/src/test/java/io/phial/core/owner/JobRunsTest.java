@@ -91,6 +91,24 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldCountTheRunsThatADeadJobMisses() throws Exception {
+    ClientSpec job =
+        ClientSpec.of(ID).withSchedule(new Schedule("", "", 10 * SECOND, 2 * SECOND, 20 * SECOND));
+    report(job, FAILURE);
+    f.pass(11_000);
+    assertThat(f.n1.snapshot().runsMissedWhileDead()).isZero();
+    killOwner();
+    f.pass(22_000);
+    assertThat(f.n2.snapshot().runsMissedWhileDead()).isEqualTo(3);
+    report(job, START);
+    f.pass(19_000);
+    assertThat(f.n2.snapshot().runsMissedWhileDead()).as("while it may still run").isZero();
+    f.pass(4_000);
+    assertThat(f.n2.snapshot().runsMissedWhileDead()).isEqualTo(2);
+    assertThat(f.verdicts()).containsExactly(DEAD);
+  }
+
+  @Test
   void shouldCountARepeatedStepOfOneRunOnce() {
     ClientSpec run = ClusterFixture.job(ClusterFixture.udp(7));
     report(run, FAILURE);

@@ -4,6 +4,7 @@ import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -51,6 +52,42 @@ class CronTest {
     assertThat(runs("0 0 * * 6-7", 3)).containsExactly("03-28", "04-03", "04-04");
     assertThat(runs("0 0 31 * *", 3)).containsExactly("03-31", "05-31", "07-31");
     assertThat(runs("@yearly", 1)).containsExactly("01-01");
+  }
+
+  @Test
+  void shouldReadRangesOfWeekdaysAsVixieCronDoes() {
+    // The first day after the start is a Sunday, 28 March.
+    List<String> week = runs("0 0 * * *", 7);
+    Map<String, String> daysByField =
+        Map.of(
+            "0-sun", "0",
+            "sun-sun", "0",
+            "7-7", "0",
+            "5-7", "056",
+            "fri-7", "056",
+            "0-7", "0123456",
+            "1-7/2", "0135",
+            "2-7/2", "246",
+            "*/3", "036",
+            "sat,sun", "06");
+    assertSoftly(
+        softly ->
+            daysByField.forEach(
+                (field, days) ->
+                    softly
+                        .assertThat(week.stream().filter(runs("0 0 * * " + field, 7)::contains))
+                        .as(field)
+                        .isEqualTo(days.chars().mapToObj(day -> week.get(day - '0')).toList())));
+  }
+
+  @Test
+  void shouldRefuseARangeThatRunsBackwards() {
+    for (String bad : List.of("0 0 * * fri-sun", "0 0 * * 5-0", "0 0 * * 7-2", "0 22-2 * * *")) {
+      assertThatIllegalArgumentException()
+          .as(bad)
+          .isThrownBy(() -> new Cron(bad, "UTC"))
+          .withMessageContaining("5-7 for Friday to Sunday");
+    }
   }
 
   @Test
@@ -134,14 +171,14 @@ class CronTest {
     return runs;
   }
 
-  /** Job k misses only run k. The last job misses none. */
+  /** Job k misses only run k. The last job misses none, and the job "never" all. */
   private static void play(String expression, ZoneId zone, long from) {
     long to = from + 4 * DAY_MILLIS;
     List<Long> runs = vixie(expression, zone, from, to);
     List<String> deaths = new ArrayList<>();
     VerdictSink sink =
         (row, change) -> {
-          if (change.to() == Verdict.DEAD) {
+          if (change.to() == Verdict.DEAD && !change.id().equals("never")) {
             deaths.add(change.id() + " " + (from + change.atNanos() / MILLI) / MINUTE_MILLIS);
           }
         };
@@ -163,6 +200,7 @@ class CronTest {
     shard.timeOfDay(nanos -> from + nanos / MILLI);
     Schedule schedule = new Schedule(expression, zone.getId(), 0, GRACE_MILLIS * MILLI, 0);
     List<String> expected = new ArrayList<>();
+    shard.declareJob(ClientSpec.of("never").withSchedule(schedule), 0);
     for (int job = 0; job <= runs.size(); job++) {
       shard.declareJob(ClientSpec.of("j" + job).withSchedule(schedule), 0);
       if (job < runs.size() && runs.get(job) + GRACE_MILLIS < to) {
@@ -171,6 +209,13 @@ class CronTest {
     }
     for (long now = TICK; now < (to - from) * MILLI; now += TICK) {
       shard.onTick(now);
+      if (now % (1_800 * SECOND) == 30 * SECOND) {
+        long overMillis = from + now / MILLI - GRACE_MILLIS;
+        long missed = runs.stream().filter(millis -> millis < overMillis).count();
+        assertThat(shard.snapshot(shard.rowOf("never"), now).runsMissedWhileDead())
+            .as("%s at %s", expression, Instant.ofEpochMilli(overMillis))
+            .isEqualTo(Math.max(0, missed - 1));
+      }
       int run = now % (60 * SECOND) == 20 * SECOND ? runs.indexOf(from + now / MILLI - 20_000) : -1;
       for (int job = 0; run >= 0 && job <= runs.size(); job++) {
         if (job != run) {

@@ -79,6 +79,7 @@ public record ClientRow(
       ClientSnapshot client, String home, int slot, List<PastVerdict> history, String warning) {
     PastVerdict last = history.isEmpty() ? null : history.get(history.size() - 1);
     boolean over = client.verdict().isOver();
+    long missed = client.runsMissedWhileDead();
     // About an expected client that never came, a failed check may have said more since.
     last = last != null && last.evidence() == Evidence.REGISTERED ? null : last;
     return new ClientRow(
@@ -96,7 +97,8 @@ public record ClientRow(
         warning
             + (over && last != null && last.verdict() == client.verdict()
                 ? last.reason()
-                : client.reason()),
+                : client.reason())
+            + (missed == 0 ? "" : "; runs missed since then: " + missed),
         over ? null : (Long) NumberRounding.millis(client.suspectInNanos()),
         over ? null : (Long) NumberRounding.millis(client.deadInNanos()),
         null,

@@ -3,7 +3,9 @@ package io.phial.node.query;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Evidence;
 import io.phial.core.registry.Shard;
+import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.node.api.ClientRow;
@@ -261,11 +263,13 @@ final class ClientPages {
       protocol = "broker";
     }
     // A client with a session has switched to datagrams since its last request.
-    if (protocol == null
-        && client.spec().session() == 0
-        && latest != null
-        && !latest.protocol().isEmpty()) {
-      protocol = latest.protocol();
+    if (protocol == null && client.spec().session() == 0) {
+      if (latest != null && !latest.protocol().isEmpty()) {
+        protocol = latest.protocol();
+      } else if (client.spec().transport() == Transport.UDP && hasReported(shard, id)) {
+        // A record names no protocol. Only HTTP needs neither a session nor a connection.
+        protocol = "http";
+      }
     }
     boolean hasPayload = latest != null && latest.bytes().length > 0;
     return ClientRow.of(
@@ -280,6 +284,11 @@ final class ClientPages {
             hasPayload ? PayloadText.of(latest.bytes()) : null,
             hasPayload ? Math.max(0, (nowNanos - latest.atNanos()) / 1_000_000) : null,
             shard.duplicates().addresses(id, nowNanos));
+  }
+
+  private static boolean hasReported(ShardLoop shard, String id) {
+    return shard.histories().of(id).stream()
+        .anyMatch(past -> past.verdict() == Verdict.ALIVE || past.evidence() == Evidence.REPORTED);
   }
 
   private @Nullable String profileOf(ClientSpec spec) {

@@ -148,7 +148,7 @@ function intervalCard(client) {
     "Why this interval": !cron && client.intervalReason,
     Received: `${number(client.beats)} since it registered`,
     "Beats lost recently": percent(client.lossRate),
-    Protocol: client.protocol ?? client.transport.toLowerCase(),
+    Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),
     Profile: client.profile,
     "Watched by": nodeLink(client.home),
   };
