@@ -198,7 +198,8 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Sends a {@link Builder#grace job's} beat now. Call this before {@link #abandon} ends a run.
+   * Sends a {@link Builder#grace job's} beat now. Call this before {@link #abandon} ends a run. If
+   * a health check has only ever failed, this reports that failure instead.
    *
    * @return true if the cluster confirmed the beat
    * @throws IllegalStateException if the client is not a job

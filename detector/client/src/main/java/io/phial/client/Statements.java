@@ -47,6 +47,14 @@ final class Statements {
       done = true;
     } else if (next.kind() == Kind.GOODBYE && health.forbidsGoodbye()) {
       add(new Statement(Kind.FAILURE, health.why(), () -> 0, next.confirmed()), nowNanos);
+    } else if (next.kind() == Kind.JOB_BEAT
+        && health.forbidsGoodbye()
+        && health.failures() > 0
+        && !isReportedDead) {
+      // The run is ending, and the cluster may never have heard of this job.
+      Statement failure = Statement.of(Kind.UNHEALTHY, health.why());
+      var unused = failure.confirmed().thenRun(() -> next.confirmed().complete(false));
+      add(failure, nowNanos);
     } else if (!health.isPassing() && (next.kind() == Kind.QUIET || next.kind() == Kind.JOB_BEAT)) {
       // Both count as beats.
       tally.unconfirmed(next.name(), health.why());

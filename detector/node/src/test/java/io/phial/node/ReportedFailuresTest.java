@@ -165,6 +165,20 @@ class ReportedFailuresTest {
 
   @ParameterizedTest
   @EnumSource(Transport.class)
+  void shouldReportAJobThatEndsWithoutHavingPassedItsCheck(Transport transport) throws Exception {
+    String id = "sick-job-" + transport;
+    AtomicInteger checks = new AtomicInteger();
+    client(id, transport)
+        .grace(Duration.ofHours(1))
+        .healthyWhen(() -> checks.incrementAndGet() < 0)
+        .connect()
+        .run(() -> until("two checks", () -> checks.get() >= 2));
+
+    assertThat(json(node, "/v1/clients/" + id).path("reason").asText()).contains("never came up");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
   void shouldFollowTheHealthCheck(Transport transport) throws Exception {
     String id = "checked-" + transport;
     AtomicBoolean healthy = new AtomicBoolean();
