@@ -110,6 +110,9 @@ final class Agent implements AutoCloseable {
     if (!config.zone().isEmpty()) {
       builder.zone(config.zone());
     }
+    if (!config.machine().isEmpty()) {
+      builder.machine(config.machine());
+    }
     return builder
         .id(config.id())
         .nodes(config.nodes().stream().map(NodeAddress::beats).toArray(String[]::new))

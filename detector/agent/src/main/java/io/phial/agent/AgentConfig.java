@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param name the program's name
  * @param profile the profile whose thresholds apply; empty for none
  * @param zone its failure domain; may be empty
+ * @param machine the host that it runs on; may be empty
  * @param interval the promised time between beats
  * @param httpPort the port for HTTP checks; 0 for none
  * @param httpPath begins with a slash
@@ -49,6 +50,7 @@ record AgentConfig(
     String name,
     String profile,
     String zone,
+    String machine,
     Duration interval,
     int httpPort,
     String httpPath,
@@ -167,6 +169,7 @@ record AgentConfig(
           name,
           optional(AgentOption.PROFILE, "1 to 16 of a-z, 0-9 and -", ClientTraits::isProfile),
           optional(AgentOption.ZONE, "1 to 64 of A-Z, a-z, 0-9 and . _ -", ClientTraits::isZone),
+          optional(AgentOption.MACHINE, "1 to 64 of A-Z, a-z, 0-9 and . _ -", ClientTraits::isZone),
           interval,
           isHttp ? number(AgentOption.HTTP, http.group(1), 1, 65535) : 0,
           isHttp && http.group(2) != null ? http.group(2) : "/",

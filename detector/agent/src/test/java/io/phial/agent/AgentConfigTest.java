@@ -29,6 +29,8 @@ class AgentConfigTest {
                 "orders-7",
                 "PHIAL_AGENT_GROUP",
                 "other",
+                "PHIAL_AGENT_MACHINE",
+                "host-12",
                 "PHIAL_AGENT_ZONE",
                 "",
                 "PHIAL_AGENT_INTERVAL",
@@ -44,6 +46,7 @@ class AgentConfigTest {
     assertThat(config.interval()).isEqualTo(Duration.ofMillis(500));
     assertThat(config.port()).isEqualTo(7171);
     assertThat(config.refusedIsGone()).isTrue();
+    assertThat(config.machine()).isEqualTo("host-12");
     assertThat(config.zone()).as("a pod without the label of one").isEmpty();
   }
 

@@ -60,18 +60,21 @@ final class ClientDeclaration {
     return ClientLines.of(line.encode());
   }
 
-  /** The only line of a connection that reports a failed check. */
+  /** The only line of a connection that reports a failed check. A long cause loses its end. */
   byte[] down(String check) {
     String client = new String(first("", 0), US_ASCII).strip().replaceFirst("HEARTBEAT", "DOWN");
     String interval = pace.isLeft() ? " interval=" + pace.intervalNanos() / MILLI + "ms " : " ";
-    return ClientLines.of(client + interval + check);
+    return ClientLines.of(fitting(client + interval + check));
   }
 
   /** The only line of a connection that reports a step of a run. A long reason loses its end. */
   byte[] run(String query) {
     String line = "RUN " + options.id() + " incarnation=" + options.incarnation() + "&" + query;
-    String fitting = line.substring(0, Math.min(line.length(), LineParser.LINE_BYTES_MAX));
-    return ClientLines.of(fitting.replaceFirst("%2?$", ""));
+    return ClientLines.of(fitting(line).replaceFirst("%2?$", ""));
+  }
+
+  private static String fitting(String line) {
+    return line.substring(0, Math.min(line.length(), LineParser.LINE_BYTES_MAX));
   }
 
   /** Builds a subsequent line, including any pending declaration. */

@@ -40,7 +40,7 @@ public final class DrivenClient {
      * client.
      *
      * @param node the zero-based index in the client's node list
-     * @param datagram up to 262 bytes; the network takes ownership of the array
+     * @param datagram up to 327 bytes; the network takes ownership of the array
      */
     void send(int node, byte[] datagram);
 

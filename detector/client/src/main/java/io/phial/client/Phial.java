@@ -356,6 +356,7 @@ public final class Phial implements AutoCloseable {
     private boolean manual;
     private String profile = "";
     private String zone = "";
+    private String machine = "";
     private @Nullable Duration backgroundInterval;
     private String payload = "";
     private @Nullable Callable<Boolean> healthCheck;
@@ -448,6 +449,18 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
+     * Names the host that this client runs on. Alerts carry it as a label, and a chat hears of the
+     * deaths on one machine together. It changes no verdict.
+     *
+     * @throws IllegalArgumentException when it is not 1 to 64 of A-Z, a-z, 0-9 and . _ -
+     */
+    public Builder machine(String value) {
+      check(ClientTraits.isZone(value), "machine", "1 to 64 of A-Z, a-z, 0-9 and . _ -", value);
+      machine = value;
+      return this;
+    }
+
+    /**
      * Makes the client a job: it is DEAD once it has been silent for its interval plus this time,
      * even if it disconnects earlier. Over TCP, its interval may be up to 31 days. End a run with
      * {@link Phial#confirmBeat} and {@link Phial#abandon}, because a goodbye ends the schedule.
@@ -510,7 +523,8 @@ public final class Phial implements AutoCloseable {
               + (graceMillis == 0 ? "" : "grace=" + graceMillis + "ms&")
               + (runMillisMax == 0 ? "" : "max-run=" + runMillisMax + "ms&")
               + (profile.isEmpty() ? "" : "profile=" + profile + "&")
-              + (zone.isEmpty() ? "" : "zone=" + zone + "&");
+              + (zone.isEmpty() ? "" : "zone=" + zone + "&")
+              + (machine.isEmpty() ? "" : "machine=" + machine + "&");
       Builder each = builder().id(id).credentials(credentials()).listener(listener).manual();
       each.nodes = nodes;
       each.incarnation = incarnation == null ? Incarnations.next(id) : incarnation;
@@ -664,7 +678,7 @@ public final class Phial implements AutoCloseable {
       Duration background = backgroundInterval == null ? Duration.ofMinutes(4) : backgroundInterval;
       ClientTraits usage =
           new ClientTraits(
-              profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, graceMillis);
+              profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, machine, graceMillis);
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
       boolean leavesInterval = interval == null && !profile.isEmpty() && graceMillis == 0;

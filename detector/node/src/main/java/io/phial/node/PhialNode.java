@@ -139,7 +139,7 @@ public final class PhialNode implements NodeHandle {
 
   @Override
   public Future<Void> stop() {
-    clients.alerts().stop();
+    Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
     events.drain();
     // A failed start must not replace snapshots that this node has not restored.
@@ -149,6 +149,7 @@ public final class PhialNode implements NodeHandle {
         .eventually(view::drain)
         // From here on, closing sockets must not look like dying clients.
         .andThen(drained -> clients.routing().releaseAll())
+        .eventually(() -> alertsSaved)
         .eventually(view::stop)
         .eventually(ingresses::stop)
         .eventually(clients.routing()::stop)
@@ -224,6 +225,10 @@ public final class PhialNode implements NodeHandle {
   /** Returns the client ports. Valid after the start. */
   ClientEndpoints ports() {
     return ingresses.ports();
+  }
+
+  Future<?> stopStore() {
+    return cluster.store().stop();
   }
 
   boolean isOwnerOf(int slot) {

@@ -101,7 +101,7 @@ class AlertsTest {
   }
 
   private void crash(PhialNode node, String id) throws Exception {
-    beat(node, id, "interval=59s&zone=z1", "last words");
+    beat(node, id, "interval=59s&zone=z1&machine=m1", "last words");
     report(node, id, "broken");
   }
 
@@ -150,7 +150,9 @@ class AlertsTest {
     }
     untilOpen(node, "client:a", "client:b", "client:c");
     until("the explanation", () -> alerts(node).toString().contains("last words"));
-    assertThat(alerts(node).get("client:a").toString()).contains("broken", "last words", "z1");
+    assertThat(alerts(node).get("client:a").toString())
+        .contains("broken", "last words", "z1", "m1");
+    assertThat(call(node, "GET", "/v1/clients/a", "").body()).contains("\"machine\":\"m1\"");
     assertThat(metric(node, "phial_alerts_open{kind=\"CLIENT\"}")).isEqualTo(3);
 
     beat(node, "a", "interval=59s", "");
@@ -172,7 +174,7 @@ class AlertsTest {
 
   @Test
   void shouldRaiseForAMemberOnlyIfItNeverCameUpOrKeepsRestarting() throws Exception {
-    settings.put("expect.ids", "web min=2");
+    settings.putAll(Map.of("expect.ids", "web min=2", "expect.within", "1s"));
     PhialNode node = start("n1");
     crash(node, "web/dead");
     for (int run = 1; run <= 4; run++) {
@@ -189,6 +191,21 @@ class AlertsTest {
   }
 
   @Test
+  void shouldGiveAGroupTimeUntilItHasReachedItsMinimum() throws Exception {
+    settings.putAll(Map.of("expect.ids", "slow min=1, web min=1", "expect.within", "1h"));
+    PhialNode node = start("n1");
+    beat(node, "web/0", "interval=59s", "");
+    until(
+        "the count",
+        () ->
+            call(node, "GET", "/v1/expectations", "")
+                .body()
+                .matches(".*\"partial\":false.*\"met\":true.*"));
+    report(node, "web/0", "broken");
+    untilOpen(node, "group:web");
+  }
+
+  @Test
   void shouldRaiseForAnExpectedClientThatStaysAwayAndForAProblem() throws Exception {
     settings.putAll(Map.of("expect.ids", "db", "expect.within", "1s"));
     Files.createDirectories(directory.resolve("n1"));
@@ -201,6 +218,16 @@ class AlertsTest {
       Thread.sleep(200);
     }
     assertThat(call(node, "GET", "/v1/alerts", "").body()).contains("alerts.snapshot is damaged");
+  }
+
+  @Test
+  void shouldTellTheReceiversThatTheStoreIsAway() throws Exception {
+    settings.put("alerts.receivers", receiver.url("/chat"));
+    PhialNode node = start("n1");
+    await(node.stopStore());
+    while (!receiver.requests.toString().contains("cannot reach the store")) {
+      Thread.sleep(200);
+    }
   }
 
   @Test
@@ -309,6 +336,22 @@ class AlertsTest {
   }
 
   @Test
+  void shouldRememberAMessageThatWasAcceptedJustBeforeAStop() throws Exception {
+    settings.put("alerts.receivers", receiver.url("/api/v2/alerts"));
+    crash(start("n1"), "told");
+    receiver.untilHeard("told", "open");
+    stop();
+
+    receiver.status = 503;
+    PhialNode node = start("n1");
+    untilOpen(node, "client:told");
+    beat(node, "told", "interval=1h", "");
+    untilOpen(node);
+    receiver.status = 200;
+    receiver.untilHeard("told", "closed");
+  }
+
+  @Test
   void shouldTestEachReceiverAndCallTheWatchdog() throws Exception {
     settings.put("alerts.watchdog-url", receiver.url("/watchdog"));
     settings.put(
@@ -357,7 +400,8 @@ class AlertsTest {
       crash(node, "shop/web/0");
       JsonNode alert = untilNotified("shop/web/0", "firing");
       assertThat(alert.at("/labels").toString())
-          .contains("PhialClientDead", "\"group\":\"shop/web\"", "\"zone\":\"z1\"");
+          .contains(
+              "PhialClientDead", "\"group\":\"shop/web\"", "\"zone\":\"z1\"", "\"machine\":\"m1\"");
       assertThat(alert.at("/annotations").toString())
           .contains("broken", "last words", "https://phial.example/#/clients/shop%2Fweb%2F0");
       beat(node, "shop/web/0", "interval=1h", "");

@@ -164,7 +164,8 @@ class ScheduledJobsTest {
   @Test
   void shouldKeepAFailingCommandDeadAndNoticeOneThatHangs() throws Exception {
     String run = "run --nodes " + node.info().tcp() + " --cron @weekly --tz Etc/GMT+5 ";
-    assertThat(phial(run + "bad -- false")).isOne();
+    assertThat(phial(run + "bad --machine m1 -- false")).isOne();
+    assertThat(json(node, "/v1/clients/bad").path("machine").asText()).isEqualTo("m1");
     assertThat(phial(run + "bad -- /no/such")).isEqualTo(127);
     assertThat(history("bad"))
         .extracting(past -> past.replace(" after T", ""))

@@ -12,6 +12,7 @@ import java.util.List;
  * @param count how many clients the alert stands for
  * @param examples a few of their ids, if the subject is a prefix
  * @param details the client's last payload, such as the end of a job's log
+ * @param machine the one that all of its clients run on
  * @param closedAtMillis 0 while the alert is open
  */
 public record Alert(

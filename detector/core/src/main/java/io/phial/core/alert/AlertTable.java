@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens and closes alerts from the present state of the cluster. Not thread-safe.
@@ -103,7 +104,11 @@ public final class AlertTable {
     final String subject;
     final Set<String> clients = new LinkedHashSet<>();
     List<String> examples = List.of();
-    Explanation why = new Explanation("", "", "");
+    Explanation why = new Explanation("");
+
+    /** Null until the first client has joined. */
+    @Nullable String machine;
+
     int count;
     long openedAtMillis;
     long dueAtMillis = Long.MAX_VALUE;
@@ -127,7 +132,8 @@ public final class AlertTable {
       this(row.alert.key(), row.alert.kind(), row.alert.subject());
       clients.addAll(row.clients);
       examples = row.alert.examples();
-      why = new Explanation(row.alert.reason(), row.alert.details(), row.alert.zone());
+      why = new Explanation(row.alert.reason(), row.alert.details(), row.alert.zone(), "");
+      machine = row.alert.machine();
       count = row.alert.count();
       openedAtMillis = row.alert.openedAtMillis();
       joinedAtMillis = openedAtMillis;
@@ -139,6 +145,16 @@ public final class AlertTable {
 
     boolean isHidden() {
       return openedAtMillis == 0;
+    }
+
+    /** A fold loses its machine for good, so that a silence for one machine hides no other. */
+    Entry joinedFrom(@Nullable String other) {
+      if (machine == null) {
+        machine = other;
+      } else if (kind == Kind.MANY && !machine.equals(other)) {
+        machine = "";
+      }
+      return this;
     }
 
     Row row(long closedAtMillis) {
@@ -155,7 +171,7 @@ public final class AlertTable {
               why.reason(),
               why.details(),
               why.zone(),
-              "",
+              machine == null ? "" : machine,
               openedAtMillis,
               closedAtMillis);
       List<String> own = closedAtMillis == 0 ? List.copyOf(clients) : List.of();
@@ -266,7 +282,7 @@ public final class AlertTable {
       Entry entry = entry(condition.key, condition.kind, condition.subject);
       entry.isFound = true;
       entry.count = condition.count;
-      entry.why = new Explanation(condition.reason, "", "");
+      entry.why = new Explanation(condition.reason);
       if (entry.isHidden()) {
         entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis + condition.patienceMillis);
       }
@@ -319,7 +335,7 @@ public final class AlertTable {
       String group = Tenants.groupOf(single.subject);
       if (together.getOrDefault(group, 0) >= FOLD_MIN) {
         remove(single);
-        watch(place(Kind.MANY, group), single.subject, nowMillis);
+        watch(place(Kind.MANY, group).joinedFrom(single.machine), single.subject, nowMillis);
       }
     }
     for (Tally.Count count : failing) {
@@ -335,12 +351,12 @@ public final class AlertTable {
           boolean isSingle = !folds || entries.containsKey(key(Kind.CLIENT, id));
           Entry entry = isSingle ? place(Kind.CLIENT, id) : place(Kind.MANY, group);
           entry.mayFold = entry.kind == Kind.CLIENT && count.isGroup();
-          watch(entry, id, nowMillis);
+          watch(entry.joinedFrom(count.machine()), id, nowMillis);
         }
       }
       // Without a fold, a later tally names them.
       if (folds && count.unnamed() > 0) {
-        place(Kind.MANY, group).unnamed += count.unnamed();
+        place(Kind.MANY, group).joinedFrom(count.machine()).unnamed += count.unnamed();
       }
     }
   }
@@ -381,14 +397,15 @@ public final class AlertTable {
     if (entry.kind == Kind.MANY) {
       entry.examples = entry.clients.stream().limit(EXAMPLES_MAX).toList();
       String example = why == null ? "" : "; " + first + ": " + why.reason();
-      entry.why = new Explanation(foldReason(entry.count) + example, "", "");
+      entry.why = new Explanation(foldReason(entry.count) + example);
     } else if (why != null) {
-      // Receivers know an alert by its labels, so its zone must not change.
+      // Receivers know an alert by its labels, so its zone and machine must not change.
+      entry.machine = entry.isHidden() ? why.machine() : entry.machine;
       String zone = entry.isHidden() ? why.zone() : entry.why.zone();
       String details = why.details().isEmpty() ? entry.why.details() : why.details();
-      entry.why = new Explanation(why.reason(), details, zone);
+      entry.why = new Explanation(why.reason(), details, zone, "");
     } else if (entry.why.reason().isEmpty()) {
-      entry.why = new Explanation("was DEAD for a moment", "", "");
+      entry.why = new Explanation("was DEAD for a moment");
     }
   }
 
@@ -411,7 +428,7 @@ public final class AlertTable {
         entry.unlistedAtMillis != 0 && nowMillis - entry.unlistedAtMillis >= UNLISTED_MILLIS_MAX;
     if (!present.isPartial && (isSteady || isGivenUp)) {
       if (isGivenUp) {
-        entry.why = new Explanation(Alert.GIVEN_UP, "", entry.why.zone());
+        entry.why = new Explanation(Alert.GIVEN_UP, "", entry.why.zone(), "");
       }
       remove(entry);
       closed.add(entry.row(nowMillis));

@@ -27,7 +27,11 @@ public record Findings(
   }
 
   /** Why a client is failing. The details are its last payload. */
-  public record Explanation(String reason, String details, String zone) {}
+  public record Explanation(String reason, String details, String zone, String machine) {
+    Explanation(String reason) {
+      this(reason, "", "", "");
+    }
+  }
 
   /** Rejects missing values, since findings may come from another node. */
   public Findings {

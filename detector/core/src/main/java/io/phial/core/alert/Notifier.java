@@ -1,6 +1,5 @@
 package io.phial.core.alert;
 
-import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Xxh64;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -71,11 +70,28 @@ public final class Notifier {
       return before != null && before.news() != News.MISSED;
     }
 
-    /** Adds what another node told the receiver about other alerts. */
+    /** Returns whether another node has told the receiver later news of an alert known here. */
+    public boolean isBehind(State other) {
+      return told.entrySet().stream()
+          .anyMatch(
+              own ->
+                  other.told.getOrDefault(own.getKey(), own.getValue()).atMillis
+                      > own.getValue().atMillis);
+    }
+
+    /** Adds what another node told the receiver. Of one alert, the later news counts. */
     public State with(State other) {
       Map<Long, Told> both = new HashMap<>(other.told);
-      both.putAll(told);
-      return new State(both, notBeforeMillis);
+      told.forEach(
+          (key, own) ->
+              both.merge(key, own, (its, same) -> its.atMillis > own.atMillis ? its : own));
+      return new State(both, Math.max(notBeforeMillis, other.notBeforeMillis));
+    }
+  }
+
+  private record Wave(int size, long grewMillis) {
+    Wave then(Wave next) {
+      return next.size > size ? next : new Wave(next.size, grewMillis);
     }
   }
 
@@ -89,12 +105,13 @@ public final class Notifier {
   /** Since when an alert has stood for fewer clients than the receiver knows of. */
   private final Map<Long, Long> shrunkAtMillis = new HashMap<>();
 
+  /** By cause, the mass failures with deaths that the chat has not heard of. */
+  private final Map<String, Wave> waves = new HashMap<>();
+
   private long roundMillis;
   private long notBeforeMillis;
   private long pendingSinceMillis = -1;
   private int failures;
-  private int waveSize;
-  private long waveGrewMillis;
   private @Nullable List<Notice> sending;
 
   /**
@@ -158,34 +175,49 @@ public final class Notifier {
   }
 
   /**
-   * Returns which deaths wait because the chat has just heard of many. The verdicts of a mass
-   * failure are spread over minutes. A single tenant's deaths make only its own wait.
+   * Returns which deaths wait because a recent message told of many in their group or on their
+   * machine. The verdicts of a mass failure are spread over minutes.
    */
   private Predicate<Notice> restOfWave(List<Notice> pending, long nowMillis) {
-    Map<String, Integer> heard = new HashMap<>();
+    record Heard(String cause, long atMillis) {}
+    Map<Heard, Integer> heard = new HashMap<>();
+    Map<String, Integer> unheard = new HashMap<>();
     for (Notice notice : pending) {
-      Alert alert = notice.alert();
-      Told before = told.get(episode(alert));
-      if (before != null
-          && before.news() == News.OPENED
-          && alert.kind().isAboutClients()
-          && Math.abs(nowMillis - before.atMillis()) < WAVE_MILLIS_MAX) {
-        heard.merge(ClientIds.tenant(alert.subject()), before.count(), Integer::sum);
+      Told before = told.get(episode(notice.alert()));
+      for (String cause : causes(notice.alert())) {
+        if (before.news() == News.OPENED
+            && Math.abs(nowMillis - before.atMillis()) < WAVE_MILLIS_MAX) {
+          heard.merge(new Heard(cause, before.atMillis()), before.count(), Integer::sum);
+        }
+        if (notice.news() == News.OPENED) {
+          unheard.merge(cause, notice.alert().count(), Integer::sum);
+        }
       }
     }
-    int others =
-        heard.values().stream().sorted(Comparator.reverseOrder()).skip(1).reduce(0, Integer::sum);
-    Predicate<Notice> isRest =
-        notice ->
-            notice.news() == News.OPENED
-                && notice.alert().kind().isAboutClients()
-                && Math.max(
-                        others, heard.getOrDefault(ClientIds.tenant(notice.alert().subject()), 0))
-                    >= AlertTable.FOLD_MIN;
-    int size = pending.stream().filter(isRest).mapToInt(notice -> notice.alert().count()).sum();
-    waveGrewMillis = size > waveSize ? nowMillis : waveGrewMillis;
-    waveSize = size;
-    return isRest.and(notice -> Math.abs(nowMillis - waveGrewMillis) < WAVE_QUIET_MILLIS);
+    heard.values().removeIf(count -> count < AlertTable.FOLD_MIN);
+    unheard
+        .keySet()
+        .retainAll(heard.keySet().stream().map(Heard::cause).collect(Collectors.toSet()));
+    waves.keySet().retainAll(unheard.keySet());
+    unheard.forEach((cause, size) -> waves.merge(cause, new Wave(size, nowMillis), Wave::then));
+    return notice ->
+        notice.news() == News.OPENED
+            && causes(notice.alert()).stream()
+                .map(waves::get)
+                .anyMatch(
+                    wave ->
+                        wave != null && Math.abs(nowMillis - wave.grewMillis) < WAVE_QUIET_MILLIS);
+  }
+
+  /** Returns what the clients of an alert may have failed together with. */
+  private static List<String> causes(Alert alert) {
+    if (!alert.kind().isAboutClients()) {
+      return List.of();
+    }
+    String group = "group:" + alert.group();
+    return alert.machine().isEmpty()
+        ? List.of(group)
+        : List.of(group, "machine:" + alert.machine());
   }
 
   private List<Notice> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {

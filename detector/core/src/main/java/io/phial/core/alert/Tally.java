@@ -19,13 +19,16 @@ public final class Tally {
    *
    * @param subject the group's prefix or the client's id
    * @param unnamed how many are not among the ids
+   * @param machine the one that all of them run on, or empty
    */
-  public record Count(String subject, boolean isGroup, List<String> ids, int unnamed) {}
+  public record Count(
+      String subject, boolean isGroup, List<String> ids, int unnamed, String machine) {}
 
   private record Key(String subject, boolean isGroup) {}
 
   private final Map<Key, List<String>> ids = new LinkedHashMap<>();
   private final Map<Key, Integer> unnamed = new HashMap<>();
+  private final Map<Key, String> machines = new HashMap<>();
   private final Map<String, Integer> groupsOfTenant = new HashMap<>();
   private final int sizeMax;
   private int named;
@@ -40,7 +43,7 @@ public final class Tally {
    *
    * @param isApart true if it needs an alert of its own even when its whole group fails
    */
-  public void add(String id, boolean isApart) {
+  public void add(String id, String machine, boolean isApart) {
     String tenant = Tenants.tenantOf(id);
     Key key = new Key(isApart ? id : Tenants.groupOf(id), !isApart);
     if (!ids.containsKey(key)) {
@@ -52,6 +55,7 @@ public final class Tally {
         groupsOfTenant.put(tenant, own + 1);
       }
     }
+    machines.merge(key, machine, (one, other) -> one.equals(other) ? one : "");
     List<String> names = ids.get(key);
     if (names.isEmpty() || (names.size() < IDS_PER_GROUP_MAX && named < sizeMax)) {
       names.add(id);
@@ -66,7 +70,13 @@ public final class Tally {
     List<Count> counts = new ArrayList<>();
     ids.forEach(
         (key, names) ->
-            counts.add(new Count(key.subject, key.isGroup, names, unnamed.getOrDefault(key, 0))));
+            counts.add(
+                new Count(
+                    key.subject,
+                    key.isGroup,
+                    names,
+                    unnamed.getOrDefault(key, 0),
+                    machines.get(key))));
     return counts;
   }
 }

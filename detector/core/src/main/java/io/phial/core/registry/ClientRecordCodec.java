@@ -19,11 +19,7 @@ public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
   private static final int LOG_BYTES_MAX = 4096;
   private static final int FIXED_BYTES_MAX =
-      84
-          + ClientSpecCodec.BYTES_MAX
-          + ClientSpecCodec.OPTIONAL_BYTES_MAX
-          + HOME_CHARS_MAX
-          + ArrivalModel.EXPORT_BYTES_MAX;
+      84 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + ArrivalModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
   public static final int BYTES_MAX = FIXED_BYTES_MAX + HistoryCodec.BYTES_MAX + LOG_BYTES_MAX;
@@ -64,7 +60,6 @@ public final class ClientRecordCodec {
     OptionalFields.write(NEVER_ANSWERED, record.neverAnswered() ? 1 : 0, out);
     OptionalFields.write(STARTED, record.startedEpochMillis(), out);
     OptionalFields.write(LOG, record.log(), out);
-    ClientSpecCodec.writeOptional(record.spec(), out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -96,7 +91,7 @@ public final class ClientRecordCodec {
     long lastSeenEpochMillis = in.getLong();
     OptionalFields fields = OptionalFields.read(in);
     return new ClientRecord(
-        ClientSpecCodec.readOptional(spec, fields),
+        spec,
         home,
         EnumCodes.verdict(verdict),
         lastSeenEpochMillis,

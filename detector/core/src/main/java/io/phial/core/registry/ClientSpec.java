@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     transport share arrival statistics
  * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without
  *     spaces; empty for none
+ * @param machine the host that it runs on, a name that {@code ClientTraits} allows; empty for none
  * @param terms the preferences used to choose its interval
  * @param graceNanos above 0 for a job, which is DEAD once it has been silent for its interval plus
  *     this time; 0 for a client that phi judges
@@ -31,6 +32,7 @@ public record ClientSpec(
     boolean anonymous,
     String profile,
     String zone,
+    String machine,
     IntervalPreferences terms,
     long graceNanos,
     @Nullable Cron cron,
@@ -84,6 +86,7 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
+        "",
         IntervalPreferences.NONE,
         0,
         null,
@@ -132,7 +135,16 @@ public record ClientSpec(
     return isJob() ? this : withGrace(UNSCHEDULED_GRACE_NANOS);
   }
 
+  /** Returns a copy with the given machine. */
+  public ClientSpec withMachine(String value) {
+    return withOptional(value, cron, runNanosMax);
+  }
+
   ClientSpec withRuns(@Nullable Cron times, long nanosMax) {
+    return withOptional(machine, times, nanosMax);
+  }
+
+  private ClientSpec withOptional(String machine, @Nullable Cron times, long nanosMax) {
     return new ClientSpec(
         id,
         session,
@@ -142,6 +154,7 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
+        machine,
         terms,
         graceNanos,
         times,
@@ -165,6 +178,7 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
+        machine,
         terms,
         grace,
         cron,

@@ -10,32 +10,39 @@ import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.OptionalFields;
+import io.phial.core.wire.WirePrimitives;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Encodes a {@link ClientSpec} inside records and reports. Stateless and thread-safe.
  *
- * <p>Layout: id, zone, flags (1 = anonymous, 2 = has a connection), profile name, session,
- * incarnation, interval, grace, and the three numbers of the interval preferences. Numbers are
- * varints. A cron expression and a longest run time are {@link OptionalFields} of the enclosing
- * format.
+ * <p>Layout: id, zone, flags (1 = anonymous, 2 = has a connection, 4 = has optional fields),
+ * profile name, session, incarnation, interval, grace, and the three numbers of the interval
+ * preferences. Numbers are varints. If flagged, a length and {@link OptionalFields} with the tags
+ * below follow.
  */
 public final class ClientSpecCodec {
+  private static final int OPTIONAL_BYTES_MAX =
+      20 + 2 * Cron.CHARS_MAX + ClientTraits.ZONE_CHARS_MAX;
+
   /** Maximum size of an encoded spec. */
   public static final int BYTES_MAX =
-      64 + ClientTraits.PROFILE_CHARS_MAX + ClientIds.LENGTH_MAX + ClientSpec.ZONE_CHARS_MAX;
+      66
+          + ClientTraits.PROFILE_CHARS_MAX
+          + ClientIds.LENGTH_MAX
+          + ClientSpec.ZONE_CHARS_MAX
+          + OPTIONAL_BYTES_MAX;
 
-  /** Maximum size of a spec's optional fields. */
-  public static final int OPTIONAL_BYTES_MAX = 16 + 2 * Cron.CHARS_MAX;
-
-  // These tags are reserved in records.
-  private static final int CRON = 64;
-  private static final int TIME_ZONE = 65;
-  private static final int RUN_MAX = 66;
+  private static final int CRON = 1;
+  private static final int TIME_ZONE = 2;
+  private static final int RUN_MAX = 3;
+  private static final int MACHINE = 4;
 
   private static final int ANONYMOUS = 1;
   private static final int CONNECTED = 2;
+  private static final int OPTIONAL = 4;
 
   private ClientSpecCodec() {}
 
@@ -48,7 +55,9 @@ public final class ClientSpecCodec {
     ClientTable.check(spec);
     writeString(spec.id(), out);
     writeString(spec.zone(), out);
-    int flags = spec.transport() == Transport.TCP ? CONNECTED : 0;
+    boolean hasOptional =
+        spec.cron() != null || spec.runNanosMax() > 0 || !spec.machine().isEmpty();
+    int flags = (spec.transport() == Transport.TCP ? CONNECTED : 0) | (hasOptional ? OPTIONAL : 0);
     out.put((byte) (flags | (spec.anonymous() ? ANONYMOUS : 0)));
     writeString(spec.profile(), out);
     writeNumber(Integer.toUnsignedLong(spec.session()), out);
@@ -58,6 +67,9 @@ public final class ClientSpecCodec {
     writeNumber(spec.terms().marks(), out);
     writeNumber(spec.terms().declaredMillis(), out);
     writeNumber(spec.terms().natLimitSeconds(), out);
+    if (hasOptional) {
+      WirePrimitives.writeBytes(optional(spec), out);
+    }
   }
 
   /**
@@ -88,6 +100,10 @@ public final class ClientSpecCodec {
                     (int) readNumber(in, Integer.MAX_VALUE),
                     (int) readNumber(in, IntervalPreferences.NAT_SECONDS_MAX)));
     try {
+      if ((flags & OPTIONAL) != 0) {
+        spec =
+            withOptional(spec, OptionalFields.read(ByteBuffer.wrap(WirePrimitives.readBytes(in))));
+      }
       ClientTable.check(spec);
     } catch (IllegalArgumentException e) {
       throw new MalformedFrameException(String.valueOf(e.getMessage()));
@@ -95,31 +111,28 @@ public final class ClientSpecCodec {
     return spec;
   }
 
-  /** Writes the optional fields of a spec. */
-  public static void writeOptional(ClientSpec spec, ByteBuffer out) {
+  private static byte[] optional(ClientSpec spec) {
+    ByteBuffer out = ByteBuffer.allocate(OPTIONAL_BYTES_MAX);
     Cron cron = spec.cron();
     if (cron != null) {
       OptionalFields.write(CRON, cron.expression().getBytes(StandardCharsets.UTF_8), out);
       OptionalFields.write(TIME_ZONE, cron.zone().getBytes(StandardCharsets.UTF_8), out);
     }
     OptionalFields.write(RUN_MAX, spec.runNanosMax(), out);
+    OptionalFields.write(MACHINE, spec.machine().getBytes(StandardCharsets.UTF_8), out);
+    return Arrays.copyOf(out.array(), out.position());
   }
 
-  /**
-   * Adds the optional fields to a spec.
-   *
-   * @throws MalformedFrameException when one is invalid
-   */
-  public static ClientSpec readOptional(ClientSpec spec, OptionalFields fields)
+  private static ClientSpec withOptional(ClientSpec spec, OptionalFields fields)
       throws MalformedFrameException {
-    String cron = StandardCharsets.UTF_8.decode(fields.bytes(CRON)).toString();
-    String zone = StandardCharsets.UTF_8.decode(fields.bytes(TIME_ZONE)).toString();
-    try {
-      return spec.withRuns(
-          cron.isEmpty() ? null : new Cron(cron, zone),
-          fields.number(RUN_MAX, ClientSpec.JOB_NANOS_MAX));
-    } catch (IllegalArgumentException e) {
-      throw new MalformedFrameException(String.valueOf(e.getMessage()));
-    }
+    String cron = text(fields, CRON);
+    return spec.withMachine(text(fields, MACHINE))
+        .withRuns(
+            cron.isEmpty() ? null : new Cron(cron, text(fields, TIME_ZONE)),
+            fields.number(RUN_MAX, ClientSpec.JOB_NANOS_MAX));
+  }
+
+  private static String text(OptionalFields fields, int tag) {
+    return StandardCharsets.UTF_8.decode(fields.bytes(tag)).toString();
   }
 }

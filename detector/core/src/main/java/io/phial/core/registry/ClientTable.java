@@ -2,6 +2,8 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.ClientTraitsText;
 import io.phial.core.wire.SessionMasterSecret;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,9 @@ final class ClientTable {
 
   /** Grows only when a row gets an attachment. */
   private @Nullable Object[] attachments = new Object[0];
+
+  /** Grows only when a client names its machine. The clients of a machine share one string. */
+  private @Nullable String[] machines = new String[0];
 
   // Never read. Stops the JIT from eliminating the prefetching reads.
   @SuppressWarnings("UnusedVariable")
@@ -97,6 +102,19 @@ final class ClientTable {
     }
   }
 
+  /** Returns a client's machine; empty if it has named none. */
+  String machine(int row) {
+    String name = row < machines.length ? machines[row] : null;
+    return name == null ? "" : name;
+  }
+
+  private void machine(int row, String name) {
+    if (!name.equals(machine(row))) {
+      machines = row < machines.length ? machines : Arrays.copyOf(machines, row + row / 8 + 64);
+      machines[row] = name.intern();
+    }
+  }
+
   RowStorage records() {
     return records;
   }
@@ -154,6 +172,7 @@ final class ClientTable {
     flags = RowFlags.set(flags, RowFlags.ANONYMOUS, spec.anonymous());
     flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0 && !spec.isJob());
     jobs.declare(row, spec);
+    machine(row, spec.machine());
     records.flags(row, flags);
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
@@ -201,6 +220,7 @@ final class ClientTable {
     capacity.onRemoved(row, id(row));
     changeSession(row, 0);
     attach(row, null);
+    machine(row, "");
     jobs.remove(row);
     traces.remove(row);
     int reference = records.idReference(row);
@@ -217,6 +237,8 @@ final class ClientTable {
     records.copy(from, to);
     attach(to, attachment(from));
     attach(from, null);
+    machine(to, machine(from));
+    machine(from, "");
     jobs.moved(from, to);
     traces.moved(from, to);
     capacity.onMoved(from, to);
@@ -329,6 +351,7 @@ final class ClientTable {
         is(row, RowFlags.ANONYMOUS),
         profiles.name(RowFlags.profile(records.flags(row))),
         zones.name(zone(row)),
+        machine(row),
         terms(row),
         jobs.graceNanos(row),
         job == null ? null : job.cron,
@@ -341,6 +364,9 @@ final class ClientTable {
       throw new IllegalArgumentException("id " + problem);
     }
     checkZone(spec.zone());
+    if (!spec.machine().isEmpty() && !ClientTraits.isZone(spec.machine())) {
+      throw new IllegalArgumentException(ClientTraitsText.bound("machine"));
+    }
     if (!spec.profile().isEmpty() && !Profile.isName(spec.profile())) {
       throw new IllegalArgumentException(
           "profile must be at most 16 characters from a-z, 0-9 and -");

@@ -583,6 +583,11 @@ public final class Shard {
     return clients.id(row);
   }
 
+  /** Returns the machine that a client has named, or the empty string. */
+  public String machine(int row) {
+    return clients.machine(row);
+  }
+
   /** Returns whether a client's id starts with these UTF-8 bytes. Does not allocate. */
   public boolean idStartsWith(int row, byte[] start) {
     records.check(row);

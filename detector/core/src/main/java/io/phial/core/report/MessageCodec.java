@@ -21,7 +21,6 @@ import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.OptionalFields;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -132,9 +131,6 @@ public final class MessageCodec {
       writeNumber(run.exitCode(), out);
       writeBytes(run.payload(), out);
       writeString(run.reason(), out);
-      ByteBuffer fields = ByteBuffer.allocate(ClientSpecCodec.OPTIONAL_BYTES_MAX);
-      ClientSpecCodec.writeOptional(run.spec(), fields);
-      writeBytes(Arrays.copyOf(fields.array(), fields.position()), out);
     } else if (report instanceof Report.Open open) {
       ClientSpecCodec.write(open.spec(), head(OPEN, open, out));
       write(open.details().caller(), out);
@@ -223,10 +219,7 @@ public final class MessageCodec {
     Caller caller = caller(in);
     Report.Run.Step step = STEPS.get((int) readNumber(in, STEPS.size() - 1));
     int exitCode = (int) readNumber(in, 255);
-    byte[] payload = readBytes(in);
-    String reason = readString(in);
-    spec = ClientSpecCodec.readOptional(spec, OptionalFields.read(ByteBuffer.wrap(readBytes(in))));
-    return new Report.Run(spec, caller, step, exitCode, payload, reason);
+    return new Report.Run(spec, caller, step, exitCode, readBytes(in), readString(in));
   }
 
   private static FailedCheck check(ByteBuffer in) throws MalformedFrameException {

@@ -94,6 +94,9 @@ public record BeatLine(
     if (!usage.zone().isEmpty()) {
       line.append(" zone=").append(usage.zone());
     }
+    if (!usage.machine().isEmpty()) {
+      line.append(" machine=").append(usage.machine());
+    }
     if (usage.graceMillis() > 0) {
       line.append(" grace=").append(usage.graceMillis()).append("ms");
     }

@@ -16,14 +16,15 @@ import java.time.Duration;
  *     for no known limit, {@value #UNSAID} if unspecified
  * @param zone failure domain, up to {@value #ZONE_CHARS_MAX} characters from A-Z, a-z, 0-9 and . _
  *     -; empty if unspecified
+ * @param machine the host that it runs on, with the bounds of a zone; empty if unspecified
  * @param graceMillis how late a job may be, 10 ms to 31 days; 0 if unspecified
  */
 public record ClientTraits(
-    String profile, Mode mode, int natLimitSeconds, String zone, long graceMillis) {
+    String profile, Mode mode, int natLimitSeconds, String zone, String machine, long graceMillis) {
   /** Maximum length of a profile name. */
   public static final int PROFILE_CHARS_MAX = 16;
 
-  /** Maximum length of a zone name. */
+  /** Maximum length of the name of a zone or a machine. */
   public static final int ZONE_CHARS_MAX = 64;
 
   /** Maximum NAT timeout. */
@@ -56,11 +57,16 @@ public record ClientTraits(
     boolean isNat = natLimitSeconds >= UNSAID && natLimitSeconds <= NAT_SECONDS_MAX;
     check(isNat, "natLimitSeconds", "0 to " + NAT_SECONDS_MAX, natLimitSeconds);
     check(zone.isEmpty() || isZone(zone), "zone", "up to 64 of A-Z, a-z, 0-9 and . _ -", zone);
+    check(
+        machine.isEmpty() || isZone(machine),
+        "machine",
+        "up to 64 of A-Z, a-z, 0-9 and . _ -",
+        machine);
   }
 
-  /** Creates traits without a grace. */
+  /** Creates traits without a machine and a grace. */
   public ClientTraits(String profile, Mode mode, int natLimitSeconds, String zone) {
-    this(profile, mode, natLimitSeconds, zone, 0);
+    this(profile, mode, natLimitSeconds, zone, "", 0);
   }
 
   /** Creates traits without a zone. */
@@ -70,12 +76,17 @@ public record ClientTraits(
 
   /** Returns a copy with the given zone. */
   public ClientTraits withZone(String value) {
-    return new ClientTraits(profile, mode, natLimitSeconds, value, graceMillis);
+    return new ClientTraits(profile, mode, natLimitSeconds, value, machine, graceMillis);
+  }
+
+  /** Returns a copy with the given machine. */
+  public ClientTraits withMachine(String value) {
+    return new ClientTraits(profile, mode, natLimitSeconds, zone, value, graceMillis);
   }
 
   /** Returns a copy with the given grace. */
   public ClientTraits withGrace(long millis) {
-    return new ClientTraits(profile, mode, natLimitSeconds, zone, millis);
+    return new ClientTraits(profile, mode, natLimitSeconds, zone, machine, millis);
   }
 
   /** True if any field is specified. */
@@ -93,10 +104,11 @@ public record ClientTraits(
         mode == Mode.UNSAID ? before.mode : mode,
         natLimitSeconds == UNSAID ? before.natLimitSeconds : natLimitSeconds,
         zone.isEmpty() ? before.zone : zone,
+        machine.isEmpty() ? before.machine : machine,
         graceMillis == 0 ? before.graceMillis : graceMillis);
   }
 
-  /** True if the text is a valid zone name. */
+  /** True if the text is a valid name for a zone or a machine. */
   public static boolean isZone(String text) {
     return !text.isEmpty()
         && text.length() <= ZONE_CHARS_MAX

@@ -4,13 +4,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat}, {@code
- * grace} and {@code zone}.
+ * grace}, {@code zone} and {@code machine}.
  */
 public final class ClientTraitsText {
   private static final String PROFILE = "profile";
   private static final String MODE = "mode";
   private static final String NAT = "nat";
   private static final String ZONE = "zone";
+  private static final String MACHINE = "machine";
   private static final String GRACE = "grace";
 
   private ClientTraitsText() {}
@@ -21,6 +22,7 @@ public final class ClientTraitsText {
         || key.equals(MODE)
         || key.equals(NAT)
         || key.equals(ZONE)
+        || key.equals(MACHINE)
         || key.equals(GRACE);
   }
 
@@ -28,7 +30,7 @@ public final class ClientTraitsText {
   public static String bound(String key) {
     return switch (key) {
       case PROFILE -> "profile must be 1 to 16 of a-z 0-9 -";
-      case ZONE -> "zone must be 1 to 64 of A-Z a-z 0-9 . _ -";
+      case ZONE, MACHINE -> key + " must be 1 to 64 of A-Z a-z 0-9 . _ -";
       case MODE -> "mode must be foreground or background";
       case GRACE -> "grace must be 10ms to 31d (such as 500ms or 2h30m)";
       default -> "nat must be 0s to 18h in whole seconds (such as 90s)";
@@ -46,6 +48,7 @@ public final class ClientTraitsText {
       case NAT -> nat(value);
       case GRACE -> grace(BeatLine.millis(value));
       case ZONE -> ClientTraits.isZone(value) ? ClientTraits.NONE.withZone(value) : null;
+      case MACHINE -> ClientTraits.isZone(value) ? ClientTraits.NONE.withMachine(value) : null;
       default -> null;
     };
   }

@@ -18,6 +18,7 @@ final class RegistrationCodec {
   private static final int LIMIT = 0x40;
   private static final int ZONE = 0x20;
   private static final int GRACE = 0x10;
+  private static final int MACHINE = 0x08;
   private static final int GRACE_BYTES = 4;
   private static final int WELCOME_BYTES_MIN = 40;
   private static final int FIRST_BEAT = 1;
@@ -101,36 +102,43 @@ final class RegistrationCodec {
 
   /** Encoded size of the traits at the end of a hello. */
   static int usageBytes(ClientTraits usage) {
-    int zone = usage.zone().isEmpty() ? 0 : 1 + usage.zone().length();
+    int names = nameBytes(usage.zone()) + nameBytes(usage.machine());
     int grace = usage.graceMillis() == 0 ? 0 : GRACE_BYTES;
-    return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + zone + grace : 0;
+    return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + names + grace : 0;
+  }
+
+  private static int nameBytes(String name) {
+    return name.isEmpty() ? 0 : 1 + name.length();
   }
 
   /**
-   * Writes flags and mode (1 byte), NAT timeout (2), profile length (1), profile, zone length (1),
-   * zone and grace in ms (4).
+   * Writes flags and mode (1 byte), NAT timeout (2), profile, zone, grace in ms (4) and machine.
+   * Each name follows its length (1).
    */
   static void writeUsage(ClientTraits usage, byte[] data, int at) {
     if (usage.isSaid()) {
-      byte[] profile = usage.profile().getBytes(StandardCharsets.US_ASCII);
       int limit = usage.natLimitSeconds();
-      byte[] zone = usage.zone().getBytes(StandardCharsets.US_ASCII);
-      int marks = SAID | (limit == ClientTraits.UNSAID ? 0 : LIMIT) | (zone.length == 0 ? 0 : ZONE);
+      int marks = SAID | (limit == ClientTraits.UNSAID ? 0 : LIMIT);
+      ByteBuffer out = ByteBuffer.wrap(data).position(at + 1).putChar((char) Math.max(0, limit));
+      writeName(usage.profile(), out);
+      if (!usage.zone().isEmpty()) {
+        marks |= ZONE;
+        writeName(usage.zone(), out);
+      }
       if (usage.graceMillis() > 0) {
         marks |= GRACE;
-        ByteArrayNumbers.put(
-            data, at + usageBytes(usage) - GRACE_BYTES, usage.graceMillis(), GRACE_BYTES);
+        out.putInt((int) usage.graceMillis());
+      }
+      if (!usage.machine().isEmpty()) {
+        marks |= MACHINE;
+        writeName(usage.machine(), out);
       }
       data[at] = (byte) (marks | MODES.indexOf(usage.mode()));
-      ByteArrayNumbers.put(data, at + 1, Math.max(0, limit), 2);
-      data[at + 3] = (byte) profile.length;
-      System.arraycopy(profile, 0, data, at + USAGE_BYTES, profile.length);
-      if (zone.length > 0) {
-        int zoneAt = at + USAGE_BYTES + profile.length;
-        data[zoneAt] = (byte) zone.length;
-        System.arraycopy(zone, 0, data, zoneAt + 1, zone.length);
-      }
     }
+  }
+
+  private static void writeName(String name, ByteBuffer out) {
+    out.put((byte) name.length()).put(name.getBytes(StandardCharsets.US_ASCII));
   }
 
   /** Reads the traits at the end of a hello; null if malformed. */
@@ -138,7 +146,7 @@ final class RegistrationCodec {
     if (at >= length || data[at] == 0) {
       return ClientTraits.NONE;
     }
-    int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE | GRACE);
+    int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE | GRACE | MACHINE);
     if (at + USAGE_BYTES > length || data[at] > 0 || mode >= MODES.size()) {
       return null;
     }
@@ -157,7 +165,7 @@ final class RegistrationCodec {
       return null;
     }
     String zone =
-        (data[at] & ZONE) == 0 ? "" : zone(data, at + USAGE_BYTES + profileLength, length);
+        (data[at] & ZONE) == 0 ? "" : name(data, at + USAGE_BYTES + profileLength, length);
     if (zone == null) {
       return null;
     }
@@ -167,19 +175,26 @@ final class RegistrationCodec {
       int graceAt = at + Math.max(USAGE_BYTES, usageBytes(usage));
       long millis =
           graceAt + GRACE_BYTES > length ? 0 : ByteArrayNumbers.get(data, graceAt, GRACE_BYTES);
-      return ClientIds.isJobTime(millis) ? usage.withGrace(millis) : null;
+      if (!ClientIds.isJobTime(millis)) {
+        return null;
+      }
+      usage = usage.withGrace(millis);
+    }
+    if ((data[at] & MACHINE) != 0) {
+      String machine = name(data, at + Math.max(USAGE_BYTES, usageBytes(usage)), length);
+      return machine == null ? null : usage.withMachine(machine);
     }
     return usage.isSaid() ? usage : null;
   }
 
-  /** Reads the zone after the profile; null if malformed. */
-  private static @Nullable String zone(byte[] data, int at, int length) {
-    int zoneLength = at < length ? data[at] : 0;
-    if (zoneLength <= 0 || at + 1 + zoneLength > length) {
+  /** Reads the name of a zone or a machine; null if malformed. */
+  private static @Nullable String name(byte[] data, int at, int length) {
+    int nameLength = at < length ? data[at] : 0;
+    if (nameLength <= 0 || at + 1 + nameLength > length) {
       return null;
     }
-    String zone = new String(data, at + 1, zoneLength, StandardCharsets.ISO_8859_1);
-    return ClientTraits.isZone(zone) ? zone : null;
+    String name = new String(data, at + 1, nameLength, StandardCharsets.ISO_8859_1);
+    return ClientTraits.isZone(name) ? name : null;
   }
 
   private static @Nullable Challenge challenge(long nonce, byte[] data, int length) {

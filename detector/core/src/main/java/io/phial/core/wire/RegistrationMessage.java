@@ -16,7 +16,7 @@ public sealed interface RegistrationMessage {
 
   /** Longest hello: {@value}. */
   int HELLO_BYTES_MAX =
-      46 + ClientIds.LENGTH_MAX + ClientTraits.PROFILE_CHARS_MAX + ClientTraits.ZONE_CHARS_MAX;
+      47 + ClientIds.LENGTH_MAX + ClientTraits.PROFILE_CHARS_MAX + 2 * ClientTraits.ZONE_CHARS_MAX;
 
   /** A random value that the client chooses for each registration. */
   long nonce();

@@ -33,6 +33,7 @@ public final class SessionRequest {
         + (traits.profile().isEmpty() ? "" : "&profile=" + traits.profile())
         + (traits.mode() == ClientTraits.Mode.UNSAID ? "" : "&mode=" + mode)
         + (traits.zone().isEmpty() ? "" : "&zone=" + traits.zone())
+        + (traits.machine().isEmpty() ? "" : "&machine=" + traits.machine())
         + (nat == ClientTraits.UNSAID ? "" : "&nat=" + nat + "s")
         + (traits.graceMillis() == 0 ? "" : "&grace=" + traits.graceMillis() + "ms");
   }

@@ -21,6 +21,7 @@ class AlertTableTest {
   private static final long DAY_MILLIS = 86_400_000;
 
   private final Map<String, State> listed = new LinkedHashMap<>();
+  private final Map<String, String> machines = new HashMap<>();
   private final List<Condition> conditions = new ArrayList<>();
   private final Set<String> wellNodes = new HashSet<>();
   private AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, List.of());
@@ -41,10 +42,12 @@ class AlertTableTest {
             if (watched.contains(id)) {
               states.put(id, state);
             } else if (state == State.FAILING) {
-              tally.add(id, id.contains("job"));
+              tally.add(id, machines.getOrDefault(id, ""), id.contains("job"));
             }
             if (state == State.FAILING && toExplain.contains(id)) {
-              explanations.put(id, new Explanation("silent", "log of " + id, "z1"));
+              explanations.put(
+                  id,
+                  new Explanation("silent", "log of " + id, "z1", machines.getOrDefault(id, "")));
             }
           });
       var found = new Findings(tally.counts(), states, explanations);
@@ -87,6 +90,22 @@ class AlertTableTest {
     assertThat(open()).containsExactly(alert);
     pass(1);
     assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldKeepTheMachineOfAClientAndNameThatOfAFoldOnlyWhileAllShareIt() {
+    machines.putAll(Map.of("db/0", "m1", "db/1", "m2", "web/20", "m2"));
+    IntStream.range(0, 20).forEach(i -> machines.put("web/" + i, "m1"));
+    set(State.FAILING, "db/", 0, 2);
+    set(State.FAILING, "web/", 0, 5);
+    pass(1);
+    set(State.FAILING, "web/", 5, 20);
+    pass(5);
+    table = new AlertTable(STEADY_SECONDS * 1_000L, table.rows());
+    assertThat(open()).extracting(Alert::machine).containsExactly("m1", "m2", "m1");
+    machines.put("db/0", "m3");
+    fail("web/20");
+    assertThat(open()).extracting(Alert::machine).containsExactly("m1", "m2", "");
   }
 
   @Test

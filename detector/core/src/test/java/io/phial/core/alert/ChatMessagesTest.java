@@ -26,6 +26,7 @@ class ChatMessagesTest {
   private final List<List<Notice>> messages = new ArrayList<>();
   private AlertTable table = new AlertTable(STEADY_MILLIS, List.of());
   private Notifier chat = new Notifier(false, REMIND_MILLIS, Notifier.State.EMPTY);
+  private String machine = "";
   private boolean isAway;
   private long nowMillis = 1_000_000_000_000L;
 
@@ -53,7 +54,7 @@ class ChatMessagesTest {
           if (watched.contains(id)) {
             states.put(id, state);
           } else if (state == State.FAILING) {
-            tally.add(id, false);
+            tally.add(id, id.startsWith("g") ? machine : "", false);
           }
         });
     var found = new Findings(tally.counts(), states, Map.of());
@@ -71,6 +72,7 @@ class ChatMessagesTest {
   @ParameterizedTest
   @CsvSource({"1,1", "1,30", "1,240", "25,1", "25,30", "25,240", "500,10", "500,240"})
   void shouldSendAtMostTwoMessagesWhen500ClientsDieTogether(int groups, int seconds) {
+    machine = groups == 1 ? "" : "m1";
     for (int second = 0; second < seconds; second++) {
       for (int i = second; i < 500; i += seconds) {
         listed.put("g" + i % groups + "/" + i, State.FAILING);
@@ -105,17 +107,28 @@ class ChatMessagesTest {
     assertThat(heard()).containsExactly("OPENED web/", "OPENED web/1", "OPENED web/");
   }
 
+  /** The ids that start with g share a machine. */
   @ParameterizedTest
-  @CsvSource({"1,50", "2,330"})
-  void shouldDelayADeathOnlyIfSeveralOtherTenantsKeepFailing(int tenants, int secondsMax) {
-    for (int second = 0; second < 60 + secondsMax; second++) {
+  @CsvSource({"loud,1,quiet/db", "loud,2,quiet/db", "shop/web,1,shop/db/0", "g,25,quiet/db"})
+  void shouldNotDelayADeathForTheMassFailureOfOthers(String prefix, int groups, String id) {
+    machine = "m1";
+    for (int second = 0; second < 60 + 50; second++) {
       for (int i = 0; i < 4; i++) {
-        listed.put("loud" + i % tenants + "/" + second + "-" + i, State.FAILING);
+        listed.put(prefix + (4 * second + i) % groups + "/" + second + "-" + i, State.FAILING);
       }
-      listed.put("quiet/db", second < 60 ? State.WELL : State.FAILING);
+      listed.put(id, second < 60 ? State.WELL : State.FAILING);
       pass(1);
     }
-    assertThat(heard()).contains("OPENED quiet/db");
+    assertThat(heard()).contains("OPENED " + id);
+  }
+
+  @Test
+  void shouldNotTakeATrickleOfDeathsForAMassFailure() {
+    for (int i = 0; i < 30; i++) {
+      listed.put("web/" + i, State.FAILING);
+      pass(20);
+      assertThat(heard()).hasSizeGreaterThanOrEqualTo(i - 1);
+    }
   }
 
   @ParameterizedTest

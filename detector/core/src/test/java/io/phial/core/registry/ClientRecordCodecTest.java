@@ -86,6 +86,7 @@ class ClientRecordCodecTest {
             true,
             "p".repeat(16),
             "z".repeat(64),
+            "m".repeat(64),
             new IntervalPreferences(true, true, 86_400_000, true, 65_535),
             nanos,
             null,

@@ -25,14 +25,14 @@ class ClientTablePropertyTest {
       int row = table.rowOf(id);
       assertThat(row != ClientTable.NONE).isEqualTo(sessions.containsKey(id));
       if (row == ClientTable.NONE) {
-        row = table.add(ShardFixture.udp(id, session));
+        row = table.add(ShardFixture.udp(id, session).withMachine(machineOf(id)));
         assertThat(row == ClientTable.NONE).isEqualTo(sessions.size() == 100);
       } else if (operation % 3 == 0) {
         table.remove(row);
         sessions.remove(id);
         continue;
       } else {
-        table.declare(row, ShardFixture.udp(id, session));
+        table.declare(row, ShardFixture.udp(id, session).withMachine(machineOf(id)));
       }
       if (row != ClientTable.NONE) {
         sessions.replaceAll((k, v) -> v == session ? 0 : v);
@@ -42,10 +42,15 @@ class ClientTablePropertyTest {
     check(table, sessions);
   }
 
+  private static String machineOf(String id) {
+    return id.length() % 3 == 0 ? "" : "m" + id.length();
+  }
+
   private static void check(ClientTable table, Map<String, Integer> sessions) {
     assertThat(table.records().size()).isEqualTo(sessions.size());
     sessions.forEach(
         (id, session) -> {
+          assertThat(table.machine(table.rowOf(id))).isEqualTo(machineOf(id));
           int row = table.rowOf(id);
           assertThat(table.id(row)).isEqualTo(id);
           assertThat(table.records().session(row)).isEqualTo(session);

@@ -18,9 +18,12 @@ class ClientTraitsTest {
       @ForAll ClientTraits.Mode mode,
       @ForAll @IntRange(min = -1, max = 65_535) int natLimitSeconds,
       @ForAll @StringLength(max = 64) @CharRange(from = '0', to = '9') String zone,
+      @ForAll @StringLength(max = 64) @CharRange(from = 'a', to = 'z') String machine,
+      @ForAll boolean isJob,
       @ForAll @IntRange(min = 1, max = 128) int idLength,
       @ForAll @IntRange(max = 7) int can) {
-    ClientTraits usage = new ClientTraits(profile, mode, natLimitSeconds, zone);
+    ClientTraits usage =
+        new ClientTraits(profile, mode, natLimitSeconds, zone, machine, isJob ? 2_678_400_000L : 0);
     var hello = new RegistrationMessage.Hello(1, 2, 3, 1_000, "i".repeat(idLength), usage);
     byte[] data = hello.encode();
     assertThat(data).hasSizeBetween(64, RegistrationMessage.HELLO_BYTES_MAX);
@@ -60,6 +63,7 @@ class ClientTraitsTest {
     assertThat(BeatLine.parse("id mode=asleep").error()).contains("foreground or background");
     assertThat(BeatLine.parse("id nat=1500ms").error()).contains("0s to 18h");
     assertThat(BeatLine.parse("id nat=20h").error()).contains("0s to 18h");
+    assertThat(BeatLine.parse("id machine=a/b").error()).contains("machine must be 1 to 64");
     assertThat(BeatLine.parse("id zone=rack/1").error()).contains("A-Z a-z 0-9 . _ -");
   }
 }

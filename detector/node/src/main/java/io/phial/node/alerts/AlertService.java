@@ -78,7 +78,8 @@ public final class AlertService {
 
     /**
      * Adds the alerts that a node opened while it did not see the whole cluster. Its view of groups
-     * and nodes is outdated, so those count only if a receiver waits for their end.
+     * and nodes is outdated, so those count only if a receiver waits for their end. What it told
+     * the receivers always counts.
      */
     Copy with(Copy other, long nowMillis) {
       List<Row> both = new ArrayList<>(rows);
@@ -93,7 +94,9 @@ public final class AlertService {
       }
       Map<String, Notifier.State> heard = new HashMap<>(told);
       other.told.forEach((name, state) -> heard.merge(name, state, Notifier.State::with));
-      return both.size() == rows.size() ? this : new Copy(version, node, both, heard);
+      boolean isBehind =
+          told.keySet().stream().anyMatch(name -> told.get(name).isBehind(heard.get(name)));
+      return both.size() == rows.size() && !isBehind ? this : new Copy(version, node, both, heard);
     }
   }
 
@@ -123,7 +126,7 @@ public final class AlertService {
   private volatile long timer = -1;
 
   // Only one turn runs at a time, and only turns use these.
-  private Future<?> turn = Future.succeededFuture();
+  private volatile Future<?> turn = Future.succeededFuture();
   private AlertTable table;
 
   /** Only the first live node joins the copies. Any other evaluates until that one asks again. */
@@ -190,9 +193,30 @@ public final class AlertService {
     timer = vertx.setPeriodic(TICK_MILLIS, id -> turn = turn.isComplete() ? nextTurn() : turn);
   }
 
-  /** Leaves the evaluation to another node. */
-  public void stop() {
+  /** Saves what the receivers have accepted, for the node that evaluates next. Never fails. */
+  public Future<?> stop() {
     vertx.cancelTimer(timer);
+    return turn.transform(done -> limited(Future.join(delivery.answered(), onDisk, inStore)))
+        .transform(
+            done -> {
+              if (isEvaluating) {
+                recordLastAnswers();
+                save();
+              }
+              return limited(Future.join(onDisk, inStore));
+            });
+  }
+
+  private static Future<?> limited(Future<?> work) {
+    return work.timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).otherwiseEmpty();
+  }
+
+  /** Receivers answer after the step that sent. Without this, the next node would send again. */
+  private void recordLastAnswers() {
+    Map<String, Notifier.State> told = delivery.state();
+    if (last != null && !told.equals(copy.told)) {
+      copy = new Copy(copy.version + 1, selfId, copy.rows, told);
+    }
   }
 
   /** Sends a test message to each receiver. Fails while the node starts and could send no alert. */
@@ -283,6 +307,9 @@ public final class AlertService {
     isEvaluating = isFirst || System.nanoTime() - askedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
     Future<?> work;
     if (!isEvaluating) {
+      if (wasEvaluating) {
+        recordLastAnswers();
+      }
       delivery.rest();
       work = fetch(evaluator.node, evaluator.version);
     } else if (wasEvaluating) {

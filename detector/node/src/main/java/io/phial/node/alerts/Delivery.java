@@ -53,6 +53,7 @@ public final class Delivery {
   private final Counter failed;
   private final Map<String, Notifier> notifiers = new HashMap<>();
   private final Map<String, String> errors = new HashMap<>();
+  private final Map<String, Future<?>> lastRequests = new HashMap<>();
   private boolean isSending;
   private long nowMillis;
   private long watchdogCalledMillis;
@@ -109,6 +110,11 @@ public final class Delivery {
     }
   }
 
+  /** Completes when the {@link #state} covers all messages that have gone out so far. */
+  synchronized Future<?> answered() {
+    return Future.join(List.copyOf(lastRequests.values()));
+  }
+
   /** Notes that another node sends. */
   public synchronized void rest() {
     isSending = false;
@@ -133,8 +139,10 @@ public final class Delivery {
               .toList();
       List<Notifier.Notice> notices = notifier.poll(own, isMuted, nowMillis);
       if (!notices.isEmpty()) {
-        send(receiver, messages.get().of(receiver.format(), notices, nowMillis))
-            .onSuccess(answer -> onAnswer(receiver.name(), notifier, answer));
+        lastRequests.put(
+            receiver.name(),
+            send(receiver, messages.get().of(receiver.format(), notices, nowMillis))
+                .andThen(answer -> onAnswer(receiver.name(), notifier, answer.result())));
       }
     }
     Receiver watchdog = settings.watchdog();

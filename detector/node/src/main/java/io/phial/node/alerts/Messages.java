@@ -183,6 +183,9 @@ record Messages(String cluster, String page) {
       return "";
     }
     StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), quote, 200));
+    if (!alert.machine().isEmpty()) {
+      text.append(", on machine ").append(quoted(alert.machine(), quote, 64));
+    }
     if (hasRoom) {
       List<String> lines = alert.details().lines().filter(line -> !line.isBlank()).toList();
       lines.stream()

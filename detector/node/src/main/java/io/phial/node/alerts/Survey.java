@@ -37,6 +37,8 @@ public final class Survey {
   private static final String OPERATION = "alert-survey";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final String PAUSED = "this node has paused judging";
+  static final String NO_STORE =
+      "this node cannot reach the store, so alerts about groups may be missing";
   private static final int PROBLEMS_PER_NODE_MAX = 10;
 
   // How long each condition must last before it is worth an alert.
@@ -66,6 +68,7 @@ public final class Survey {
   private final MembershipSource members;
   private final Expectations expectations;
   private final ExpectationCounts counts;
+  private final Duration within;
   private final List<FailureScan> scans;
 
   /** Creates the survey without answering yet. */
@@ -85,7 +88,7 @@ public final class Survey {
     this.members = members;
     this.expectations = expectations;
     this.counts = counts;
-    Duration within = config.expect().within();
+    within = config.expect().within();
     scans =
         shards.all().stream()
             .map(shard -> new FailureScan(shard, shards.all().size(), expectations, within))
@@ -129,10 +132,11 @@ public final class Survey {
                     groups));
   }
 
-  /** Returns whether the death of any client would be found now. */
+  /** Returns whether the death of any client or group would be found now. */
   static boolean canJudge(AlertTable.Present present) {
     return !present.isPartial()
-        && present.conditions().stream().noneMatch(one -> one.reason().equals(PAUSED));
+        && present.conditions().stream()
+            .noneMatch(one -> Set.of(PAUSED, NO_STORE).contains(one.reason()));
   }
 
   private Future<Answer> answer(Question question, long version) {
@@ -145,6 +149,9 @@ public final class Survey {
               List<String> problems = new ArrayList<>();
               if (members.all().impaired()) {
                 problems.add(PAUSED);
+              }
+              if (!nodes.usable()) {
+                problems.add(NO_STORE);
               }
               nodes.problems().stream().limit(PROBLEMS_PER_NODE_MAX).forEach(problems::add);
               int slots =
@@ -163,28 +170,35 @@ public final class Survey {
     answers.forEach(answer -> silent.remove(answer.node));
     if (!silent.isEmpty()) {
       String reason =
-          "cannot ask these live nodes for their failures: " + String.join(", ", silent);
+          "cannot ask these live nodes for their failures through the store, so alerts about groups may be missing: "
+              + String.join(", ", silent);
       conditions.add(
           new Condition("problem:" + selfId, Kind.PHIAL, selfId, 0, reason, UNCERTAIN_MILLIS));
     }
     for (ExpectationsAnswer.Row row : groups.expectations()) {
       // A live node that does not answer still has its members.
       if (row.min() > 0 && !row.met() && silent.isEmpty()) {
+        var group = new Expectation(row.id(), row.min());
+        // Members that are still starting get as long as an expected client.
+        long startMillis = counts.wasMet(group) ? 0 : within.toMillis();
         conditions.add(
             new Condition(
                 "group:" + row.id(),
                 Kind.GROUP,
-                new Expectation(row.id(), row.min()).scope(),
+                group.scope(),
                 (int) (row.min() - row.live()),
                 "is below its minimum: " + row.live() + " of " + row.min() + " members are live",
-                groups.partial() ? UNCERTAIN_MILLIS : LOST_MILLIS));
+                Math.max(startMillis, groups.partial() ? UNCERTAIN_MILLIS : LOST_MILLIS)));
       }
     }
     for (Answer answer : answers) {
       for (String problem : answer.problems) {
         // Its numbers, and the cause after a colon, may change while a problem lasts.
         String stem = problem.replaceFirst(": .*", "").replaceAll("\\b\\d+\\b", "");
-        String key = "problem:" + answer.node + ":" + Integer.toHexString(stem.hashCode());
+        // A store that is cut off soon continues without the others. That is still the same
+        // problem.
+        String suffix = problem.equals(NO_STORE) ? "" : ":" + Integer.toHexString(stem.hashCode());
+        String key = "problem:" + answer.node + suffix;
         conditions.add(new Condition(key, Kind.PHIAL, answer.node, 0, problem, PROBLEM_MILLIS));
       }
     }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param lossRate decayed share of lost beats, 0 to 1, three decimals
  * @param home the node that monitors the client
  * @param slot the client's slot, 0 to 4095
+ * @param machine the host that it runs on; null if it has named none
  * @param reason one sentence that explains the verdict
  * @param suspectInMs time until SUSPECT if the client stays silent; negative if overdue but
  *     deferred; null in lists and for DEAD or LEFT clients
@@ -50,6 +51,7 @@ public record ClientRow(
     double lossRate,
     String home,
     int slot,
+    @Nullable String machine,
     String reason,
     @Nullable Long suspectInMs,
     @Nullable Long deadInMs,
@@ -94,6 +96,7 @@ public record ClientRow(
         NumberRounding.rounded(client.lossRate()),
         home,
         slot,
+        client.spec().machine().isEmpty() ? null : client.spec().machine(),
         warning
             + (over && last != null && last.verdict() == client.verdict()
                 ? last.reason()
@@ -125,6 +128,7 @@ public record ClientRow(
         lossRate,
         home,
         slot,
+        machine,
         reason,
         suspectInMs,
         deadInMs,
@@ -160,6 +164,7 @@ public record ClientRow(
         lossRate,
         home,
         slot,
+        machine,
         reason,
         suspectInMs,
         deadInMs,
@@ -187,6 +192,7 @@ public record ClientRow(
         lossRate,
         home,
         slot,
+        machine,
         reason,
         null,
         null,

@@ -36,6 +36,12 @@ final class ClientOptions {
           "Be DEAD when a heartbeat is this late (default for a scheduled job: half its interval; for a cron expression at most 1h).")
   private @Nullable String grace;
 
+  @Option(
+      names = "--machine",
+      paramLabel = "NAME",
+      description = "The host that this runs on. Alerts carry it as a label (default: none).")
+  private @Nullable String machine;
+
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
@@ -67,6 +73,9 @@ final class ClientOptions {
     try {
       if (grace != null) {
         builder.grace(duration("--grace", grace));
+      }
+      if (machine != null) {
+        builder.machine(machine);
       }
       return last.apply(builder.nodes(endpoints));
     } catch (IllegalArgumentException e) {

@@ -247,7 +247,8 @@ public final class Settings {
       option("expect.within", ValueTypes.duration("1s", "31d"), "1m")
           .help(
               "How long a node waits for an expected client that it does not know. The client is "
-                  + "then DEAD. Longer: slow starts cause no event. Shorter: you hear sooner.");
+                  + "then DEAD. A group has as long to reach its minimum before it raises an alert. "
+                  + "Longer: slow starts cause no event. Shorter: you hear sooner.");
 
   static final Setting<Duration> ALERTS_CLOSE_AFTER =
       option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")

@@ -41,7 +41,8 @@ public final class BeatUrlParameters {
           "grace",
           "incarnation",
           "profile",
-          "zone");
+          "zone",
+          "machine");
 
   private BeatUrlParameters() {}
 
@@ -177,7 +178,7 @@ public final class BeatUrlParameters {
         spec, caller, start != null ? Step.START : end, exitCode, new byte[0], reason);
   }
 
-  /** Parses the parameters profile, mode, nat, grace and zone. */
+  /** Parses the parameters profile, mode, nat, grace, zone and machine. */
   public static ClientTraits usage(Map<String, String> parameters) throws Unreadable {
     ClientTraits usage = ClientTraits.NONE;
     for (Map.Entry<String, String> entry : parameters.entrySet()) {

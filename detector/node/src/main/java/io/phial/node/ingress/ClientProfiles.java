@@ -49,14 +49,15 @@ public final class ClientProfiles {
   }
 
   /**
-   * Applies the client's zone, grace and profile. The profile is the one whose prefix matches its
-   * id, or else the one it names. A name that does not apply is counted and ignored.
+   * Applies the client's zone, machine, grace and profile. The profile is the one whose prefix
+   * matches its id, or else the one it names. A name that does not apply is counted and ignored.
    *
    * @param mayChoose true if the node may override the declared interval
    * @return the client with its profile name and effective interval
    */
   public ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
     ClientSpec spec = usage.zone().isEmpty() ? declared : declared.withZone(usage.zone());
+    spec = usage.machine().isEmpty() ? spec : spec.withMachine(usage.machine());
     if (usage.graceMillis() > 0) {
       spec = spec.withGrace(usage.graceMillis() * MILLI);
     } else if (!spec.isJob() && spec.intervalNanos() / MILLI > ClientIds.INTERVAL_MILLIS_MAX) {

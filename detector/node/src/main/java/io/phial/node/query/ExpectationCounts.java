@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -62,6 +63,7 @@ public final class ExpectationCounts {
   private final MultiGauge spare;
   private final GroupScan scan = new GroupScan();
   private final Map<String, Integer> settingsOfPeers = new ConcurrentHashMap<>();
+  private final Set<String> wereMet = ConcurrentHashMap.newKeySet();
   private @Nullable Future<ExpectationsAnswer> round;
   private Map<String, Expectation> asked = Map.of();
   private long roundNanos;
@@ -112,6 +114,11 @@ public final class ExpectationCounts {
     return round;
   }
 
+  /** Returns whether this node has ever seen a group at its present minimum. */
+  public boolean wasMet(Expectation group) {
+    return wereMet.contains(group.text());
+  }
+
   /** Returns what is wrong, one sentence each. */
   public List<String> problems() {
     return settingsOfPeers.entrySet().stream()
@@ -157,8 +164,12 @@ public final class ExpectationCounts {
               one.schedule() == null ? null : one.scheduleOptions()));
       if (one.isGroup()) {
         series.add(MultiGauge.Row.of(Tags.of("group", one.id()), live - one.min()));
+        if (!isPartial && live >= one.min()) {
+          wereMet.add(one.text());
+        }
       }
     }
+    wereMet.retainAll(Set.copyOf(keys));
     spare.register(series, true);
     return new ExpectationsAnswer(isPartial, rows);
   }

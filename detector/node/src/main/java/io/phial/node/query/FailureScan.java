@@ -126,7 +126,7 @@ public final class FailureScan {
     // In JSON, a control character takes six bytes, and the alerts must fit into one message.
     details = details.replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
     reason = reason.substring(0, Math.min(reason.length(), PastVerdict.REASON_CHARS_MAX));
-    to.put(id, new Explanation(reason, details, client.spec().zone()));
+    to.put(id, new Explanation(reason, details, client.spec().zone(), client.spec().machine()));
   }
 
   /** Returns the last scan, without the clients that have since recovered or are now watched. */
@@ -145,7 +145,9 @@ public final class FailureScan {
     for (Tally.Count count : scanned) {
       List<String> ids = count.ids().stream().filter(this::isNews).toList();
       if (!ids.isEmpty() || count.unnamed() > 0) {
-        counts.add(new Tally.Count(count.subject(), count.isGroup(), ids, count.unnamed()));
+        counts.add(
+            new Tally.Count(
+                count.subject(), count.isGroup(), ids, count.unnamed(), count.machine()));
       }
     }
     return counts;
@@ -203,9 +205,9 @@ public final class FailureScan {
     return !past.isEmpty() && past.get(past.size() - 1).evidence() == Evidence.REPORTED;
   }
 
-  private static void add(Tally tally, String id, boolean isApart) {
+  private void add(Tally tally, String id, boolean isApart) {
     if (!id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
-      tally.add(id, isApart);
+      tally.add(id, loop.shard().machine(loop.shard().rowOf(id)), isApart);
     }
   }
 }

@@ -371,6 +371,15 @@ paths:
           pattern: '^[A-Za-z0-9._-]{1,64}$'
           examples: [rack-7]
           x-must-be: 1 to 64 of A-Z a-z 0-9 . _ -
+      - &machine
+        name: machine
+        in: query
+        description: The host that the client runs on. Alerts carry it as a label.
+        schema:
+          type: string
+          pattern: '^[A-Za-z0-9._-]{1,64}$'
+          examples: [host-12]
+          x-must-be: 1 to 64 of A-Z a-z 0-9 . _ -
       - name: cron
         in: query
         description: Makes the client a job that runs at these times. Replaces `interval`.
@@ -454,7 +463,7 @@ paths:
         {name: id, in: query, required: true, description: 'The id, in ASCII without spaces.',
          schema: {type: string, examples: [shop/sensor-1]}},
         {name: interval, in: query, description: At most 24h., schema: *jobTime},
-        *grace, *incarnation, *profile, *mode, *nat, *zone]
+        *grace, *incarnation, *profile, *mode, *nat, *zone, *machine]
       responses:
         '200':
           description: The client is registered.

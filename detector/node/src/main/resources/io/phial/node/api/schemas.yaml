@@ -113,6 +113,7 @@ Client:
       items: {type: string}
       description: Present while two senders use this id.
     payloadAgeMs: {type: integer, format: int64, description: The payload's age. Not in lists.}
+    machine: {type: string, description: 'The host that it runs on, if it has named one.'}
     profile: {type: string, description: The name of its profile. Not in lists.}
     intervalReason: {type: string, description: Explains the interval. Not in lists.}
     suspectInMs:
@@ -265,7 +266,7 @@ Alert:
     reason: {type: string, description: What is wrong.}
     details: {type: string, description: "The client's last payload, such as the end of a job's log."}
     zone: {type: string, description: The client's zone.}
-    machine: {type: string, description: The client's machine. No protocol declares one yet.}
+    machine: {type: string, description: The machine of all its clients. Empty if they named none or different ones.}
     openedAt: {$ref: '#/Time', description: When the alert opened.}
     closesAt:
       type: [integer, 'null']

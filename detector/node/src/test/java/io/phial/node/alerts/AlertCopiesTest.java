@@ -40,4 +40,20 @@ class AlertCopiesTest {
     assertThat(merged.told().get("chat").hasHeard(told.alert())).isTrue();
     assertThat(newer.with(cutOff, later + 86_400_000)).isEqualTo(newer);
   }
+
+  @Test
+  void shouldTakeOverWhatTheOtherNodeToldAboutAnAlertThatBothKnow() {
+    var heard =
+        Map.of(
+            "chat",
+            new Notifier.State(Map.of(1L, new Notifier.Told(Notifier.News.OPENED, 1, 5)), 35));
+    var unheard =
+        Map.of(
+            "chat",
+            new Notifier.State(Map.of(1L, new Notifier.Told(Notifier.News.MISSED, 0, 0)), 0));
+    var sender = new AlertService.Copy(1, "n2", List.of(), heard);
+    var next = new AlertService.Copy(2, "n1", List.of(), unheard);
+    assertThat(next.with(sender, 9).told()).isEqualTo(heard);
+    assertThat(sender.with(next, 9).told()).isEqualTo(heard);
+  }
 }

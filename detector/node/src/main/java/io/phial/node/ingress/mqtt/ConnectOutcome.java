@@ -33,10 +33,16 @@ import org.jspecify.annotations.Nullable;
  * @param isObserver true if the client has no id of its own
  * @param terms the parameters of this connection
  * @param zone the client's failure domain; may be empty
+ * @param machine the host that it runs on; may be empty
  * @param graceNanos the grace of a job, otherwise 0
  */
 record ConnectOutcome(
-    String id, boolean isObserver, SessionParameters terms, String zone, long graceNanos) {
+    String id,
+    boolean isObserver,
+    SessionParameters terms,
+    String zone,
+    String machine,
+    long graceNanos) {
 
   private static final int VERSION_5 = 5;
   private static final String PROPERTY_PREFIX = "phial-";
@@ -137,6 +143,7 @@ record ConnectOutcome(
             observer,
             new SessionParameters(v5, keepAlive, wanted, profiled.profile()),
             profiled.zone(),
+            profiled.machine(),
             profiled.graceNanos());
     return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, granted, negotiation);
   }
@@ -237,6 +244,7 @@ record ConnectOutcome(
     return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
         .withProfile(terms.profile(), intervalMillis * 1_000_000L)
         .withZone(zone)
+        .withMachine(machine)
         .withGrace(graceNanos);
   }
 }

@@ -60,7 +60,9 @@ final class DeclaredParameters {
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 
-  /** Drops what would affect other clients or hide a death: zone, profile, grace and quiet. */
+  /**
+   * Drops what would affect other clients or hide a death: zone, machine, profile, grace and quiet.
+   */
   static BeatLine restricted(BeatLine line) {
     return new BeatLine(
         line.id(),

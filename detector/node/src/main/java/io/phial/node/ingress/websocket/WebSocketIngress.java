@@ -46,7 +46,16 @@ public final class WebSocketIngress
   private static final Set<String> PARAMETERS =
       new TreeSet<>(
           Set.of(
-              "id", "interval", "incarnation", "grace", "count", "profile", "mode", "nat", "zone"));
+              "id",
+              "interval",
+              "incarnation",
+              "grace",
+              "count",
+              "profile",
+              "mode",
+              "nat",
+              "zone",
+              "machine"));
   static final int MESSAGE_BYTES_MAX = 65_536;
   private static final long STOP_MILLIS = 500;
   private static final int STRANGERS_SPARE = 100;

@@ -150,6 +150,7 @@ function intervalCard(client) {
     "Beats lost recently": percent(client.lossRate),
     Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),
     Profile: client.profile,
+    Machine: client.machine,
     "Watched by": nodeLink(client.home),
   };
   return card(
