@@ -48,8 +48,8 @@ class BrokenCoreTest {
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 3 --faults kill --loss 30 | statements
-          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 5 --faults freeze | '(agreement|statements)'
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 1 --faults kill --loss 30 | statements
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 1 --faults freeze | '(agreement|statements)'
           holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seed 1 --faults none --loss 30 | accuracy
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s | completeness
           counts the taken over as gone | registry/Shard | public boolean isLive(int row) { | public boolean isLive(int row) { if (verdict(row) == Verdict.UNKNOWN) return false; | --seed 1 --gap 1s --faults kill | groups

@@ -38,6 +38,7 @@ final class SimShard implements Owner.Actions {
   private final Inbox.Source queue;
   private final Map<String, List<PastVerdict>> histories = new HashMap<>();
   private long horizonNanos;
+  private long lagSeconds;
 
   SimShard(SimProcess process) {
     this.process = process;
@@ -69,7 +70,14 @@ final class SimShard implements Owner.Actions {
 
   private void tick() {
     queue.drain();
-    owner.onTick(process.clock() - horizonNanos, process.clock());
+    long lagNanos = process.clock() - horizonNanos;
+    long seconds = lagNanos / MILLI / 1_000;
+    if (seconds > lagSeconds && seconds > 1 && equals(process.shards.get(0))) {
+      process.log(
+          "holds its verdicts, because reports of the last " + seconds + " s may be missing");
+    }
+    lagSeconds = seconds;
+    owner.onTick(lagNanos, process.clock());
     horizonNanos = process.routing.horizonNanos();
   }
 

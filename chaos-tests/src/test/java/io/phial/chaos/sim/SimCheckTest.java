@@ -52,6 +52,16 @@ class SimCheckTest {
   }
 
   @Test
+  void shouldLoseNoStatementWhenNodesAreKilledWhilePacketsAreLost() {
+    for (long seed = 19; seed <= 22; seed++) {
+      Result result = new SimCheck(plan(seed, Set.of(NodeFault.Kind.KILL)), 0.3).play();
+      assertThat(result.findings())
+          .as("seed %d%n%s", seed, result.details())
+          .noneMatch(finding -> finding.rule() == Result.Rule.STATEMENTS);
+    }
+  }
+
+  @Test
   void shouldPlayTheSameRunForTheSameSeed() {
     assertThat(new SimCheck(plan(3), 0).play().traces())
         .isEqualTo(new SimCheck(plan(3), 0).play().traces());

@@ -12,27 +12,33 @@ import java.util.function.IntPredicate;
 
 /** The statements that an owner has applied and not yet confirmed. Not thread-safe. */
 final class Confirmations {
-  /** The store counts as away once a statement has waited this long for it. */
-  private static final long STORE_NANOS_MAX = 3 * SECOND;
+  /**
+   * The store counts as away once it has saved no waiting statement for this long. A store that is
+   * only slow must not count, or a confirmed statement could be lost with its owner. The access
+   * node waits 8 s for the answer.
+   */
+  private static final long STORE_NANOS_MAX = 6 * SECOND;
 
   private static final int WAITING_MAX = 1 << 15;
 
   private static final class Waiting {
     final Delivery delivery;
     final Reply reply;
-    long sinceNanos;
     boolean isSaved;
 
-    Waiting(Delivery delivery, Reply reply, long sinceNanos) {
+    Waiting(Delivery delivery, Reply reply) {
       this.delivery = delivery;
       this.reply = reply;
-      this.sinceNanos = sinceNanos;
     }
   }
 
   private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
   private final BiConsumer<Delivery, Reply> answer;
   private long lastNumber;
+
+  /** Since when a statement has waited without any being saved. */
+  private long sinceNanos;
+
   private boolean isStoreAway;
 
   Confirmations(BiConsumer<Delivery, Reply> answer) {
@@ -49,11 +55,13 @@ final class Confirmations {
 
   /** Returns the number under which the store must report the statement's record as saved. */
   long add(Delivery delivery, Reply reply, long nowNanos) {
-    waiting.put(++lastNumber, new Waiting(delivery, reply, nowNanos));
+    sinceNanos = waiting.isEmpty() ? nowNanos : sinceNanos;
+    waiting.put(++lastNumber, new Waiting(delivery, reply));
     return lastNumber;
   }
 
-  void onSaved(long number) {
+  void onSaved(long number, long nowNanos) {
+    sinceNanos += Math.max(0, nowNanos - sinceNanos);
     isStoreAway = false;
     Waiting statement = waiting.get(number);
     if (statement != null) {
@@ -65,7 +73,7 @@ final class Confirmations {
   void confirm(long nowNanos) {
     for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext(); ) {
       Waiting next = all.next();
-      isStoreAway |= !next.isSaved && nowNanos - next.sinceNanos >= STORE_NANOS_MAX;
+      isStoreAway |= !next.isSaved && nowNanos - sinceNanos >= STORE_NANOS_MAX;
       if (!next.isSaved && !isStoreAway) {
         return;
       }
@@ -76,7 +84,7 @@ final class Confirmations {
 
   /** Keeps a stall of this node from looking like an absence of the store. */
   void onStall(long nowNanos) {
-    waiting.values().forEach(statement -> statement.sinceNanos = nowNanos);
+    sinceNanos = nowNanos;
   }
 
   /** Returns the statements of these slots to their access nodes, for the next owner. */

@@ -185,6 +185,7 @@ public final class Owner {
   private boolean isImpaired;
   private boolean isViewOutdated;
   private boolean isMissingReports;
+  private long holdNanos;
   private long tickNanos;
   private long fencedUntilNanos;
   private long dropped;
@@ -398,7 +399,8 @@ public final class Owner {
     }
     tickNanos = nowNanos;
     isMissingReports = lagNanos > HOLD_NANOS_MAX;
-    shard.holdVerdicts(lagNanos > OVERDUE_NANOS ? Math.min(lagNanos, HOLD_NANOS_MAX) : 0);
+    holdNanos = lagNanos > OVERDUE_NANOS ? Math.min(lagNanos, HOLD_NANOS_MAX) : 0;
+    shard.holdVerdicts(holdNanos);
     shard.onTick(nowNanos);
     saveChanges(nowNanos);
     precedence.expire(nowNanos);
@@ -448,7 +450,8 @@ public final class Owner {
           || slots[Slots.slotOf(id)] != SlotState.OWNED
           || shard.rowOf(id) != Shard.NONE) {
         missingSinceNanos.remove(id);
-      } else if (nowNanos - missingSinceNanos.computeIfAbsent(id, absent -> nowNanos) >= waitNanos
+      } else if (nowNanos - missingSinceNanos.computeIfAbsent(id, absent -> nowNanos)
+              >= waitNanos + holdNanos
           && !shard.isSettling()
           && !isFenced(nowNanos)) {
         // If a quota refuses the id, the wait starts again.
@@ -482,7 +485,7 @@ public final class Owner {
 
   /** The store has the record that was saved with this number. */
   public void onSaved(long statement, long nowNanos) {
-    confirmations.onSaved(statement);
+    confirmations.onSaved(statement, nowNanos);
     confirm(nowNanos);
   }
 

@@ -471,8 +471,11 @@ final class ReportHandler {
     long recentNanos =
         Math.min(
             Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
-    // The record of a new client may have been lost with its owner. Nobody else would report it.
-    boolean mustBeRecent = open.isRepeat() && (known != null || mayBeKnown);
+    // The last owner may have failed before it saved a new client or a restart. Nobody else would
+    // report that run.
+    boolean isNextRun = known != null && !spec.isJob() && spec.incarnation() > known.incarnation();
+    boolean isUnsaved = known == null ? !mayBeKnown : isNextRun && known.incarnation() != 0;
+    boolean mustBeRecent = open.isRepeat() && !isUnsaved;
     boolean isNews =
         nowNanos - delivery.earliestNanos() <= (mustBeRecent ? recentNanos : Router.AGE_NANOS_MAX)
             && !isOutdated(
@@ -484,12 +487,7 @@ final class ReportHandler {
             && (holder(row) != null
                 || !Precedence.mayPredateBeat(
                     delivery, shard.silenceNanos(row, nowNanos), nowNanos));
-    // The last owner may have failed before it saved the restart.
-    boolean isNextRun =
-        known != null
-            && !spec.isJob()
-            && spec.incarnation() > known.incarnation()
-            && (isNews || known.incarnation() != 0);
+
     Reply reply = Reply.APPLIED;
     if (!isNews && !isKept) {
       return open.isRepeat() ? Status.OUTDATED : STALE;
@@ -502,7 +500,7 @@ final class ReportHandler {
         && isEndOfSameRun(row, spec, nowNanos)) {
       // It may only be back to repeat its goodbye or failure. If it lives, its next beat says so.
       reply = Reply.APPLIED;
-    } else if (!open.isRepeat() || !wasConnected || isNextRun) {
+    } else if (!open.isRepeat() || !wasConnected || isUnsaved || (isNextRun && isNews)) {
       reply = register(open, mayBeKnown, nowNanos);
     } else if (isNews && !spec.isJob()) {
       shard.onLateBeat(row, -1, Math.max(0, nowNanos - delivery.readNanos()), nowNanos);

@@ -76,20 +76,37 @@ public final class Takeover {
 
   /** How the records of one load came to this node. */
   private record Source(
-      Set<String> handedOver, Set<String> running, long outageNanos, long spreadNanos) {
+      @Nullable View before,
+      Set<String> asked,
+      Set<String> running,
+      long outageNanos,
+      long spreadNanos) {
+    /** Whether a node had the right to judge a client after this record was saved. */
+    boolean wasOwner(String node, ClientRecord stored) {
+      return node.equals(stored.home())
+          || (before != null && before.owner(Slots.slotOf(stored.spec().id())).id().equals(node));
+    }
+
     /** Returns the part of a client's silence that the takeover does not excuse. */
     long silenceMillis(ClientRecord stored, Verdict verdict, long epochMillis) {
-      // Without a handover, the record's silence may be from an earlier move. But a node that
-      // stops may be gone before it has answered.
+      // Without a handover, the record's silence may be from an earlier move. But the answer
+      // need not have come: it may be slower than the record, and a node that stops may be gone.
       boolean hasStopped = outageNanos == 0 && !running.contains(stored.home());
       boolean isHandedOver =
-          stored.silenceMillis() > 0 && (hasStopped || handedOver.contains(stored.home()));
+          stored.silenceMillis() > 0 && (hasStopped || asked.contains(stored.home()));
       long lastMillis = Math.max(stored.lastSeenEpochMillis(), stored.quietUntilEpochMillis());
       long millis = Math.max(0, epochMillis - lastMillis);
-      // A beat of a SUSPECT client would have changed its record.
-      boolean wasSuspect = verdict == Verdict.SUSPECT && outageNanos > 0;
+      // A beat of a SUSPECT client would have changed its record. There is no outage in the views
+      // if its owner restarts at once, so a recent suspicion goes on in any cluster.
+      boolean isRecent = !asked.isEmpty() && millis < Router.AGE_NANOS_MAX / MILLI;
+      boolean wasSuspect = verdict == Verdict.SUSPECT && (outageNanos > 0 || isRecent);
       if (stored.spec().isJob()) {
-        return isHandedOver ? stored.silenceMillis() : wasSuspect ? millis + JOB_RETRY_MILLIS : 0;
+        // An earlier takeover may have kept the job ALIVE. That excuses one beat, but not two.
+        long intervalNanos = stored.spec().intervalNanos();
+        long excusedMillis = (2 * intervalNanos + stored.spec().graceNanos() + outageNanos) / MILLI;
+        boolean wasLate =
+            wasSuspect || (outageNanos > 0 && intervalNanos > 0 && millis >= excusedMillis);
+        return isHandedOver ? stored.silenceMillis() : wasLate ? millis + JOB_RETRY_MILLIS : 0;
       }
       return isHandedOver || wasSuspect
           ? millis
@@ -101,7 +118,7 @@ public final class Takeover {
     final BitSet slots;
     final Set<String> awaited = new TreeSet<>();
     final Set<String> asked = new HashSet<>();
-    final Set<String> handedOver = new HashSet<>();
+    @Nullable View before;
     long startNanos;
     long readAtNanos;
     long epoch;
@@ -167,6 +184,7 @@ public final class Takeover {
       Load load = new Load(gained, nowNanos);
       loads.put(++lastLoad, load);
       load.outageNanos = outageNanos;
+      load.before = before;
       load.nodes = ids(next);
       load.awaited.addAll(possibleOwners(gained, before, next));
       load.epoch = next.epoch();
@@ -228,18 +246,8 @@ public final class Takeover {
     for (String node : List.copyOf(load.awaited)) {
       if (router.isListed(node) && load.asked.add(node)) {
         router.ask(
-            node,
-            new Report.Handover(load.epoch),
-            reply -> onHandover(load, node, reply),
-            nowNanos);
+            node, new Report.Handover(load.epoch), reply -> load.awaited.remove(node), nowNanos);
       }
-    }
-  }
-
-  private static void onHandover(Load load, String node, Reply reply) {
-    load.awaited.remove(node);
-    if (reply instanceof Reply.Applied) {
-      load.handedOver.add(node);
     }
   }
 
@@ -340,7 +348,8 @@ public final class Takeover {
     int count = byShard.values().stream().mapToInt(List::size).sum();
     Source source =
         new Source(
-            Set.copyOf(load.handedOver),
+            load.before,
+            Set.copyOf(load.asked),
             router.peers().stream()
                 .filter(node -> !load.isFirst || load.nodes.contains(node))
                 .collect(Collectors.toSet()),
@@ -400,7 +409,7 @@ public final class Takeover {
         event != null && event.verdict.atEpochMillis() > stored.changedEpochMillis();
     if (isEventNewer
         && event != null
-        && event.judge.equals(stored.home())
+        && source.wasOwner(event.judge, stored)
         && published != verdict
         && published != Verdict.UNKNOWN) {
       verdict = published;

@@ -316,6 +316,11 @@ final class PeerStream {
     return isPeerActive ? Math.max(0, nowNanos - peerHorizonNanos) : 0;
   }
 
+  /** Whether the peer has acknowledged nothing yet. It then holds no verdicts for this stream. */
+  boolean isUnheard() {
+    return lastNumber == unsent.size() + unacknowledged.size();
+  }
+
   long peerEpoch() {
     return peerEpoch;
   }

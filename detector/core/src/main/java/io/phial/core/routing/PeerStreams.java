@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The streams of one node to the others. Opens them on demand, and relays. Not thread-safe. */
 final class PeerStreams implements PeerStream.Host {
-  /** With no third node to relay, clients are sent to the owner after this long. */
+  /** Clients are sent away after this long, if no third node can relay or the stream is new. */
   private static final long CUT_OFF_NANOS = 2 * SECOND;
 
   private final String selfId;
@@ -109,8 +109,9 @@ final class PeerStreams implements PeerStream.Host {
   /** Whether the clients of this owner would do better at another node. */
   boolean isCutOff(String peer, long nowNanos) {
     PeerStream stream = streams.get(peer);
-    boolean isStalled = stream != null && stream.stalledNanos(nowNanos) > CUT_OFF_NANOS;
-    return isStalled && peers.size() == 1;
+    return stream != null
+        && stream.stalledNanos(nowNanos) > CUT_OFF_NANOS
+        && (peers.size() == 1 || stream.isUnheard());
   }
 
   /** Whether other nodes have had a newer view for so long that this node's is of no use. */

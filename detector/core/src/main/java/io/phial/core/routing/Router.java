@@ -305,11 +305,12 @@ public final class Router {
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
     RoutedConnection connection = connections.of(report.from());
-    boolean isDeath =
-        report instanceof Report.Failure
+    boolean isEnd =
+        report instanceof Report.Goodbye
+            || report instanceof Report.Failure
             || (report instanceof Report.Closed end && end.cause() == Report.Closed.Cause.LOST);
     Delivery reopening =
-        isDeath && connection != null && !connection.isReplaced() ? reopening(connection) : null;
+        isEnd && connection != null && !connection.isReplaced() ? reopening(connection) : null;
     track(connection, report, nowNanos - waitedNanos);
     if (report instanceof Report.Closed && connection != null && connection.isReplaced()) {
       // A new owner would take it for the end of the client's present connection.

@@ -307,6 +307,117 @@ class FailureTimingTest {
   }
 
   @Test
+  void shouldNotRestartTheGraceOfAJobWhenTheAnswerToAHandoverIsLate() {
+    f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
+    f.pass(9_000);
+    f.kill(f.n1);
+    f.pass(6_000);
+    f.cut(f.n2, f.n3);
+    f.adopt(Placement.giveUp(f.view, "n2", 0, Set.of("n3")));
+    f.pass(3_100);
+    f.heal();
+    f.pass(4_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldReportAFailureOnceThoughOnlyTheLogHasTheRestart() {
+    f.n3.request(http(udp(1)));
+    f.n3.request(goodbye());
+    f.pass(1_000);
+    f.store = Store.SLOW;
+    var client = f.n3.connect(tcp(2));
+    f.n1.isFrozen = true;
+    f.pass(1_000);
+    client.fail();
+    f.pass(4_000);
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(500);
+    f.n2.connect(tcp(2)).fail();
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT, ALIVE, DEAD);
+  }
+
+  @Test
+  void shouldNotRepeatADeathFromAnOwnerThatNeverSavedTheClient() {
+    f.n3.register(udp(1));
+    f.kill(f.n1);
+    f.store = Store.SLOW;
+    f.pass(20_000);
+    f.kill(f.n2);
+    f.store = Store.UP;
+    f.pass(20_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldSendClientsAwayWhileTheirOwnerHasNeverHeardFromThisNode() {
+    f.cut(f.n3, f.n1);
+    f.cut(f.n3, f.n2);
+    ClusterFixture.Node n3 = f.start("n3");
+    f.gossip();
+    n3.takeover.onView(f.view, f.now);
+    var client = n3.connect(tcp(1));
+    f.everySecond(3, client::beat);
+    assertThat(client.calls).contains("owner not reached");
+
+    f.heal();
+    f.pass(2_000);
+    assertThat(n3.connect(tcp(1)).calls).isEmpty();
+  }
+
+  @Test
+  void shouldNotRestartTheGraceOfASuspectWhenItsOwnerRestartsAtOnce() {
+    f.n3.connect(tcp(1)).close();
+    f.n1.isFrozen = true;
+    f.pass(8_000);
+    ClusterFixture.Node restarted = f.start("n1");
+    f.gossip();
+    restarted.takeover.onView(f.view, f.now);
+    f.pass(6_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldPublishTheGoodbyeOfAConnectionWhoseRecordWasLost() {
+    f.store = Store.SLOW;
+    var client = f.n3.connect(tcp(1));
+    f.n1.isFrozen = true;
+    client.goodbye();
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(500);
+    assertThat(f.verdicts()).endsWith(LEFT);
+  }
+
+  @Test
+  void shouldNotMissAnExpectedClientWhileItsReportsMayBeUnderWay() {
+    f.n3.request(http(udp(ClusterFixture.id(1), 1)));
+    f.cut(f.n3, f.n1);
+    f.cut(f.n3, f.n2);
+    f.n3.connect(tcp(1));
+    f.everySecond(
+        6, () -> f.n1.owner.expect(Set.of(ClusterFixture.ID), Map.of(), 3 * SECOND, f.now));
+    f.heal();
+    f.pass(1_500);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldNotExcuseASecondBeatOfAJobWhenItsNextOwnerDies() {
+    f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
+    f.pass(9_900);
+    f.silenceOfDeadNanos = SECOND / 10;
+    f.kill(f.n1);
+    f.pass(10_500);
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    f.kill(f.n2);
+    f.pass(3_200);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldLearnNoLossFromTheFaultOfANode() {
     int session = f.n3.register(udp(1));
     for (int sequence = 1; sequence <= 20; sequence++) {

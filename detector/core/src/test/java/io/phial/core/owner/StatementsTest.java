@@ -56,12 +56,25 @@ class StatementsTest {
     f.n3.request(http(job(udp(1))));
     f.store = Store.AWAY;
     List<Reply> replies = f.n3.request(http(job(udp(1))));
-    f.pass(3_000);
+    f.pass(6_000);
     assertThat(replies).containsExactly(APPLIED);
     assertThat(f.n1.owner.isStoreAway()).isTrue();
     assertThat(f.n3.request(goodbye())).containsExactly(APPLIED);
     f.store = Store.UP;
     f.pass(10);
+    assertThat(f.n1.owner.isStoreAway()).isFalse();
+  }
+
+  @Test
+  void shouldNotTakeAStoreThatFallsBehindForAway() {
+    f.n3.request(http(job(udp(1))));
+    f.store = Store.SLOW;
+    f.n3.request(http(job(udp(1))));
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(2_500);
+    f.n1.owner.onSaved(2, f.now);
+    f.pass(5_000);
+    assertThat(replies).isEmpty();
     assertThat(f.n1.owner.isStoreAway()).isFalse();
   }
 
