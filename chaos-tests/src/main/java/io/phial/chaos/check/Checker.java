@@ -291,6 +291,7 @@ public final class Checker {
       // The closed connection alone would also lead to DEAD, but with another reason.
       since.stream()
           .filter(e -> e.is(DEAD) && !e.reason().contains(Link.FAILURE_REASON))
+          .filter(e -> !isAboutPreviousRun(e, act))
           .forEach(e -> find(Rule.STATEMENTS, "DEAD without the client's reason after: " + act));
       if (since.stream().noneMatch(e -> e.is(DEAD)) && !isNearFault(act) && !history.isLossy()) {
         find(Rule.STATEMENTS, "not DEAD before its restart, after: " + act);
@@ -343,9 +344,24 @@ public final class Checker {
     }
     List<Event> deaths =
         reports.stream().filter(e -> e.is(DEAD) && e.atMillis() >= deadFrom(act)).toList();
-    if (deaths.size() > 1 + failuresUnderWay(act) && !wasPartitioned(deaths)) {
+    long ofThisRun = deaths.stream().filter(e -> !isAboutPreviousRun(e, act)).count();
+    if (ofThisRun > 1 + failuresUnderWay(act) && !wasPartitioned(deaths)) {
       find(Rule.COMPLETENESS, "reported " + deaths.size() + " times: " + act);
     }
+  }
+
+  /** True if a death crossed the start of the short run that this act ends. */
+  private boolean isAboutPreviousRun(Event death, Act act) {
+    int index = acts.indexOf(act);
+    if (index < 2 || acts.get(index - 1).action() != Action.START) {
+      return false;
+    }
+    Act start = acts.get(index - 1);
+    long atMillis = death.atMillis();
+    long crossedMillis = start.endMillis() + CROSSING_MILLIS;
+    return between(acts.get(index - 2).beginMillis(), atMillis, e -> e.is(DEAD)).isEmpty()
+        && between(start.beginMillis(), atMillis, e -> e.is(ALIVE)).isEmpty()
+        && !between(atMillis, crossedMillis, e -> e.is(ALIVE)).isEmpty();
   }
 
   /** Counts the earlier runs whose own failure had not been reported when this act began. */

@@ -69,6 +69,25 @@ class CheckerTest {
   }
 
   @Test
+  void shouldAllowTheReportOfACrashToCrossARunThatFailsAtOnce() {
+    failingAtOnce().event(15, "DEAD").event(16, "ALIVE").failed(17).breaks();
+    failingAtOnce()
+        .event(14, "ALIVE")
+        .event(15, "DEAD")
+        .event(16, "ALIVE")
+        .failed(17)
+        .breaks(COMPLETENESS, STATEMENTS);
+  }
+
+  private static Client failingAtOnce() {
+    return running()
+        .fault(FREEZE, 9, 20)
+        .does(10, CRASH)
+        .starts(14)
+        .says(15, FAILURE, 0, ACKNOWLEDGED);
+  }
+
+  @Test
   void shouldFindAnUnreportedDeathUnlessItWasShort() {
     running().does(10, CRASH).breaks(COMPLETENESS);
     running().does(10, CRASH).starts(31).breaks(COMPLETENESS);
@@ -300,6 +319,10 @@ class CheckerTest {
       log.add(event);
       history.add(event);
       return this;
+    }
+
+    Client failed(int at) {
+      return event(at, "DEAD", false, Link.FAILURE_REASON);
     }
 
     Client partial(int at, String verdict) {
