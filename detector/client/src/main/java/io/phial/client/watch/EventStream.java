@@ -1,5 +1,7 @@
 package io.phial.client.watch;
 
+import static java.util.stream.Collectors.joining;
+
 import io.phial.client.access.NodeApi;
 import io.phial.core.wire.ClientIds;
 import java.io.ByteArrayOutputStream;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
@@ -18,9 +21,14 @@ import java.util.regex.Pattern;
  * A silent stream may mean a quiet cluster, a frozen node or a connection that a firewall dropped.
  * Reopening it after each read timeout tells these apart, and costs no more than a probe would. The
  * same node resumes at the exact position.
+ *
+ * A change of the prefixes reopens it too. The old connection's messages are dropped from then on,
+ * so the position never passes an event that a new listener needs.
  */
 final class EventStream {
   private static final int LINE_BYTES_MAX = 16_384;
+  private static final int PREFIXES_MAX = 16;
+  private static final int FILTER_CHARS_MAX = 3_000;
   private static final long PAUSE_MILLIS_MIN = 100;
   private static final long PAUSE_MILLIS_MAX = 3_000;
   private static final Pattern CLOCK = Pattern.compile(": now ([0-9]{1,18})");
@@ -44,6 +52,8 @@ final class EventStream {
   private final Thread thread = new Thread(this::run, "phial-watcher-events");
   private volatile WatcherStatus status = new WatcherStatus(false, "", "no node has answered yet");
   private volatile long clockOffsetMillis;
+  private volatile String wantedFilter = "";
+  private String filter = "";
   private String lastId = "";
   private long beganMillis;
   private long pauseMillis = PAUSE_MILLIS_MIN;
@@ -61,6 +71,16 @@ final class EventStream {
   /** Returns at once. The connection closes at the next event or read timeout. */
   void stop() {
     thread.interrupt();
+  }
+
+  /** Asks for the events of these prefixes, or for all if a request cannot hold them. */
+  void select(Collection<String> prefixes) {
+    String text =
+        prefixes.stream()
+            .sorted()
+            .map(each -> "&prefix=" + NodeRequests.encoded(each))
+            .collect(joining());
+    wantedFilter = prefixes.size() > PREFIXES_MAX || text.length() > FILTER_CHARS_MAX ? "" : text;
   }
 
   WatcherStatus status() {
@@ -93,8 +113,10 @@ final class EventStream {
   }
 
   private NodeRequests.Response open(NodeApi node) throws IOException {
-    String since = beganMillis == 0 ? "" : "?since=" + beganMillis;
-    NodeRequests.Response response = nodes.get(node, "/v1/events" + since, lastId);
+    filter = wantedFilter;
+    String query = filter + (beganMillis == 0 ? "" : "&since=" + beganMillis);
+    NodeRequests.Response response =
+        nodes.get(node, "/v1/events" + query.replaceFirst("&", "?"), lastId);
     try {
       // A node that is starting or has too many readers says so in a comment instead.
       String first = line(response.body());
@@ -113,11 +135,11 @@ final class EventStream {
     // Another node may replay events from before this stream began.
     long oldestMillis = beganMillis;
     try {
-      while (!thread.isInterrupted()) {
+      do {
         // Read before waiting, because the first message holds the node's clock.
         readMessage(response.body(), oldestMillis);
         receiver.awaitRoom();
-      }
+      } while (isWanted());
     } catch (SocketTimeoutException e) {
       pauseMillis = PAUSE_MILLIS_MIN;
     } catch (IOException e) {
@@ -140,7 +162,7 @@ final class EventStream {
         default -> readClock(line);
       }
     }
-    if (thread.isInterrupted()) {
+    if (!isWanted()) {
       return;
     }
     // Only a whole message moves the position.
@@ -158,6 +180,10 @@ final class EventStream {
     } catch (IOException malformed) {
       receiver.onMissed(OptionalLong.empty());
     }
+  }
+
+  private boolean isWanted() {
+    return !thread.isInterrupted() && filter.equals(wantedFilter);
   }
 
   private void readClock(String line) {

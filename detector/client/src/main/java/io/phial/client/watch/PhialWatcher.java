@@ -30,6 +30,9 @@ import java.util.function.Consumer;
  * <ol>
  *   <li>Listeners get each change once, from the moment the watcher first reaches a node. When that
  *       node dies or hangs, the watcher resumes at another.
+ *   <li>The node sends only the events of the prefixes that have listeners, if there are at most
+ *       16. The first events of a prefix that you add later may take 2.5 s longer, or be that much
+ *       older.
  *   <li>All listeners run on one thread, and the changes of one client come in order.
  *   <li>A slow listener delays the others. Events wait in the cluster's log meanwhile.
  *   <li>A listener's exception goes to the uncaught exception handler. Later calls still happen.

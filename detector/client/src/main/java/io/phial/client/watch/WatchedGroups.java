@@ -4,11 +4,13 @@ import io.phial.core.wire.ClientIds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -40,6 +42,7 @@ final class WatchedGroups implements EventStream.Receiver {
   private final int clientsMax;
   private final Map<Query, CachedList> lists = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<Query, FollowedGroup> followed = new LinkedHashMap<>();
+  private final Set<String> streamed = new HashSet<>();
   private final List<Consumer<OptionalLong>> missedListeners = new ArrayList<>();
   private final ListenerThread listeners = new ListenerThread();
   private final ScheduledExecutorService requests =
@@ -152,12 +155,17 @@ final class WatchedGroups implements EventStream.Receiver {
         followed.computeIfAbsent(
             query, absent -> new FollowedGroup(clientsMax, listeners, this::reportMissed));
     group.add(subscriber);
+    streamed.add(query.text);
     if (stream == null) {
       stream = new EventStream(nodes, this);
+      stream.select(streamed);
       stream.start();
-      timer = requests.scheduleWithFixedDelay(this::refreshDue, 1, 1, TimeUnit.SECONDS);
-    } else if (status().connected()) {
-      refreshDue();
+      timer = requests.scheduleWithFixedDelay(this::tidyUp, 1, 1, TimeUnit.SECONDS);
+    } else {
+      stream.select(streamed);
+      if (status().connected()) {
+        refreshDue();
+      }
     }
     return () -> unfollow(query, group, subscriber);
   }
@@ -165,22 +173,25 @@ final class WatchedGroups implements EventStream.Receiver {
   private synchronized void unfollow(
       Query query, FollowedGroup group, FollowedGroup.Subscriber subscriber) {
     if (group.remove(subscriber)) {
-      // The timer stops the stream. A stopped stream occupies the node for seconds, so a quick
-      // series of subscriptions must share one.
+      // The timer narrows or stops the stream. A stopped stream occupies the node for seconds, so a
+      // quick series of subscriptions must share one.
       followed.remove(query);
     }
   }
 
-  private void stopStreamIfUnused() {
-    if (followed.isEmpty() && stream != null) {
+  private synchronized void tidyUp() {
+    streamed.removeIf(prefix -> !followed.containsKey(new Query(prefix, false)));
+    if (stream != null && followed.isEmpty()) {
       stream.stop();
       stream = null;
       timer.cancel(false);
+    } else if (stream != null) {
+      stream.select(streamed);
+      refreshDue();
     }
   }
 
-  private synchronized void refreshDue() {
-    stopStreamIfUnused();
+  private void refreshDue() {
     followed.forEach(
         (query, group) -> {
           if (!status().connected()) {
@@ -255,7 +266,7 @@ final class WatchedGroups implements EventStream.Receiver {
 
   synchronized void close() {
     followed.clear();
-    stopStreamIfUnused();
+    tidyUp();
     requests.shutdownNow();
     listeners.stop();
     lists.values().forEach(list -> list.request.complete(false));

@@ -69,7 +69,7 @@ class PhialWatcherTest {
 
       assertThat(calls.take()).isEqualTo("g/b");
       assertThat(other.resumedAfter).contains("e102");
-      assertThat(other.streamPath).endsWith("?since=100");
+      assertThat(other.streamPath).endsWith("?prefix=g%2F&since=100");
     }
   }
 
@@ -198,5 +198,27 @@ class PhialWatcherTest {
   void shouldSayWhenAnotherServerAnswers() {
     node.answers = path -> "";
     assertThatThrownBy(() -> watcher.group("g/").get()).hasMessageContaining("answered 404");
+  }
+
+  @Test
+  void shouldAskOnlyForWhatItFollows() throws Exception {
+    watcher.onDead("g/", client -> calls.add(client.id()));
+    node.send(FakeNode.event(101, "g/a", "DEAD"));
+    assertThat(calls.take()).isEqualTo("g/a");
+    assertThat(node.streamPath).startsWith("/v1/events?prefix=g%2F");
+
+    PhialWatcher.Subscription second = watcher.watch("a&b", change -> {});
+    // The node has passed over the events of a&b up to here, so the watcher must not resume here.
+    node.send("id: too-far\n\n");
+    until(() -> node.streamPath.equals("/v1/events?prefix=a%26b&prefix=g%2F&since=100"));
+    until(() -> node.resumedAfter.size() > 1);
+    assertThat(node.resumedAfter.stream().skip(1).findFirst()).get().isNotEqualTo("too-far");
+
+    second.close();
+    until(() -> node.streamPath.equals("/v1/events?prefix=g%2F&since=100"));
+    for (int i = 0; i < 16; i++) {
+      watcher.onDead("more/" + i, client -> {});
+    }
+    until(() -> node.streamPath.equals("/v1/events?since=100"));
   }
 }

@@ -76,11 +76,8 @@ final class EventStreams {
   /** Answers a request with the stream. */
   void open(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
-    Supplier<EventJournal.Start> start =
-        start(
-            request,
-            parameters.get("after"),
-            EventWindow.of(parameters.get("since"), parameters.get("tail"), rights));
+    EventWindow window = EventWindow.of(parameters, rights);
+    Supplier<EventJournal.Start> start = start(request, parameters.get("after"), window);
     HttpServerResponse response = request.response();
     response.putHeader("content-type", "text/event-stream");
     response.putHeader("cache-control", "no-store");
@@ -101,7 +98,7 @@ final class EventStreams {
     response.setChunked(true);
     EventSubscriber reader =
         new EventSubscriber(
-            vertx.getOrCreateContext(), response, journal, start, rights, missed::increment);
+            vertx.getOrCreateContext(), response, journal, start, window, missed::increment);
     readers.put(reader, request);
     places.add(reader, rights.subject());
     // If the hold fails, the stream still works but may be evicted at the connection limit.

@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLine;
 import io.phial.node.events.VerdictEvent;
@@ -30,13 +29,14 @@ final class EventSubscriber {
   private final AtomicBoolean isWoken = new AtomicBoolean();
   private final EventJournal.Subscription subscription;
   private final Supplier<EventJournal.Start> start;
-  private final Rights rights;
+  private final EventWindow window;
   private long position;
+  private long idPosition;
   private boolean hasBegun;
   private String lastId = "";
   private boolean isClosed;
 
-  /** Keeps events that the reader may not see from causing a write, which would show their time. */
+  /** Keeps hidden events from causing a write, which would show their time. */
   private boolean isIdDue = true;
 
   /**
@@ -50,9 +50,9 @@ final class EventSubscriber {
       HttpServerResponse response,
       EventJournal journal,
       Supplier<EventJournal.Start> start,
-      Rights rights,
+      EventWindow window,
       LongConsumer onMissed) {
-    this.rights = rights;
+    this.window = window;
     this.context = context;
     this.response = response;
     this.journal = journal;
@@ -119,12 +119,15 @@ final class EventSubscriber {
   // Without an id, a reader that reconnects before its first event would lose events unnoticed.
   // After a gap, it would be told of the same gap again. After a burst, the last event's id names a
   // log entry from before the burst, which another node would replay or report as missed.
+  // A reader must also learn that it has passed hidden events before the journal drops them, or it
+  // would be told of a gap when it resumes.
   private void writeIdIfChanged() {
     String id = journal.idAtEnd(position);
-    if (id == null || !isIdDue) {
+    if (id == null || (!isIdDue && position - idPosition <= journal.capacity() / 4)) {
       return;
     }
-    isIdDue = rights.mayReadAll();
+    isIdDue = window.showsAll();
+    idPosition = position;
     if (!id.equals(lastId)) {
       lastId = id;
       write("id: " + id + "\n\n");
@@ -138,7 +141,7 @@ final class EventSubscriber {
     }
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
-      if (event != null && !rights.maySee(event)) {
+      if (event != null && !window.shows(event)) {
         continue;
       }
       lastId = item.id();
@@ -152,14 +155,16 @@ final class EventSubscriber {
     return text.toString();
   }
 
-  /** Formats a "missed" event. Its count is null if it is unknown or may include hidden events. */
+  /**
+   * Formats a "missed" event. Its count is null if it is unknown or may include forbidden events.
+   */
   private String gap(long missed) {
     boolean known = missed != EventJournal.Start.UNKNOWN;
     if (known) {
       onMissed.accept(missed);
     }
     return "event: missed\ndata: {\"missed\":"
-        + (known && rights.mayReadAll() ? missed : "null")
+        + (known && window.rights().mayReadAll() ? missed : "null")
         + "}\n\n";
   }
 

@@ -1,21 +1,39 @@
 package io.phial.node.api;
 
+import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Start;
+import io.phial.node.events.VerdictEvent;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of the past a reader of the event stream wants.
+ * Which events a reader of the stream gets, and how much of the past.
  *
  * @param since a Unix time in milliseconds, or null for the present
- * @param tail the number of events before that time, or null if the reader did not say
- * @param rights the tail counts only the events that these allow
+ * @param tail the number of shown events before that time, or null if the reader did not say
+ * @param prefixes of the clients that it asked for; the empty prefix selects all
  */
-record EventWindow(@Nullable Long since, @Nullable Long tail, Rights rights) {
+record EventWindow(
+    @Nullable Long since, @Nullable Long tail, List<String> prefixes, Rights rights) {
 
-  static EventWindow of(@Nullable String since, @Nullable String tail, Rights rights) {
-    return new EventWindow(number(since), number(tail), rights);
+  static EventWindow of(Map<String, String> parameters, Rights rights) {
+    List<String> prefixes = List.of(parameters.getOrDefault("prefix", "").split("\n", -1));
+    return new EventWindow(
+        number(parameters.get("since")), number(parameters.get("tail")), prefixes, rights);
+  }
+
+  /** Events about nodes pass every prefix, because a takeover may change any client's verdict. */
+  boolean shows(VerdictEvent event) {
+    return rights.maySee(event)
+        && (event.kind() == VerdictEvent.Kind.NODE
+            || prefixes.stream().anyMatch(prefix -> ClientIds.hasPrefix(event.id(), prefix)));
+  }
+
+  boolean showsAll() {
+    return rights.mayReadAll() && prefixes.contains("");
   }
 
   private static @Nullable Long number(@Nullable String text) {
@@ -29,8 +47,8 @@ record EventWindow(@Nullable Long since, @Nullable Long tail, Rights rights) {
 
   private long firstWanted(EventJournal journal, long from) {
     long moment = since == null ? journal.end() : journal.skipOlder(from, since);
-    if (tail != null && !rights.mayReadAll()) {
-      return journal.skipToLast(from, moment, tail, rights::maySee);
+    if (tail != null && !showsAll()) {
+      return journal.skipToLast(from, moment, tail, this::shows);
     }
     return Math.max(from, moment - (tail == null ? 0 : tail));
   }

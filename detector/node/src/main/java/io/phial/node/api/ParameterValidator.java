@@ -4,6 +4,7 @@ import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.json.schema.JsonSchema;
 import io.vertx.json.schema.SchemaRepository;
 import io.vertx.json.schema.Validator;
 import io.vertx.openapi.contract.Location;
@@ -25,15 +26,20 @@ import org.jspecify.annotations.Nullable;
 final class ParameterValidator {
   private final Map<String, Rule> rules = new HashMap<>();
   private final Set<String> queryNames = new LinkedHashSet<>();
+  private final Map<String, Integer> itemsMax = new HashMap<>();
   private final Map<String, String> defaults = new HashMap<>();
 
   ParameterValidator(Operation operation, SchemaRepository schemas) {
     for (Parameter parameter : operation.getParameters()) {
       String name = parameter.getName();
       JsonObject schema = parameter.getOpenAPIModel().getJsonObject("schema");
+      if (schema.containsKey("items")) {
+        itemsMax.put(name, schema.getInteger("maxItems"));
+        schema = schema.getJsonObject("items");
+      }
       List<String> words =
           schema.getJsonArray("enum", new JsonArray()).stream().map(String::valueOf).toList();
-      rules.put(name, new Rule(schema, words, schemas.validator(parameter.getSchema())));
+      rules.put(name, new Rule(schema, words, schemas.validator(JsonSchema.of(schema))));
       if (parameter.getIn() == Location.QUERY) {
         queryNames.add(name);
       }
@@ -44,18 +50,26 @@ final class ParameterValidator {
   }
 
   /**
-   * Returns the decoded parameters by name, with the document's defaults for absent ones.
+   * Returns the decoded parameters by name, with the document's defaults for absent ones. The items
+   * of an array come one per line.
    *
    * @param path the path parameters, still percent-encoded
    * @param query the text after the question mark, or null
    */
   Map<String, String> validate(Map<String, String> path, @Nullable String query) throws Unreadable {
-    Map<String, String> values = BeatUrlParameters.parameters(query, queryNames);
+    var given = new HashMap<>(BeatUrlParameters.lists(query, queryNames, itemsMax.keySet()));
     for (Map.Entry<String, String> part : path.entrySet()) {
-      values.put(part.getKey(), BeatUrlParameters.segment(part.getKey(), part.getValue()));
+      given.put(part.getKey(), List.of(BeatUrlParameters.segment(part.getKey(), part.getValue())));
     }
-    for (Map.Entry<String, String> value : values.entrySet()) {
-      value.setValue(rules.get(value.getKey()).check(value.getKey(), value.getValue()));
+    Map<String, String> values = new HashMap<>();
+    for (Map.Entry<String, List<String>> texts : given.entrySet()) {
+      String name = texts.getKey();
+      if (texts.getValue().size() > itemsMax.getOrDefault(name, 1)) {
+        throw new Unreadable(name + " must be given at most " + itemsMax.get(name) + " times");
+      }
+      for (String text : texts.getValue()) {
+        values.merge(name, rules.get(name).check(name, text), (all, next) -> all + "\n" + next);
+      }
     }
     defaults.forEach(values::putIfAbsent);
     return values;

@@ -141,6 +141,11 @@ public final class EventJournal {
     this.ring = new JournalItem[capacity];
   }
 
+  /** Returns how many events and gaps are kept. */
+  public int capacity() {
+    return ring.length;
+  }
+
   /** Adds a new event that has not reached the log yet. */
   public void tell(VerdictEvent event) {
     synchronized (this) {

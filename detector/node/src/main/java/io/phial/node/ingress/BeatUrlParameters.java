@@ -74,20 +74,23 @@ public final class BeatUrlParameters {
   public static Map<String, String> parameters(@Nullable String query, Set<String> known)
       throws Unreadable {
     Map<String, String> found = new HashMap<>();
-    if (query == null || query.isEmpty()) {
-      return found;
-    }
-    for (Map.Entry<String, List<String>> given :
-        decoded("query", query, BeatUrlParameters::split).entrySet()) {
+    lists(query, known, Set.of()).forEach((name, values) -> found.put(name, values.get(0)));
+    return found;
+  }
+
+  /** Like {@link #parameters}, but some names may occur several times. */
+  public static Map<String, List<String>> lists(
+      @Nullable String query, Set<String> known, Set<String> repeatable) throws Unreadable {
+    var found = decoded("query", query == null ? "" : query, BeatUrlParameters::split);
+    for (Map.Entry<String, List<String>> given : found.entrySet()) {
       String name = given.getKey();
       if (!known.contains(name)) {
         throw new Unreadable(
             "parameter", known.isEmpty() ? "absent" : "one of " + String.join(", ", known), name);
       }
-      if (given.getValue().size() > 1) {
+      if (given.getValue().size() > 1 && !repeatable.contains(name)) {
         throw new Unreadable(name, "given once", "given again");
       }
-      found.put(name, given.getValue().get(0));
     }
     return found;
   }

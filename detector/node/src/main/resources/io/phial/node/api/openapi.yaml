@@ -526,6 +526,12 @@ paths:
       tags: [cluster]
       summary: Follow verdict changes as server-sent events
       parameters:
+        - name: prefix
+          in: query
+          description: >-
+            Only clients that one of these prefixes selects, as in `listClients`. Repeat the
+            parameter for each. Events about nodes are always sent.
+          schema: {type: array, maxItems: 16, items: *idText}
         - name: after
           in: query
           description: >-
@@ -751,7 +757,7 @@ components:
       description: The caller lacks the right, or the Host or Origin is foreign.
       content: *problem
     UnknownClient:
-      description: No client has this id, or the caller may not read it.
+      description: No client has this id, or the caller may not read it. A node that cannot tell answers 503.
       content: *problem
     SlowBody:
       description: The body took over 10 s to arrive.

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournalTest;
 import io.phial.node.events.EventLine;
+import io.phial.node.events.EventOrigin;
+import io.phial.node.events.VerdictEvent;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -345,6 +347,52 @@ class HttpEventsTest {
       api.journal.caughtUp(1);
       api.journal.caughtUp(2);
       assertThat(next(lines, "id: ")).startsWith("id: 1-");
+    }
+  }
+
+  private void append(long at, VerdictEvent.Kind kind, String id) {
+    api.append(
+        new VerdictEvent(at, kind, id, "ALIVE", "DEAD", "because", 1, 0)
+            .withOrigin(new EventOrigin("n1", 1, at + 1, 1, false)));
+  }
+
+  @Test
+  void shouldSendOnlyNodesAndTheSelectedClients() throws Exception {
+    List<String> ids = List.of("shop/web/0", "shop/web/1", "shop/webhooks", "a,b/1", "bank/1");
+    for (int i = 0; i < ids.size(); i++) {
+      append(i, VerdictEvent.Kind.CLIENT, ids.get(i));
+    }
+    try (var lines = lines(open("", "/v1/events?prefix=shop/web&prefix=a,b&tail=2"))) {
+      assertThat(next(lines, "data: ")).contains("shop/web/1");
+      assertThat(next(lines, "data: ")).contains("a,b/1");
+      append(8, VerdictEvent.Kind.CLIENT, "bank/2");
+      append(9, VerdictEvent.Kind.NODE, "n3");
+      assertThat(next(lines, "data: ")).contains("n3");
+    }
+    assertThat(api.get("/v1/events?prefix=a&prefix=b%0Ac").body()).contains("prefix must be 1 to");
+    assertThat(api.get("/v1/events?tail=1" + "&prefix=a".repeat(17)).body()).contains("16 times");
+    assertThat(api.get("/v1/events?tail=1&tail=2").body()).contains("given once");
+  }
+
+  @Test
+  void shouldResumeWithoutAGapAfterAFloodOfOtherClients() throws Exception {
+    api.close();
+    Duration never = Duration.ofMinutes(5);
+    api = new ApiFixture(new NodeConfig.Http(0, -1, 64, never, never, 2, never, List.of()));
+    String lastId;
+    long at = 0;
+    try (BufferedReader lines = lines(open("", "/v1/events?prefix=shop/"))) {
+      lastId = next(lines, "id: ").substring(4);
+      while (at < 2L * api.journal.capacity()) {
+        for (int i = 0; i <= api.journal.capacity() / 4; i++) {
+          append(at++, VerdictEvent.Kind.CLIENT, "bank/1");
+        }
+        lastId = next(lines, "id: ").substring(4);
+      }
+    }
+    append(at, VerdictEvent.Kind.CLIENT, "shop/1");
+    try (BufferedReader lines = lines(open(lastId, "/v1/events?prefix=shop/"))) {
+      assertThat(next(lines, "data: ")).contains("shop/1");
     }
   }
 }
