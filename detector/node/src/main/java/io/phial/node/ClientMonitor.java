@@ -31,6 +31,7 @@ import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
 import io.phial.node.query.ExpectationCounts;
 import io.phial.node.routing.Routing;
+import io.phial.node.sockets.Reloader;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.ClusterStore;
 import io.phial.node.store.NodeBus;
@@ -141,6 +142,7 @@ final class ClientMonitor {
 
   private List<String> problems() {
     List<String> problems = new ArrayList<>(gossip.problems());
+    problems.addAll(Reloader.problems(vertx));
     problems.addAll(routing.problems());
     problems.addAll(events.problems());
     problems.addAll(delivery.problems());

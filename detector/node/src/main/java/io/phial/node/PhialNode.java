@@ -16,6 +16,7 @@ import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLogService;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.sockets.ClientAuthorities;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Future;
@@ -120,6 +121,10 @@ public final class PhialNode implements NodeHandle {
         .start()
         .compose(started -> view.formatLevel().startAt(clients.saved().formatLevel()))
         .compose(readable -> keys)
+        .compose(
+            loaded ->
+                ClientAuthorities.of(vertx)
+                    .watch(vertx, config.protocols().sockets(), metrics.registry()))
         .compose(started -> openPorts())
         .compose(this::openGossip)
         // A node that cannot gossip with the others must not share their store.

@@ -3,7 +3,6 @@ package io.phial.node.api;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
@@ -21,19 +20,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the readers of the event stream and ends each stream when its token expires or its signing
- * key is removed. When all places are taken, a subject with fewer readers takes one from the
- * subject with the most.
+ * Tracks the readers of the event stream. When all places are taken, a subject with fewer readers
+ * takes one from the subject with the most. {@link RequestGuard} ends a stream when its rights end.
  */
 final class EventStreams {
   private final Vertx vertx;
   private final EventJournal journal;
   private final int readersMax;
   private final long keepAliveMillis;
-  private final Map<EventSubscriber, HttpServerRequest> readers = new ConcurrentHashMap<>();
+  private final Set<EventSubscriber> readers = ConcurrentHashMap.newKeySet();
   private final FairShares<EventSubscriber> places = new FairShares<>();
   private final ConnectionLimit room;
-  private final Authenticator authenticator;
   private final Counter missed;
   private final Counter refused;
   private long timer = -1;
@@ -43,34 +40,20 @@ final class EventStreams {
       NodeConfig.Http http,
       EventJournal journal,
       ConnectionLimit room,
-      Authenticator authenticator,
       MeterRegistry registry) {
     this.room = room;
-    this.authenticator = authenticator;
     this.vertx = vertx;
     this.journal = journal;
     this.readersMax = http.eventReadersMax();
     this.keepAliveMillis = http.eventKeepAlive().toMillis();
     this.missed = Counter.builder("phial.http.events.missed").register(registry);
     this.refused = Counter.builder("phial.http.event.readers.refused").register(registry);
-    Gauge.builder("phial.http.event.readers", readers, Map::size).register(registry);
+    Gauge.builder("phial.http.event.readers", readers, Set::size).register(registry);
   }
 
   /** Starts the keep-alive timer. */
   void start() {
-    timer = vertx.setPeriodic(keepAliveMillis, id -> readers.forEach(this::keepAliveOrEnd));
-  }
-
-  private void keepAliveOrEnd(EventSubscriber reader, HttpServerRequest request) {
-    reader.keepAlive();
-    authenticator
-        .authenticate(request)
-        .onFailure(
-            refusal -> {
-              if (readers.containsKey(reader)) {
-                reader.end();
-              }
-            });
+    timer = vertx.setPeriodic(keepAliveMillis, id -> readers.forEach(EventSubscriber::keepAlive));
   }
 
   /** Answers a request with the stream. */
@@ -99,21 +82,15 @@ final class EventStreams {
     EventSubscriber reader =
         new EventSubscriber(
             vertx.getOrCreateContext(), response, journal, start, window, missed::increment);
-    readers.put(reader, request);
+    readers.add(reader);
     places.add(reader, rights.subject());
     // If the hold fails, the stream still works but may be evicted at the connection limit.
     room.hold(request.connection());
-    long leftMillis = Math.max(1, rights.expiresAtMillis() - System.currentTimeMillis());
-    long expiry =
-        rights.expiresAtMillis() == Long.MAX_VALUE
-            ? -1
-            : vertx.setTimer(leftMillis, id -> reader.end());
     Runnable remove =
         () -> {
-          if (readers.remove(reader) != null) {
+          if (readers.remove(reader)) {
             reader.close();
             places.remove(reader);
-            vertx.cancelTimer(expiry);
             room.release(request.connection());
           }
         };
@@ -154,7 +131,7 @@ final class EventStreams {
   /** Ends every stream. */
   void stop() {
     vertx.cancelTimer(timer);
-    for (EventSubscriber reader : Set.copyOf(readers.keySet())) {
+    for (EventSubscriber reader : Set.copyOf(readers)) {
       reader.end();
     }
   }

@@ -86,7 +86,7 @@ public final class HttpApi {
     this.queries = queries;
     HttpMeters meters = new HttpMeters(metrics.registry(), "phial.http");
     ConnectionLimit room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
-    this.events = new EventStreams(vertx, http, journal, room, authenticator, metrics.registry());
+    this.events = new EventStreams(vertx, http, journal, room, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     OriginPolicy origins = new OriginPolicy(bind, http.corsOrigins(), this::pageOrigins);
     this.routes = new HttpRoutes(vertx, meters, answers, room, authenticator, false, origins);

@@ -89,7 +89,7 @@ final class HttpRoutes {
     this.meters = meters;
     this.answers = answers;
     this.room = room;
-    this.guard = new RequestGuard(isPublic ? Authenticator.OPEN : authenticator, answers);
+    this.guard = new RequestGuard(vertx, isPublic ? Authenticator.OPEN : authenticator, answers);
     // The guard allows a quarter of this. HTTP connections are short, so all may be untrusted.
     this.connections =
         new ConnectionGuard(

@@ -8,8 +8,10 @@ import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.sockets.ConnectionCloser;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,12 +20,15 @@ import org.slf4j.LoggerFactory;
 final class RequestGuard {
   private static final Logger LOG = LoggerFactory.getLogger(RequestGuard.class);
   private static final String CHALLENGE = "Bearer realm=\"phial\"";
+  private static final long RECHECK_MILLIS = 1_000;
 
+  private final Vertx vertx;
   private final Authenticator authenticator;
   private final HttpResponses answers;
   private final RateLimitedLog log = new RateLimitedLog(LOG);
 
-  RequestGuard(Authenticator authenticator, HttpResponses answers) {
+  RequestGuard(Vertx vertx, Authenticator authenticator, HttpResponses answers) {
+    this.vertx = vertx;
     this.authenticator = authenticator;
     this.answers = answers;
   }
@@ -79,6 +84,27 @@ final class RequestGuard {
       refuse(request, 403, "an open node can only be administered on loopback, without a proxy");
     } else {
       admitted.accept(rights);
+      // A beat speaks only for the id that it already has.
+      if (required != RequiredRight.BEAT && !authenticator.isOpen()) {
+        endWithRights(request, rights);
+      }
+    }
+  }
+
+  /** Ends a stream, or refuses a request that still waits, once its rights have ended. */
+  private void endWithRights(HttpServerRequest request, Rights rights) {
+    HttpServerResponse response = request.response();
+    if (response.ended() || response.closed()) {
+      return;
+    }
+    String reason = rights.whyInvalid();
+    if (reason == null) {
+      long leftMillis = Math.max(1, rights.expiresAtMillis() - System.currentTimeMillis());
+      vertx.setTimer(Math.min(RECHECK_MILLIS, leftMillis), id -> endWithRights(request, rights));
+    } else if (response.headWritten()) {
+      response.end().onFailure(cause -> response.reset());
+    } else {
+      unverified(request, new AuthenticationException("the token or certificate " + reason));
     }
   }
 
@@ -90,6 +116,10 @@ final class RequestGuard {
       request.response().putHeader("retry-after", Integer.toString(seconds));
       refuse(request, 503, refused.getMessage());
     } else {
+      if (Authenticator.bearer(request.getHeader("authorization")) == null) {
+        // The client can show another certificate only on a new connection.
+        ConnectionCloser.afterAnswer(request);
+      }
       request.response().putHeader("www-authenticate", CHALLENGE + ", error=\"invalid_token\"");
       refuse(request, 401, refused.getMessage());
     }

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.AuthSettings;
 import io.phial.node.sockets.AdmissionBacklog;
+import io.phial.node.sockets.ClientAuthorities;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -16,10 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The authenticator of a node that has signing keys or a client CA. Thread-safe. */
 public final class AccessControl implements Authenticator {
-  private static final String TOKEN_EXPIRED = "the token has expired";
-
   private final Vertx vertx;
-  private final boolean acceptsCertificates;
+  private final ClientAuthorities authorities;
   private final TokenVerifier tokens;
   private final Counter invalid;
   private final Counter deferred;
@@ -27,7 +26,7 @@ public final class AccessControl implements Authenticator {
   /** Reads no keys before {@link #start}. */
   public AccessControl(Vertx vertx, AuthSettings settings, MeterRegistry meters) {
     this.vertx = vertx;
-    acceptsCertificates = settings.acceptsCertificates();
+    authorities = ClientAuthorities.of(vertx);
     List<KeySource> sources = new ArrayList<>();
     if (!settings.kubernetesJwks().isEmpty()) {
       KeyLocation location = KeyLocation.inKubernetes(settings.kubernetesJwks());
@@ -72,8 +71,8 @@ public final class AccessControl implements Authenticator {
   public Future<Rights> authenticate(
       @Nullable String token, @Nullable SSLSession tls, String host, BooleanSupplier isAwaited) {
     if (token == null) {
-      Rights rights = tls != null && acceptsCertificates ? CertificateRights.of(tls) : Rights.NONE;
-      return unlessExpired(rights, "the client certificate has expired");
+      Rights rights = tls == null ? Rights.NONE : CertificateRights.of(tls, authorities);
+      return ifValid(rights, "the client certificate ");
     }
     if (token.length() > TOKEN_CHARS_MAX) {
       return refuse(
@@ -82,16 +81,17 @@ public final class AccessControl implements Authenticator {
     }
     Rights known = tokens.cached(token);
     return known != null
-        ? unlessExpired(known, TOKEN_EXPIRED)
+        ? ifValid(known, "the token ")
         : Future.fromCompletionStage(
                 tokens.verify(token, host, isAwaited), vertx.getOrCreateContext())
-            .compose(rights -> unlessExpired(rights, TOKEN_EXPIRED), this::refuse);
+            .compose(rights -> ifValid(rights, "the token "), this::refuse);
   }
 
-  private Future<Rights> unlessExpired(Rights rights, String reason) {
-    return System.currentTimeMillis() < rights.expiresAtMillis()
+  private Future<Rights> ifValid(Rights rights, String credential) {
+    String reason = rights.whyInvalid();
+    return reason == null
         ? Future.succeededFuture(rights)
-        : refuse(new AuthenticationException(reason));
+        : refuse(new AuthenticationException(credential + reason));
   }
 
   private Future<Rights> refuse(Throwable cause) {

@@ -1,6 +1,7 @@
 package io.phial.node.auth;
 
 import io.phial.core.wire.ClientIds;
+import io.phial.node.sockets.ClientAuthorities;
 import java.net.URI;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -24,10 +25,11 @@ final class CertificateRights {
 
   private CertificateRights() {}
 
-  /** Relies on the handshake, which has checked the certificate against the client CA. */
-  static Rights of(SSLSession session) {
+  /** Returns rights that hold while one of the CAs vouches for the peer. */
+  static Rights of(SSLSession session, ClientAuthorities authorities) {
     try {
-      return of((X509Certificate) session.getPeerCertificates()[0]);
+      return of((X509Certificate) session.getPeerCertificates()[0])
+          .trustedWhile(() -> authorities.vouchesFor(session));
     } catch (SSLPeerUnverifiedException
         | CertificateParsingException
         | InvalidNameException

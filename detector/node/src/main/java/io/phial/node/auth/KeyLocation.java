@@ -43,6 +43,11 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
     return name.contains("://");
   }
 
+  /** True for a file that was deleted or emptied. Blocks. */
+  boolean isGone() throws IOException, GeneralSecurityException {
+    return !isUrl() && (Files.notExists(Path.of(name)) || read().isBlank());
+  }
+
   /** Returns the content. Blocks. */
   String read() throws IOException, GeneralSecurityException {
     if (!isUrl()) {

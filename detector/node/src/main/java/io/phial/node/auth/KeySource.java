@@ -101,7 +101,8 @@ final class KeySource {
 
   private void reload() {
     try {
-      String next = location.read();
+      // Emptying or deleting a file withdraws its keys.
+      String next = isLoaded() && location.isGone() ? "{\"keys\":[]}" : location.read();
       if (!next.equals(content)) {
         keys = Set.copyOf(VerificationKey.parse(next));
         content = next;

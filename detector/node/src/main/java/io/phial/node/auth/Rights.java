@@ -3,10 +3,16 @@ package io.phial.node.auth;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.events.VerdictEvent;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a caller may do. Prefixes match as in {@link ClientIds#hasPrefix}. No right implies another.
- * Immutable.
+ * Thread-safe.
+ *
+ * <p>Rights end when they expire, or when the node no longer trusts the signing key or CA that they
+ * came from. Whoever keeps them must ask {@link #whyInvalid}, which covers both. Ended rights allow
+ * no change. They still filter a read as before, because an emptied answer would look healthy.
  *
  * @param subject names the caller in logs and quotas; empty without a token or certificate
  * @param beat prefixes of the ids that it may send beats and goodbyes for
@@ -14,6 +20,7 @@ import java.util.List;
  * @param expect prefixes of the ids that it may expect, forget and mute
  * @param admin whether it may drain a node, set its log level and read its configuration
  * @param expiresAtMillis the Unix time at which these rights end
+ * @param isTrusted whether their key or CA is still trusted; must not block. Equality ignores it
  */
 public record Rights(
     String subject,
@@ -21,7 +28,8 @@ public record Rights(
     List<String> read,
     List<String> expect,
     boolean admin,
-    long expiresAtMillis) {
+    long expiresAtMillis,
+    BooleanSupplier isTrusted) {
   /** The rights of every caller of an open node. */
   public static final Rights ALL =
       new Rights("", List.of("*"), List.of("*"), List.of("*"), true, Long.MAX_VALUE);
@@ -36,20 +44,44 @@ public record Rights(
     expect = List.copyOf(expect);
   }
 
+  /** Creates rights that depend on no key or CA. */
+  public Rights(
+      String subject,
+      List<String> beat,
+      List<String> read,
+      List<String> expect,
+      boolean admin,
+      long expiresAtMillis) {
+    this(subject, beat, read, expect, admin, expiresAtMillis, () -> true);
+  }
+
   /** Creates rights that do not cover expectations. */
   public Rights(
       String subject, List<String> beat, List<String> read, boolean admin, long expiresAtMillis) {
     this(subject, beat, read, List.of(), admin, expiresAtMillis);
   }
 
+  /** Returns a copy that ends when the condition fails. */
+  public Rights trustedWhile(BooleanSupplier condition) {
+    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, condition);
+  }
+
+  /** Says why these rights have ended, such as "has expired", or returns null if they hold. */
+  public @Nullable String whyInvalid() {
+    if (System.currentTimeMillis() >= expiresAtMillis) {
+      return "has expired";
+    }
+    return isTrusted.getAsBoolean() ? null : "comes from a signing key or CA that was withdrawn";
+  }
+
   /** True if the caller may expect, forget and mute this id. */
   public boolean mayExpect(String id) {
-    return matches(expect, id);
+    return matches(expect, id) && whyInvalid() == null;
   }
 
   /** True if the caller may speak for this client. */
   public boolean mayBeat(String id) {
-    return matches(beat, id);
+    return matches(beat, id) && whyInvalid() == null;
   }
 
   /** True if the caller may see this client. */
@@ -65,6 +97,22 @@ public record Rights(
   /** True if no answer needs to be filtered for this caller. */
   public boolean mayReadAll() {
     return read.contains("*");
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Rights that
+        && subject.equals(that.subject)
+        && terms().equals(that.terms());
+  }
+
+  @Override
+  public int hashCode() {
+    return terms().hashCode();
+  }
+
+  private List<Object> terms() {
+    return List.of(beat, read, expect, admin, expiresAtMillis);
   }
 
   private static boolean matches(List<String> prefixes, String id) {

@@ -33,8 +33,6 @@ final class TokenVerifier {
   private static final int AWAITING_KEYS_MAX = 256;
   private static final int RETRY_MILLIS = 2_000;
 
-  private record Verified(Rights rights, KeySource source, VerificationKey key) {}
-
   /** A check that has not finished. */
   private static final class Pending {
     final CompletableFuture<Rights> result = new CompletableFuture<>();
@@ -48,7 +46,7 @@ final class TokenVerifier {
 
   // Separate from the cache, so that forged tokens evict nothing.
   private final Map<String, Pending> pending = new ConcurrentHashMap<>();
-  private final Cache<String, Verified> cache =
+  private final Cache<String, Rights> cache =
       Caffeine.newBuilder()
           .maximumWeight(Runtime.getRuntime().maxMemory() / 32)
           .weigher(TokenVerifier::estimateBytes)
@@ -62,8 +60,8 @@ final class TokenVerifier {
     checks = meters.counter("phial.auth.token.checks");
   }
 
-  private static int estimateBytes(String token, Verified verified) {
-    int prefixes = verified.rights().beat().size() + verified.rights().read().size();
+  private static int estimateBytes(String token, Rights rights) {
+    int prefixes = rights.beat().size() + rights.read().size();
     return 300 + token.length() + 100 * prefixes;
   }
 
@@ -81,8 +79,8 @@ final class TokenVerifier {
 
   /** Returns the rights, which may have expired, if a key that is still trusted verified them. */
   @Nullable Rights cached(String token) {
-    Verified known = cache.getIfPresent(token);
-    return known != null && known.source().keys().contains(known.key()) ? known.rights() : null;
+    Rights known = cache.getIfPresent(token);
+    return known != null && known.isTrusted().getAsBoolean() ? known : null;
   }
 
   /**
@@ -165,8 +163,11 @@ final class TokenVerifier {
       for (VerificationKey key : source.keys()) {
         isKeyKnown |= key.isNamedBy(header);
         if (key.matches(header) && key.hasSigned(token)) {
-          Rights rights = source.rightsOf(decode(parts.group(2)));
-          cache.put(token, new Verified(rights, source, key));
+          Rights rights =
+              source
+                  .rightsOf(decode(parts.group(2)))
+                  .trustedWhile(() -> source.keys().contains(key));
+          cache.put(token, rights);
           return rights;
         }
       }

@@ -61,9 +61,7 @@ public final class GossipSeal {
       datagrams = codec(cluster, config.seal(), first);
       streams = codec(cluster, config.seal(), second);
     }
-    String warning =
-        "gossip keys file=" + config.keysFile() + " cannot be used; keeping the current keys";
-    reloader = new Reloader(meters, "phial.gossip.key.reloads", warning);
+    reloader = new Reloader(meters, "phial.gossip.key.reloads", "gossip.keys-file");
     Gauge.builder("phial.gossip.key.used", this::usedId).register(meters);
     Gauge.builder("phial.gossip.keys", () -> keys == null ? 0 : keys.ring().ids().size())
         .register(meters);

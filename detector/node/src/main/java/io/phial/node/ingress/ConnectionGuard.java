@@ -158,7 +158,7 @@ public final class ConnectionGuard {
 
   /**
    * Decides whether a connection may beat for an id, and trusts it if so. A connection can be
-   * admitted for one id only.
+   * admitted for one id only, and keeps that id when its rights end.
    *
    * @param id null to ask only for valid credentials, and keep the limits
    * @return null if it may
@@ -168,12 +168,13 @@ public final class ConnectionGuard {
     if (caller == null) {
       return isOpen() ? null : Denial.NO_CREDENTIALS;
     }
+    // A TCP client may name its id long after it sent its token.
+    String ended = caller.rights.whyInvalid();
+    if (ended != null) {
+      return new Denial(Denial.Kind.INVALID, "the token or certificate " + ended, 0);
+    }
     if (caller.denial != null || id == null) {
       return caller.denial;
-    }
-    // A TCP client may name its id long after it sent its token.
-    if (caller.rights.expiresAtMillis() <= System.currentTimeMillis()) {
-      return new Denial(Denial.Kind.INVALID, "the token or certificate has expired", 0);
     }
     if (!caller.rights.mayBeat(id)) {
       return new Denial(Denial.Kind.FORBIDDEN, "no beat right for " + ClientIds.printable(id), 0);

@@ -8,8 +8,8 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
-import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.ServerSSLOptions;
+import io.vertx.core.net.TrustOptions;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -17,13 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate, key and client CA for this node's TLS ports. The files are reloaded
- * periodically, and a renewed certificate applies to new connections only. Invalid files are
- * ignored, logged once and counted. Thread-safe.
+ * The certificate and key for this node's TLS ports. The files are reloaded periodically, and a
+ * renewed certificate applies to new connections only. Invalid files are ignored. Thread-safe.
  */
 final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
-  private static final long FILE_BYTES_MAX = 1 << 20;
+  static final long FILE_BYTES_MAX = 1 << 20;
 
   private final Vertx vertx;
   private final ClientProtocolSettings.Sockets config;
@@ -32,25 +31,28 @@ final class TlsFiles {
   private final Reloader reloader;
 
   // Only reloads access this field, and reloads never overlap.
-  private Contents used = new Contents(Buffer.buffer(), Buffer.buffer(), Buffer.buffer());
+  private Contents used = new Contents(Buffer.buffer(), Buffer.buffer());
 
   /** The contents of the files. */
-  private record Contents(Buffer cert, Buffer key, Buffer clientCa) {}
+  private record Contents(Buffer cert, Buffer key) {}
 
   TlsFiles(Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
-    String warning = "cannot reload the tls files, keeping the current certificate";
-    this.reloader = new Reloader(meters, "phial.tls.reloads", warning);
+    this.reloader = new Reloader(meters, "phial.tls.reloads", "tls.cert or tls.key");
   }
 
   /** Gives a new server the files. A peer may still connect without a certificate. */
   void configure(NetServerOptions server) {
     server.setKeyCertOptions(
         new PemKeyCertOptions().setCertPath(config.tlsCert()).setKeyPath(config.tlsKey()));
+    askForCertificates(server.getSslOptions());
+  }
+
+  private void askForCertificates(ServerSSLOptions options) {
     if (!config.clientCa().isEmpty()) {
-      server.setClientAuth(ClientAuth.REQUEST);
-      server.setTrustOptions(new PemTrustOptions().addCertPath(config.clientCa()));
+      options.setClientAuth(ClientAuth.REQUEST);
+      options.setTrustOptions(TrustOptions.wrap(ClientAuthorities.of(vertx)));
     }
   }
 
@@ -66,12 +68,7 @@ final class TlsFiles {
   private Future<Contents> read() {
     Future<Buffer> cert = read(config.tlsCert());
     Future<Buffer> key = read(config.tlsKey());
-    Future<Buffer> clientCa =
-        config.clientCa().isEmpty()
-            ? Future.succeededFuture(Buffer.buffer())
-            : read(config.clientCa());
-    return Future.all(cert, key, clientCa)
-        .map(all -> new Contents(cert.result(), key.result(), clientCa.result()));
+    return Future.all(cert, key).map(all -> new Contents(cert.result(), key.result()));
   }
 
   private Future<Buffer> read(String path) {
@@ -86,10 +83,7 @@ final class TlsFiles {
         new ServerSSLOptions()
             .setKeyCertOptions(
                 new PemKeyCertOptions().setCertValue(next.cert()).setKeyValue(next.key()));
-    if (!config.clientCa().isEmpty()) {
-      renewed.setClientAuth(ClientAuth.REQUEST);
-      renewed.setTrustOptions(new PemTrustOptions().addCertValue(next.clientCa()));
-    }
+    askForCertificates(renewed);
     List<Future<Boolean>> updates =
         servers.stream().map(server -> server.apply(renewed.copy())).toList();
     return Future.join(updates).map(done -> remember(next));

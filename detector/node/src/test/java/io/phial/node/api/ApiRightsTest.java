@@ -34,7 +34,10 @@ class ApiRightsTest {
   private volatile boolean isKeyRemoved;
   private final ApiFixture api =
       new ApiFixture(
-          ApiFixture.SETTINGS, true, (token, tls, host) -> rightsOf(isKeyRemoved ? "bad" : token));
+          ApiFixture.SETTINGS,
+          true,
+          (token, tls, host) ->
+              rightsOf(token).map(found -> found.trustedWhile(() -> !isKeyRemoved)));
 
   /** A token reads the prefix that it names. The result comes later, as after a signature check. */
   private static Future<Rights> rightsOf(@Nullable String token) {
@@ -140,8 +143,28 @@ class ApiRightsTest {
     try (Stream<String> lines = stream("", "shop")) {
       isKeyRemoved = true;
 
-      assertThat(lines.limit(200).toList()).hasSizeLessThan(200);
+      assertThat(lines.toList()).isNotEmpty();
     }
+    NodeFixture.until("no reader", () -> api.gauge("phial.http.event.readers") == 0);
+  }
+
+  @Test
+  void shouldRefuseAWaitingRequestWhenItsRightsEnd() throws Exception {
+    api.queries.isSilent = true;
+    var request = api.request("/v1/clients").header("authorization", "Bearer shop").build();
+    var waiting = api.client.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+    NodeFixture.until(
+        "a query",
+        () -> {
+          synchronized (api.queries) {
+            return !api.queries.asked.isEmpty();
+          }
+        });
+
+    isKeyRemoved = true;
+
+    assertThat(waiting.get().statusCode()).isEqualTo(401);
+    assertThat(waiting.get().body()).contains("withdrawn");
   }
 
   @Test

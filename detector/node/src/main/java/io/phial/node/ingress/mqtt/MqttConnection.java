@@ -117,7 +117,12 @@ final class MqttConnection extends AnsweringConnection {
     if (packet.decoderResult().isFailure()) {
       onMalformed(packet.decoderResult().cause());
     } else if (terms != null) {
-      if (chargeMessage()) {
+      if (!hasClient()
+          && ConnectOutcome.isObserverId(clientId)
+          && admit(ingress.guard(), null) != null) {
+        // An observer has no id that it could keep when its rights end.
+        end(Disconnect.NOT_AUTHORIZED);
+      } else if (chargeMessage()) {
         takeOfClient(packet, idleNanos);
       }
     } else if (packet instanceof MqttConnectMessage connect) {

@@ -41,8 +41,7 @@ public final class ClientSecrets implements Supplier<SessionMasterSecret> {
   /** Polls the file, if there is one. An unusable file leaves the secrets unchanged. */
   public void watch(Vertx vertx, Duration period, MeterRegistry meters) {
     Gauge.builder("phial.clients.secrets", () -> 1 + current.others().size()).register(meters);
-    String warning = "clients.secret-file " + file + " cannot be used; keeping the current secrets";
-    Reloader reloader = new Reloader(meters, "phial.clients.secret.reloads", warning);
+    Reloader reloader = new Reloader(meters, "phial.clients.secret.reloads", "clients.secret-file");
     if (!file.isEmpty()) {
       reloader.start(vertx, period, () -> vertx.executeBlocking(this::reload, false));
     }
