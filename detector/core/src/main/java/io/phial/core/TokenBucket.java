@@ -1,5 +1,9 @@
 package io.phial.core;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Function;
+
 /** A token bucket that starts full and may be overdrawn. Not thread-safe. */
 public final class TokenBucket {
   private final double burst;
@@ -15,11 +19,28 @@ public final class TokenBucket {
     this.left = burst;
   }
 
+  /**
+   * Returns a function that gives each key its own bucket. Not thread-safe.
+   *
+   * @param keysMax beyond this, the least recently used key gets a full bucket next time
+   */
+  public static Function<String, TokenBucket> perKey(int keysMax, double burst, double perSecond) {
+    Map<String, TokenBucket> buckets = new LinkedHashMap<>(16, 0.75f, true);
+    return key -> {
+      TokenBucket bucket = buckets.computeIfAbsent(key, first -> new TokenBucket(burst, perSecond));
+      if (buckets.size() > keysMax) {
+        buckets.remove(buckets.keySet().iterator().next());
+      }
+      return bucket;
+    };
+  }
+
   /** Returns the balance, which is negative while the bucket is overdrawn. */
   public double left(long nowNanos) {
     long passedNanos = wasFilled ? Math.max(0, nowNanos - filledNanos) : 0;
     left = Math.min(burst, left + passedNanos * perSecond / Nanos.SECOND);
-    filledNanos = nowNanos;
+    // Threads that share a bucket under a lock may bring their times out of order.
+    filledNanos = wasFilled ? filledNanos + passedNanos : nowNanos;
     wasFilled = true;
     return left;
   }

@@ -15,4 +15,25 @@ class TokenBucketTest {
     assertThat(bucket.tryTake(now + 250_000_001)).isTrue();
     assertThat(bucket.tryTake(now + 250_000_002)).isFalse();
   }
+
+  @Test
+  void shouldForgetTheLeastRecentlyUsedKey() {
+    var buckets = TokenBucket.perKey(2, 1, 1);
+    for (String key : new String[] {"a", "b", "a", "c"}) {
+      buckets.apply(key).tryTake(0);
+    }
+
+    assertThat(buckets.apply("a").tryTake(0)).isFalse();
+    assertThat(buckets.apply("b").tryTake(0)).isTrue();
+  }
+
+  @Test
+  void shouldNotCountTheSameTimeTwice() {
+    TokenBucket bucket = new TokenBucket(10, 1);
+    bucket.spend(10);
+    bucket.left(Nanos.SECOND);
+    bucket.left(0);
+
+    assertThat(bucket.left(Nanos.SECOND)).isZero();
+  }
 }

@@ -1,8 +1,11 @@
 package io.phial.core.alert;
 
+import io.phial.core.FairShares;
+import io.phial.core.Quota;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.Findings.Explanation;
 import io.phial.core.alert.Findings.State;
+import io.phial.core.wire.ClientIds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -102,6 +105,7 @@ public final class AlertTable {
     final String key;
     final Kind kind;
     final String subject;
+    final String tenant;
     final Set<String> clients = new LinkedHashSet<>();
     List<String> examples = List.of();
     Explanation why = new Explanation("");
@@ -118,14 +122,16 @@ public final class AlertTable {
     boolean mayFold;
     long joinedAtMillis;
 
-    // These two are about the current step.
+    // These three are about the current step.
     boolean isFound;
+    boolean hasNews;
     int unnamed;
 
     Entry(String key, Kind kind, String subject) {
       this.key = key;
       this.kind = kind;
       this.subject = subject;
+      this.tenant = ClientIds.tenant(subject);
     }
 
     Entry(Row row) {
@@ -179,36 +185,25 @@ public final class AlertTable {
     }
   }
 
-  /** Counts what each tenant uses of a bound. */
-  private static final class Use {
-    final Map<String, Integer> byTenant = new HashMap<>();
-    int total;
-
-    int of(String id) {
-      return byTenant.getOrDefault(Tenants.tenantOf(id), 0);
-    }
-
-    void add(String id, int count) {
-      byTenant.merge(Tenants.tenantOf(id), count, Integer::sum);
-      byTenant.remove(Tenants.tenantOf(id), 0);
-      total += count;
-    }
-  }
-
   private final long steadyMillis;
+  private final boolean areTenantsApart;
   private final Map<String, Entry> entries = new LinkedHashMap<>();
-  private final Use alertsUsed = new Use();
-  private final Use watchedUsed = new Use();
+  private final Quota alertsUsed = new Quota();
+  private final Quota watchedUsed = new Quota();
+
+  /** When each tenant last had a new failure, for those that had one a moment ago. */
+  private final Map<String, Long> newsAtMillis = new HashMap<>();
+
   private List<Row> closed = new ArrayList<>();
-  private boolean hasNews;
-  private long newsAtMillis;
 
   /**
    * Continues from saved rows.
    *
    * @param steadyMillis how long an alert's subject must be well before it closes
+   * @param areTenantsApart true if a new alert waits only for further ones of its own tenant
    */
-  public AlertTable(long steadyMillis, List<Row> rows) {
+  public AlertTable(long steadyMillis, boolean areTenantsApart, List<Row> rows) {
+    this.areTenantsApart = areTenantsApart;
     this.steadyMillis = steadyMillis;
     for (Row row : rows) {
       if (row.alert.isOpen()) {
@@ -259,7 +254,7 @@ public final class AlertTable {
         }
       }
       if (entry.clients.remove(client)) {
-        watchedUsed.add(entry.subject, -1);
+        watchedUsed.add(entry.tenant, -1);
       }
     }
   }
@@ -299,7 +294,9 @@ public final class AlertTable {
       }
     }
     openTogether(nowMillis);
-    closed = new ArrayList<>(Tenants.fairShare(closed, row -> row.alert.subject(), CLOSED_MAX));
+    closed =
+        new ArrayList<>(
+            FairShares.keep(closed, row -> ClientIds.tenant(row.alert.subject()), CLOSED_MAX));
   }
 
   /** Lets go of the clients that are well, or that nobody waits for. */
@@ -313,7 +310,7 @@ public final class AlertTable {
           state == null ? entry.isRetired || present.hasMinimum.test(id) : state == State.WELL;
       if (isOver && !present.isPartial) {
         ids.remove();
-        watchedUsed.add(entry.subject, -1);
+        watchedUsed.add(entry.tenant, -1);
       } else {
         entry.isFound |= state != null;
       }
@@ -363,12 +360,12 @@ public final class AlertTable {
 
   /** Returns the alert of a subject, or the overflow if its tenant has no room for another. */
   private Entry place(Kind kind, String subject) {
-    int own = alertsUsed.of(subject);
-    boolean isFull = alertsUsed.total >= (own == 0 ? OPEN_WITH_RESERVE_MAX : OPEN_MAX);
+    long own = alertsUsed.of(ClientIds.tenant(subject));
+    boolean isFull = alertsUsed.total() >= (own == 0 ? OPEN_WITH_RESERVE_MAX : OPEN_MAX);
     if (entries.containsKey(key(kind, subject)) || (own < PER_TENANT_MAX && !isFull)) {
       return entry(key(kind, subject), kind, subject);
     }
-    String rest = own == 0 ? "" : Tenants.tenantOf(subject);
+    String rest = own == 0 ? "" : Tenants.prefixOf(subject);
     return entry(key(Kind.MANY, rest), Kind.MANY, rest);
   }
 
@@ -376,12 +373,12 @@ public final class AlertTable {
     entry.joinedAtMillis = nowMillis;
     entry.isFound = true;
     boolean hasRoom =
-        watchedUsed.of(entry.subject) < WATCHED_PER_TENANT_MAX && watchedUsed.total < WATCHED_MAX;
+        watchedUsed.of(entry.tenant) < WATCHED_PER_TENANT_MAX && watchedUsed.total() < WATCHED_MAX;
     if (!hasRoom && entry.clients.size() >= EXAMPLES_MAX) {
       entry.unnamed++;
     } else if (entry.clients.add(id)) {
-      watchedUsed.add(entry.subject, 1);
-      hasNews |= entry.isHidden();
+      watchedUsed.add(entry.tenant, 1);
+      entry.hasNews |= entry.isHidden();
       // Whoever retired a fold did not mean this client.
       entry.isRetired &= entry.kind == Kind.CLIENT;
     }
@@ -444,16 +441,25 @@ public final class AlertTable {
   }
 
   private void openTogether(long nowMillis) {
-    newsAtMillis = hasNews ? nowMillis : Math.min(newsAtMillis, nowMillis);
-    hasNews = false;
-    List<Entry> due =
-        entries.values().stream()
-            .filter(e -> e.isHidden() && !e.isRetired && e.dueAtMillis <= nowMillis)
-            .toList();
-    if (nowMillis - newsAtMillis >= QUIET_MILLIS
-        || due.stream().anyMatch(entry -> nowMillis - entry.dueAtMillis >= GATHER_MILLIS_MAX)) {
-      due.forEach(entry -> entry.openedAtMillis = nowMillis);
+    Map<String, List<Entry>> due = new HashMap<>();
+    for (Entry entry : entries.values()) {
+      String tenant = areTenantsApart ? entry.tenant : "";
+      if (entry.hasNews) {
+        newsAtMillis.put(tenant, nowMillis);
+      }
+      entry.hasNews = false;
+      if (entry.isHidden() && !entry.isRetired && entry.dueAtMillis <= nowMillis) {
+        due.computeIfAbsent(tenant, first -> new ArrayList<>()).add(entry);
+      }
     }
+    newsAtMillis.values().removeIf(atMillis -> Math.abs(nowMillis - atMillis) >= QUIET_MILLIS);
+    due.forEach(
+        (tenant, own) -> {
+          if (!newsAtMillis.containsKey(tenant)
+              || own.stream().anyMatch(e -> nowMillis - e.dueAtMillis >= GATHER_MILLIS_MAX)) {
+            own.forEach(entry -> entry.openedAtMillis = nowMillis);
+          }
+        });
   }
 
   private Entry entry(String key, Kind kind, String subject) {
@@ -462,7 +468,7 @@ public final class AlertTable {
       entry = new Entry(key, kind, subject);
       entries.put(key, entry);
       use(entry, 1);
-      hasNews = true;
+      entry.hasNews = true;
     }
     return entry;
   }
@@ -472,10 +478,10 @@ public final class AlertTable {
     use(entry, -1);
   }
 
-  private void use(Entry entry, int sign) {
+  private void use(Entry entry, long sign) {
     if (entry.kind.isAboutClients()) {
-      alertsUsed.add(entry.subject, sign);
-      watchedUsed.add(entry.subject, sign * entry.clients.size());
+      alertsUsed.add(entry.tenant, sign);
+      watchedUsed.add(entry.tenant, sign * entry.clients.size());
     }
   }
 

@@ -96,6 +96,7 @@ public final class Notifier {
   }
 
   private final boolean isMirror;
+  private final boolean areTenantsApart;
   private final long remindMillis;
   private final Map<Long, Told> told;
 
@@ -119,8 +120,10 @@ public final class Notifier {
    *
    * @param isMirror true for an Alertmanager, which needs all open alerts again every minute
    * @param remindMillis how often a chat is reminded of open alerts; 0 for never
+   * @param areTenantsApart true if the deaths on a machine delay only those of the same tenant
    */
-  public Notifier(boolean isMirror, long remindMillis, State state) {
+  public Notifier(boolean isMirror, long remindMillis, boolean areTenantsApart, State state) {
+    this.areTenantsApart = areTenantsApart;
     this.isMirror = isMirror;
     this.remindMillis = remindMillis;
     told = new HashMap<>(state.told());
@@ -210,14 +213,15 @@ public final class Notifier {
   }
 
   /** Returns what the clients of an alert may have failed together with. */
-  private static List<String> causes(Alert alert) {
+  private List<String> causes(Alert alert) {
     if (!alert.kind().isAboutClients()) {
       return List.of();
     }
-    String group = "group:" + alert.group();
+    String tenant = areTenantsApart ? Tenants.prefixOf(alert.subject()) : "";
+    String group = tenant + "group:" + alert.group();
     return alert.machine().isEmpty()
         ? List.of(group)
-        : List.of(group, "machine:" + alert.machine());
+        : List.of(group, tenant + "machine:" + alert.machine());
   }
 
   private List<Notice> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {

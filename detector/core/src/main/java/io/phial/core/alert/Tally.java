@@ -1,5 +1,6 @@
 package io.phial.core.alert;
 
+import io.phial.core.Quota;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -30,8 +31,8 @@ public final class Tally {
   private final Map<Key, Integer> unnamed = new HashMap<>();
   private final Map<Key, String> machines = new HashMap<>();
   private final Map<String, Integer> groupsOfTenant = new HashMap<>();
+  private final Quota named = new Quota();
   private final int sizeMax;
-  private int named;
 
   /** Creates a tally that holds a few times this many groups and ids at most. */
   public Tally(int sizeMax) {
@@ -44,7 +45,7 @@ public final class Tally {
    * @param isApart true if it needs an alert of its own even when its whole group fails
    */
   public void add(String id, String machine, boolean isApart) {
-    String tenant = Tenants.tenantOf(id);
+    String tenant = Tenants.prefixOf(id);
     Key key = new Key(isApart ? id : Tenants.groupOf(id), !isApart);
     if (!ids.containsKey(key)) {
       int own = groupsOfTenant.getOrDefault(tenant, 0);
@@ -57,9 +58,11 @@ public final class Tally {
     }
     machines.merge(key, machine, (one, other) -> one.equals(other) ? one : "");
     List<String> names = ids.get(key);
-    if (names.isEmpty() || (names.size() < IDS_PER_GROUP_MAX && named < sizeMax)) {
+    // A tenant with few failures need not wait for later tallies because of one with many.
+    boolean hasRoom = named.total() < (named.of(tenant) < IDS_PER_GROUP_MAX ? 2L : 1L) * sizeMax;
+    if (names.isEmpty() || (names.size() < IDS_PER_GROUP_MAX && hasRoom)) {
       names.add(id);
-      named++;
+      named.add(tenant, 1);
     } else {
       unnamed.merge(key, 1, Integer::sum);
     }

@@ -32,7 +32,7 @@ final class BeatHandler {
   private final ClientTable clients;
   private final RowStorage records;
   private final ClientJudge judge;
-  private final CohortModels cohorts;
+  private final TenantTable tenants;
   private final IntervalAdjuster pacing;
   private final BeatCounter counter = new BeatCounter();
   private final TraceTable recorded;
@@ -51,7 +51,7 @@ final class BeatHandler {
     this.clients = clients;
     this.records = clients.records();
     this.judge = judge;
-    this.cohorts = judge.cohorts();
+    this.tenants = clients.tenants();
     this.recorded = clients.traces();
     this.traces = judge.traces();
   }
@@ -155,7 +155,7 @@ final class BeatHandler {
     if (!RowFlags.isQuickBeat(flags)
         || (sequence >= 0 && !isNext(counters, sequence))
         || clock.isSettling()
-        || !cohorts.model(row, flags).onArrivalAtRest(page, at, clock.localNanos())) {
+        || !tenants.model(row, flags).onArrivalAtRest(page, at, clock.localNanos())) {
       return false;
     }
     long beat = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
@@ -181,7 +181,7 @@ final class BeatHandler {
     int at = records.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
-    CalibratedModel model = cohorts.model(row, flags);
+    CalibratedModel model = tenants.model(row, flags);
     long gap = clock.localNanos() - model.lastArrivalNanos(page, at);
     if (RowFlags.isQuickBeat(flags) && gap >= 0 && gap < model.intervalNanos(page, at)) {
       observe(row, false);
@@ -202,7 +202,7 @@ final class BeatHandler {
       repeated++;
       return false;
     }
-    CalibratedModel model = cohorts.model(row, flags);
+    CalibratedModel model = tenants.model(row, flags);
     long localNanos = clock.localNanos();
     boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
     if (RowFlags.isQuickBeat(flags) && !isDisturbed(row) && !quiet && lateNanos < 0) {

@@ -30,7 +30,7 @@ final class ClientJudge {
   private final DeadRowQueue retired = new DeadRowQueue();
   private final PauseAwareClock clock;
   private final Profiles profiles;
-  private final CohortModels cohorts;
+  private final TenantTable tenants;
   private final ProbeFailures probes;
   private final CommonCauseDelays commonCause;
   private final PartitionVisibility sight = new PartitionVisibility();
@@ -60,7 +60,7 @@ final class ClientJudge {
     this.clock = clock;
     this.heldNanos = clock.localNanos() - Long.MAX_VALUE / 4;
     this.profiles = options.allProfiles();
-    this.cohorts = new CohortModels(profiles, clients);
+    this.tenants = clients.tenants();
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
     this.commonCause =
         new CommonCauseDelays(
@@ -89,12 +89,8 @@ final class ClientJudge {
     return marks;
   }
 
-  CohortModels cohorts() {
-    return cohorts;
-  }
-
-  CommonCauseDetector commonCause() {
-    return commonCause.detector();
+  CommonCauseDelays commonCause() {
+    return commonCause;
   }
 
   PartitionVisibility sight() {
@@ -115,7 +111,7 @@ final class ClientJudge {
   }
 
   ArrivalModel model(int row) {
-    return cohorts.model(row, records.flags(row));
+    return tenants.model(row, records.flags(row));
   }
 
   long lastArrivalNanos(int row) {
@@ -183,7 +179,6 @@ final class ClientJudge {
 
   /** Counts a row after it was added or its spec changed. */
   void added(int row) {
-    cohorts.assign(row);
     count(row, 1);
   }
 
@@ -218,7 +213,6 @@ final class ClientJudge {
   /** A row is about to be freed. */
   void freed(int row) {
     probes.remove(row);
-    cohorts.remove(row);
     count(row, -1);
     marks.freed(row);
     wheel.remove(row);
@@ -229,7 +223,6 @@ final class ClientJudge {
 
   /** A client moved to another row; its old one is about to be freed. */
   void moved(int from, int to) {
-    cohorts.moved(from, to);
     marks.moved(from, to);
     wheel.moved(from, to);
     if (verdict(to).isOver()) {

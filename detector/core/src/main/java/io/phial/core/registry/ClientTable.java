@@ -19,7 +19,7 @@ final class ClientTable {
   private final Profiles profiles;
   private final RowStorage records;
   private final ColdFieldArena ids = new ColdFieldArena();
-  private final ZoneNumbers zones = new ZoneNumbers();
+  private final TenantTable tenants;
   private final JobTable jobs = new JobTable();
   private final TraceTable traces = new TraceTable();
   private final int seed;
@@ -42,6 +42,7 @@ final class ClientTable {
   ClientTable(int clientsMax, SharedCapacity capacity, Profiles profiles, int seed) {
     this.profiles = profiles;
     this.capacity = capacity;
+    this.tenants = new TenantTable(profiles, capacity);
     this.records = new RowStorage(capacity.rowsMax(clientsMax));
     this.seed = RowIndex.mix(seed);
     this.byId = new RowIndex(new ById());
@@ -72,13 +73,8 @@ final class ClientTable {
     }
   }
 
-  SharedCapacity capacity() {
-    return capacity;
-  }
-
-  /** Returns a client's tenant; empty if it has none or tenants are not kept apart. */
-  String separateTenant(int row) {
-    return capacity.tenantCohortsMax() == 0 ? "" : ClientIds.tenant(id(row));
+  TenantTable tenants() {
+    return tenants;
   }
 
   JobTable jobs() {
@@ -160,6 +156,7 @@ final class ClientTable {
       records.identity(row, 0, ids.add(spec.id(), spec.incarnation()));
       byId.add(hash(spec.id()), row);
       capacity.onAdded(row, spec.id());
+      tenants.add(row, spec.id());
       declare(row, spec);
     }
     return row;
@@ -177,9 +174,10 @@ final class ClientTable {
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
     int before = ids.zone(reference);
-    ids.zone(reference, zones.enter(spec.zone(), separateTenant(row)));
+    ids.zone(reference, tenants.enterZone(row, spec.zone()));
     ids.terms(reference, spec.terms());
-    zones.leave(before);
+    tenants.leaveZone(row, before);
+    tenants.join(row, RowFlags.cohort(flags));
     changeSession(row, spec.session());
   }
 
@@ -225,7 +223,8 @@ final class ClientTable {
     traces.remove(row);
     int reference = records.idReference(row);
     byId.remove(ids.hash(reference, seed), row);
-    zones.leave(ids.zone(reference));
+    tenants.leaveZone(row, ids.zone(reference));
+    tenants.remove(row);
     ids.release(reference);
     records.release(row);
     capacity.giveBack();
@@ -241,6 +240,7 @@ final class ClientTable {
     machine(from, "");
     jobs.moved(from, to);
     traces.moved(from, to);
+    tenants.moved(from, to);
     capacity.onMoved(from, to);
     byId.moved(ids.hash(records.idReference(from), seed), from, to);
     int session = records.session(from);
@@ -306,13 +306,8 @@ final class ClientTable {
     return ids.incarnation(records.idReference(row));
   }
 
-  /** The number of a client's zone, 0 for none. */
-  int zone(int row) {
-    return ids.zone(records.idReference(row));
-  }
-
-  ZoneNumbers zones() {
-    return zones;
+  TenantTable.@Nullable Zone zone(int row) {
+    return tenants.zone(row, ids.zone(records.idReference(row)));
   }
 
   IntervalPreferences terms(int row) {
@@ -342,6 +337,7 @@ final class ClientTable {
   /** What the client declared, with the given interval. */
   ClientSpec spec(int row, long intervalNanos) {
     Job job = jobs.of(row);
+    TenantTable.Zone zone = zone(row);
     return new ClientSpec(
         id(row),
         records.session(row),
@@ -350,7 +346,7 @@ final class ClientTable {
         intervalNanos,
         is(row, RowFlags.ANONYMOUS),
         profiles.name(RowFlags.profile(records.flags(row))),
-        zones.name(zone(row)),
+        zone == null ? "" : zone.name,
         machine(row),
         terms(row),
         jobs.graceNanos(row),

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.core.wire.ClientIds;
+
 /**
  * Records the last five minutes of beats and phi for a bounded number of clients. Use it only on
  * the shard's thread.
@@ -47,7 +49,8 @@ public final class ClientTraces {
   public ClientTrace read(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
-    TraceBuffer copy = clients.traces().request(row, nowNanos).copy();
+    TraceBuffer copy =
+        clients.traces().request(row, ClientIds.tenant(clients.id(row)), nowNanos).copy();
     addGap(copy, row, false);
     return copy.toTrace();
   }

@@ -1,44 +1,38 @@
 package io.phial.core.registry;
 
 import io.phial.core.wire.ClientIds;
-import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the {@link CommonCauseDetector} to a shard's clients, except for jobs. If one tenant
- * alone explains why so many are silent, only its clients wait. A tenant could otherwise delay
- * everybody's DEAD verdicts by letting invented ids fall silent. Likewise, clients that keep
- * failing and returning do not delay the verdicts of those that do not.
+ * Applies a {@link CommonCauseDetector} to each of a shard's clients, except for jobs. It is that
+ * of the client's zone, or that of its cohort if the zone is missing or too small. The {@link
+ * TenantTable} says with whom a client shares them.
  */
 final class CommonCauseDelays {
-  /** Tenants are counted by hash. Two that share a counter count as one. */
-  private static final int TENANTS = 256;
-
   /** A client of a crowd waits for a busy node for at most this many pauses. */
   private static final int PAUSES_MAX = 4;
 
   /** A client's return is remembered for one to two of these periods. */
   private static final long PERIOD_NANOS = 600_000_000_000L;
 
-  private final CommonCauseDetector detector;
   private final Profiles profiles;
   private final ClientTable clients;
   private final RowMarks marks;
   private final long returnNanos;
   private long periodStartNanos;
 
-  /** SUSPECT clients by group that came back from another silence a short while ago. */
-  private final int[] relapsed = new int[CommonCauseDetector.GROUPS];
+  /**
+   * The clients of all tenants, under access control. No tenant can fake the loss of a node, and
+   * the clients of a small one then queue behind all the others.
+   */
+  private final CommonCauseDetector everyone;
 
-  /** SUSPECT clients by group and tenant. A group's counters are allocated on first use. */
-  private final int[][] silent = new int[CommonCauseDetector.GROUPS][0];
-
-  /** When each group last lost a client as one of a crowd. */
-  private final long[] crowdNanos = new long[CommonCauseDetector.GROUPS];
+  private long episodes;
+  private long heldBack;
 
   CommonCauseDelays(
       Profiles profiles, ClientTable clients, RowMarks marks, long returnNanos, long longAgoNanos) {
-    Arrays.fill(crowdNanos, longAgoNanos);
-    this.detector = new CommonCauseDetector(profiles);
+    this.everyone = new CommonCauseDetector(profiles.of(0).suspectPhi(), false);
     this.profiles = profiles;
     this.clients = clients;
     this.marks = marks;
@@ -46,30 +40,30 @@ final class CommonCauseDelays {
     this.returnNanos = returnNanos;
   }
 
-  CommonCauseDetector detector() {
-    return detector;
-  }
-
   /** Adds a client to the counts or removes it. */
   void count(int row, int change) {
-    if (clients.jobs().contains(row)) {
+    Verdict verdict = RowFlags.verdict(clients.records().flags(row));
+    if (clients.jobs().contains(row) || verdict.isOver()) {
       return;
     }
-    Verdict verdict = RowFlags.verdict(clients.records().flags(row));
-    int zone = clients.zone(row);
-    detector.count(cohort(row), zone, verdict, change);
-    if (verdict == Verdict.SUSPECT) {
-      int tenant = tenant(row);
-      if (change > 0) {
-        marks.relapsed.set(row, marks.returned.get(row) || marks.returnedEarlier.get(row));
-      }
-      int again = marks.relapsed.get(row) ? change : 0;
-      silentIn(cohort(row))[tenant] += change;
-      relapsed[cohort(row)] += again;
-      if (zone != 0) {
-        relapsed[CommonCauseDetector.ofZone(zone)] += again;
-        silentIn(CommonCauseDetector.ofZone(zone))[tenant] += change;
-      }
+    boolean isSilent = verdict == Verdict.SUSPECT;
+    if (isSilent && change > 0) {
+      marks.relapsed.set(row, marks.returned.get(row) || marks.returnedEarlier.get(row));
+    }
+    if (clients.tenants().areApart()) {
+      count(everyone, row, isSilent, change);
+    }
+    count(cohort(row), row, isSilent, change);
+    TenantTable.Zone zone = clients.zone(row);
+    if (zone != null) {
+      count(zone.detector, row, isSilent, change);
+    }
+  }
+
+  private void count(CommonCauseDetector group, int row, boolean isSilent, int change) {
+    group.countLiving(change);
+    if (isSilent) {
+      group.countSilent(tenantHash(row), marks.relapsed.get(row), change);
     }
   }
 
@@ -91,9 +85,11 @@ final class CommonCauseDelays {
 
   /** A client has become SUSPECT. */
   void onSuspected(int row, long intervalNanos, long localNanos) {
-    if (mustReconnect(row)
-        && detector.isCrowd(group(row), intervalsUntilDead(row, intervalNanos))) {
-      crowdNanos[group(row)] = localNanos;
+    if (mustReconnect(row)) {
+      group(row).onLost(intervalsUntilDead(row, intervalNanos), localNanos);
+    }
+    if (clients.is(row, RowFlags.UNHEARD)) {
+      everyone.onLost(intervalsUntilDead(row, intervalNanos), localNanos);
     }
   }
 
@@ -102,8 +98,14 @@ final class CommonCauseDelays {
     return clients.is(row, RowFlags.CLOSED) || clients.is(row, RowFlags.UNHEARD);
   }
 
-  private int group(int row) {
-    return detector.group(cohort(row), clients.zone(row));
+  private CommonCauseDetector group(int row) {
+    TenantTable.Zone zone = largeZone(row);
+    return zone == null ? cohort(row) : zone.detector;
+  }
+
+  private TenantTable.@Nullable Zone largeZone(int row) {
+    TenantTable.Zone zone = clients.zone(row);
+    return zone != null && zone.detector.isLarge() ? zone : null;
   }
 
   /**
@@ -117,18 +119,36 @@ final class CommonCauseDelays {
     if (leftNanos <= 0 || isExempt(row)) {
       return 0;
     }
-    long reconnectNanos = clients.is(row, RowFlags.CLOSED) ? returnNanos : 0;
+    CommonCauseDetector group = group(row);
+    boolean isOfCrowd =
+        (mustReconnect(row) && group.hasLostCrowdSince(lastNanos))
+            || (clients.is(row, RowFlags.UNHEARD) && everyone.hasLostCrowdSince(lastNanos));
     // The last of a crowd have given up on a busy node and backed off, so no queue shows them.
-    if (mustReconnect(row)
-        && localNanos - behindNanos < returnNanos
-        && crowdNanos[group(row)] - lastNanos >= 0
-        && silenceNanos < intervalNanos + PAUSES_MAX * returnNanos) {
-      return Math.min(leftNanos, detector.held(group(row)));
+    boolean mayHaveBackedOff =
+        isOfCrowd
+            && localNanos - behindNanos < returnNanos
+            && silenceNanos < intervalNanos + PAUSES_MAX * returnNanos;
+    if (!mayHaveBackedOff) {
+      long reconnectNanos = clients.is(row, RowFlags.CLOSED) ? returnNanos : 0;
+      if (group.update(intervalsUntilDead(row, intervalNanos), reconnectNanos, localNanos)) {
+        episodes++;
+      }
+      if (group.tryConvict(localNanos)) {
+        return 0;
+      }
     }
-    double intervals = intervalsUntilDead(row, intervalNanos);
-    return Math.min(
-        leftNanos,
-        detector.delayNanos(cohort(row), clients.zone(row), intervals, reconnectNanos, localNanos));
+    heldBack++;
+    return Math.min(leftNanos, group.retryNanos());
+  }
+
+  /** Returns how often throttling started for a group. */
+  long episodes() {
+    return episodes;
+  }
+
+  /** Returns how often a DEAD verdict was postponed. */
+  long heldBack() {
+    return heldBack;
   }
 
   private Profile profile(int row) {
@@ -142,43 +162,27 @@ final class CommonCauseDelays {
 
   /** Returns the suffix for a silent client's reason; empty unless it has to wait. */
   String reason(int row) {
-    int zone = clients.zone(row);
-    String reason = detector.reason(cohort(row), zone, clients.zones().name(zone));
-    return reason.isEmpty() || isExempt(row) ? "" : reason;
+    if (!group(row).isSlowed() || isExempt(row)) {
+      return "";
+    } else if (clients.tenants().isWithStrangers(row)) {
+      return "; a common cause is likely, so DEAD verdicts are delayed";
+    }
+    TenantTable.Zone zone = largeZone(row);
+    String who =
+        zone == null ? "clients with the same profile and transport" : "in zone " + zone.name;
+    return "; a common cause is likely: " + group(row).describe(who);
   }
 
   private boolean isExempt(int row) {
-    if (clients.jobs().contains(row)) {
-      return true;
-    }
-    int group = group(row);
-    int[] counts = silentIn(group);
-    int all = 0;
-    int largest = 0;
-    for (int count : counts) {
-      all += count;
-      largest = Math.max(largest, count);
-    }
-    double bound = detector.bound(group, 1);
-    boolean isOtherTenant = all - largest <= bound && counts[tenant(row)] < largest;
-    int steady = all - relapsed[group];
-    boolean isAmongFewSteady =
-        steady <= bound && steady < relapsed[group] && !marks.relapsed.get(row);
-    return all > bound / 2 && (isOtherTenant || isAmongFewSteady);
+    return clients.jobs().contains(row)
+        || group(row).isExempt(tenantHash(row), marks.relapsed.get(row));
   }
 
-  private int[] silentIn(int group) {
-    if (silent[group].length == 0) {
-      silent[group] = new int[TENANTS];
-    }
-    return silent[group];
+  private CommonCauseDetector cohort(int row) {
+    return clients.tenants().detector(row, RowFlags.cohort(clients.records().flags(row)));
   }
 
-  private int cohort(int row) {
-    return RowFlags.cohort(clients.records().flags(row));
-  }
-
-  private int tenant(int row) {
-    return RowIndex.mix(ClientIds.tenant(clients.id(row)).hashCode()) & (TENANTS - 1);
+  private int tenantHash(int row) {
+    return RowIndex.mix(ClientIds.tenant(clients.id(row)).hashCode());
   }
 }

@@ -1,13 +1,11 @@
 package io.phial.core.registry;
 
-import java.util.Arrays;
-
 /**
  * Throttles DEAD verdicts when many clients fall silent together.
  *
- * <p>The detector counts live and SUSPECT clients per group. A client's group is its zone, or its
- * cohort if the zone is missing or too small. One beat in 10^phi causes a false suspicion. With n
- * clients and w intervals between SUSPECT and DEAD, chance alone explains
+ * <p>A detector counts the live and SUSPECT clients of one group, a zone or a cohort. One beat in
+ * 10^phi causes a false suspicion. With n clients and w intervals between SUSPECT and DEAD, chance
+ * alone explains
  *
  * <pre>  mu = FACTOR * n * w * 10^-phi</pre>
  *
@@ -18,11 +16,12 @@ import java.util.Arrays;
  * connections closed together, DEAD verdicts first pause entirely, because many clients need longer
  * to reconnect than one.
  *
- * <p>Holds {@value #GROUPS} groups. All operations take constant time.
+ * <p>Clients that keep failing and returning do not delay the verdicts of those that do not. In a
+ * group of several tenants, one that alone explains the silence delays only its own clients.
  */
 final class CommonCauseDetector {
-  /** The number of groups. Cohorts come first, followed by zones starting at zone 1. */
-  static final int GROUPS = CohortModels.COUNT + ZoneNumbers.ZONES_MAX;
+  /** The tenants of a mixed group are counted by hash. Two that share a counter count as one. */
+  private static final int TENANTS = 256;
 
   private static final double SECOND_NANOS = 1e9;
   // Bounds of the retry delay for a postponed verdict. The maximum also caps how much unused rate
@@ -41,154 +40,135 @@ final class CommonCauseDetector {
   private static final double DEAD_SHARE_PER_SECOND = 0.01;
   private static final double DEAD_PER_SECOND_MIN = 1;
 
-  // Per group: the share of live clients that are suspected by chance.
-  private final double[] mistakenShare = new double[GROUPS];
-  private final int[] living = new int[GROUPS];
-  private final int[] silent = new int[GROUPS];
-  private final boolean[] slowed = new boolean[GROUPS];
-  private final long[] nextNanos = new long[GROUPS];
-  private final boolean[] returning = new boolean[GROUPS];
-  private final long[] returnedNanos = new long[GROUPS];
+  /** The share of live clients that are suspected by chance. */
+  private final double mistakenShare;
 
-  private long episodes;
-  private long heldBack;
+  private final int[] silentByTenant;
+  private int living;
+  private int silent;
 
-  CommonCauseDetector(double suspectPhi) {
-    Arrays.fill(mistakenShare, Math.pow(10, -suspectPhi));
+  /** The silent clients that came back from another silence a short while ago. */
+  private int relapsed;
+
+  private boolean isSlowed;
+  private long nextNanos;
+  private boolean isReturning;
+  private long returnedNanos;
+  private boolean hasLostCrowd;
+  private long crowdNanos;
+
+  CommonCauseDetector(double suspectPhi, boolean mixesTenants) {
+    mistakenShare = Math.pow(10, -suspectPhi);
+    silentByTenant = new int[mixesTenants ? TENANTS : 1];
   }
 
-  /** Cohorts use their profile's threshold. Zones mix profiles and use the default profile's. */
-  CommonCauseDetector(Profiles profiles) {
-    this(profiles.of(0).suspectPhi());
-    for (int cohort = 0; cohort < CohortModels.COUNT; cohort++) {
-      mistakenShare[cohort] =
-          Math.pow(10, -profiles.of(RowFlags.profileOfCohort(cohort)).suspectPhi());
-    }
+  /** Adds a client that is neither DEAD nor LEFT, or removes it. */
+  void countLiving(int change) {
+    living += change;
   }
 
-  static int ofZone(int zone) {
-    return CohortModels.COUNT + zone - 1;
+  /** Counts a living client as SUSPECT, or ends that. */
+  void countSilent(int tenantHash, boolean hasRelapsed, int change) {
+    silent += change;
+    silentByTenant[tenantHash & (silentByTenant.length - 1)] += change;
+    relapsed += hasRelapsed ? change : 0;
+    isSlowed &= silent > 0;
   }
 
-  /** Adds a client to its groups' counts or removes it; {@code zone} is 0 for none. */
-  void count(int cohort, int zone, Verdict verdict, int change) {
-    boolean isSilent = verdict == Verdict.SUSPECT;
-    if (!isSilent && verdict != Verdict.ALIVE && verdict != Verdict.UNKNOWN) {
-      return;
-    }
-    count(cohort, isSilent, change);
-    if (zone != 0) {
-      count(ofZone(zone), isSilent, change);
-    }
-  }
-
-  private void count(int group, boolean isSilent, int change) {
-    living[group] += change;
-    silent[group] += isSilent ? change : 0;
-    slowed[group] &= silent[group] > 0;
+  /** Whether the group has enough clients to ever be throttled. */
+  boolean isLarge() {
+    return living > SILENT_MIN;
   }
 
   /** Returns how many silent clients chance can explain, assuming equal intervals. */
-  double bound(int group, double intervals) {
-    double mu = FACTOR * living[group] * intervals * mistakenShare[group];
+  private double bound(double intervals) {
+    double mu = FACTOR * living * intervals * mistakenShare;
     return SILENT_MIN + mu + DEVIATIONS * Math.sqrt(mu);
   }
 
-  /** Whether more clients of a group are silent than chance explains. */
-  boolean isCrowd(int group, double intervals) {
-    return silent[group] > bound(group, intervals);
-  }
-
-  /** Updates and returns whether a group is throttled. */
-  private boolean isSlowed(int group, double intervals, long nowNanos) {
-    double bound = bound(group, intervals);
-    boolean before = slowed[group];
-    boolean now = silent[group] > (before ? bound / 2 : bound);
-    if (now && !before) {
-      episodes++;
-      nextNanos[group] = nowNanos;
+  /** A client that has lost its connection or its node has become SUSPECT. */
+  void onLost(double intervals, long nowNanos) {
+    if (silent > bound(intervals)) {
+      hasLostCrowd = true;
+      crowdNanos = nowNanos;
     }
-    slowed[group] = now;
-    return now;
   }
 
-  /** Returns the client's zone if that is large enough, otherwise its cohort. */
-  int group(int cohort, int zone) {
-    return zone != 0 && living[ofZone(zone)] > SILENT_MIN ? ofZone(zone) : cohort;
+  /** Whether a client was lost since this time, while more were silent than chance explains. */
+  boolean hasLostCrowdSince(long nanos) {
+    return hasLostCrowd && crowdNanos - nanos >= 0;
+  }
+
+  /** Whether other kinds of clients than this silent one explain why so many are silent. */
+  boolean isExempt(int tenantHash, boolean hasRelapsed) {
+    int largest = 0;
+    for (int count : silentByTenant) {
+      largest = Math.max(largest, count);
+    }
+    double bound = bound(1);
+    int own = silentByTenant[tenantHash & (silentByTenant.length - 1)];
+    boolean isOtherTenant = silent - largest <= bound && own < largest;
+    int steady = silent - relapsed;
+    boolean isAmongFewSteady = steady <= bound && steady < relapsed && !hasRelapsed;
+    return silent > bound / 2 && (isOtherTenant || isAmongFewSteady);
   }
 
   /**
-   * Decides whether a silent client may be declared DEAD now.
+   * Starts or ends the throttling, and returns true if it has just started.
    *
-   * @param zone its zone, 0 for none
-   * @param intervals number of its intervals between SUSPECT and DEAD
+   * @param intervals number of a client's intervals between SUSPECT and DEAD
    * @param returnNanos time that many clients need to reconnect; 0 if its connection did not close
-   * @return 0 if it may, otherwise the retry delay
    */
-  long delayNanos(int cohort, int zone, double intervals, long returnNanos, long nowNanos) {
-    int group = group(cohort, zone);
-    long before = episodes;
-    boolean isSlowed = isSlowed(group, intervals, nowNanos);
-    if (episodes > before) {
-      returning[group] = true;
-      returnedNanos[group] = nowNanos + returnNanos;
+  boolean update(double intervals, long returnNanos, long nowNanos) {
+    boolean before = isSlowed;
+    isSlowed = silent > bound(intervals) / (before ? 2 : 1);
+    if (before || !isSlowed) {
+      return false;
     }
+    nextNanos = nowNanos;
+    isReturning = true;
+    returnedNanos = nowNanos + returnNanos;
+    return true;
+  }
+
+  /** Returns whether a silent client may be declared DEAD now, and counts it against the rate. */
+  boolean tryConvict(long nowNanos) {
     // Keep waiting even when only a few clients have yet to reconnect.
-    returning[group] &= returnedNanos[group] - nowNanos > 0;
-    if (returning[group]) {
-      return held(group);
+    isReturning &= returnedNanos - nowNanos > 0;
+    if (isReturning || (isSlowed && nextNanos - nowNanos > 0)) {
+      return false;
     }
-    if (!isSlowed) {
-      return 0;
+    if (isSlowed) {
+      long from = nowNanos - HOLD_NANOS_MAX;
+      nextNanos =
+          (nextNanos - from > 0 ? nextNanos : from) + (long) (SECOND_NANOS / deadPerSecond());
     }
-    if (nextNanos[group] - nowNanos > 0) {
-      return held(group);
-    }
-    spend(group, nowNanos);
-    return 0;
+    return true;
   }
 
-  private void spend(int group, long nowNanos) {
-    long from = nowNanos - HOLD_NANOS_MAX;
-    long next = nextNanos[group] - from > 0 ? nextNanos[group] : from;
-    nextNanos[group] = next + (long) (SECOND_NANOS / deadPerSecond(group));
+  private double deadPerSecond() {
+    return Math.max(DEAD_PER_SECOND_MIN, DEAD_SHARE_PER_SECOND * living);
   }
 
-  private double deadPerSecond(int group) {
-    return Math.max(DEAD_PER_SECOND_MIN, DEAD_SHARE_PER_SECOND * living[group]);
-  }
-
-  /** Counts a postponed verdict, and returns when to look at it again. */
-  long held(int group) {
-    heldBack++;
-    double nanos = SECOND_NANOS * silent[group] / deadPerSecond(group) / LOOKS_PER_DEATH;
+  /** Returns when to look at a postponed verdict again. */
+  long retryNanos() {
+    double nanos = SECOND_NANOS * silent / deadPerSecond() / LOOKS_PER_DEATH;
     return (long) Math.max(HOLD_NANOS_MIN, Math.min(HOLD_NANOS_MAX, nanos));
   }
 
-  /** Returns the suffix for a silent client's reason; empty unless its group is throttled. */
-  String reason(int cohort, int zone, String zoneName) {
-    int group = group(cohort, zone);
-    return slowed[group]
-        ? "; a common cause is likely: "
-            + silent[group]
-            + " of "
-            + living[group]
-            + (group == cohort
-                ? " clients with the same profile and transport"
-                : " in zone " + zoneName)
-            + " are silent, so DEAD verdicts are limited to "
-            + Math.max(1, Math.round(deadPerSecond(group)))
-            + " per second"
-        : "";
+  boolean isSlowed() {
+    return isSlowed;
   }
 
-  /** Returns how often throttling started for a group. */
-  long episodes() {
-    return episodes;
-  }
-
-  /** Returns how often a DEAD verdict was postponed. */
-  long heldBack() {
-    return heldBack;
+  /** Returns the numbers of a throttled group, whose clients {@code who} describes. */
+  String describe(String who) {
+    return silent
+        + " of "
+        + living
+        + " "
+        + who
+        + " are silent, so DEAD verdicts are limited to "
+        + Math.max(1, Math.round(deadPerSecond()))
+        + " per second";
   }
 }

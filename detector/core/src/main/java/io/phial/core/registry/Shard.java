@@ -651,7 +651,7 @@ public final class Shard {
 
   /** Returns how often a client's zone was ignored because the shard had too many zones. */
   public long zonesRefused() {
-    return clients.zones().refused();
+    return clients.tenants().zonesRefused();
   }
 
   /** Returns whether verdicts are still suspended after a stall. */

@@ -28,7 +28,7 @@ public interface SharedCapacity {
     return clientsMax;
   }
 
-  /** Returns how many cohorts of one shard may belong to tenants; 0 if tenants share everything. */
+  /** Returns how many cohorts of one shard may belong to tenants; 0 on an open node. */
   default int tenantCohortsMax() {
     return 0;
   }

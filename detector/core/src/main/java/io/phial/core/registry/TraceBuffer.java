@@ -21,9 +21,6 @@ final class TraceBuffer {
   private int first;
   private int size;
 
-  /** When this trace was last requested. */
-  long readNanos;
-
   TraceBuffer(long startNanos) {
     this.startNanos = startNanos;
   }

@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.core.FairShares;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;
@@ -13,6 +14,7 @@ final class TraceTable {
   // on every beat.
   private int[] rows = {};
   private @Nullable TraceBuffer[] buffers = {};
+  private final FairShares<Integer> requested = new FairShares<>();
   private int automaticMax;
   private int automatic;
   private long evicted;
@@ -29,40 +31,34 @@ final class TraceTable {
   }
 
   TraceBuffer of(int row) {
-    return at(placeOf(row));
+    return at(placeOf(row, 0));
   }
 
   /** Starts recording a new client if there is room. */
   void added(int row, long nowNanos) {
     if (automatic < automaticMax) {
       automatic++;
-      start(placeOf(RowStorage.NONE), row, nowNanos);
+      start(placeOf(RowStorage.NONE, 0), row, nowNanos);
     }
   }
 
-  /** Returns a client's trace. A new one may replace the least recently requested one. */
-  TraceBuffer request(int row, long nowNanos) {
+  /**
+   * Returns a client's trace. A new one may replace the least recently requested one of the tenant
+   * with the most.
+   */
+  TraceBuffer request(int row, String tenant, long nowNanos) {
     if (!contains(row)) {
-      start(freeRequestedPlace(), row, nowNanos);
-    }
-    TraceBuffer buffer = of(row);
-    buffer.readNanos = nowNanos;
-    return buffer;
-  }
-
-  private int freeRequestedPlace() {
-    int oldest = automaticMax;
-    for (int place = automaticMax; place < rows.length; place++) {
-      if (rows[place] == RowStorage.NONE) {
-        return place;
+      if (automaticMax + requested.size() == rows.length) {
+        remove(rows[requested.evict()]);
+        evicted++;
       }
-      if (at(place).readNanos - at(oldest).readNanos < 0) {
-        oldest = place;
-      }
+      start(placeOf(RowStorage.NONE, automaticMax), row, nowNanos);
     }
-    remove(rows[oldest]);
-    evicted++;
-    return oldest;
+    int place = placeOf(row, 0);
+    if (place >= automaticMax) {
+      requested.add(place, tenant);
+    }
+    return at(place);
   }
 
   private void start(int place, int row, long nowNanos) {
@@ -73,7 +69,7 @@ final class TraceTable {
 
   void moved(int from, int to) {
     if (contains(from)) {
-      rows[placeOf(from)] = to;
+      rows[placeOf(from, 0)] = to;
       recorded.clear(from);
       recorded.set(to);
     }
@@ -81,10 +77,11 @@ final class TraceTable {
 
   void remove(int row) {
     if (contains(row)) {
-      int place = placeOf(row);
+      int place = placeOf(row, 0);
       rows[place] = RowStorage.NONE;
       buffers[place] = null;
       recorded.clear(row);
+      requested.remove(place);
       automatic -= place < automaticMax ? 1 : 0;
     }
   }
@@ -97,8 +94,8 @@ final class TraceTable {
     return Objects.requireNonNull(buffers[place]);
   }
 
-  private int placeOf(int row) {
-    int place = 0;
+  private int placeOf(int row, int first) {
+    int place = first;
     while (rows[place] != row) {
       place++;
     }

@@ -113,7 +113,10 @@ public final class ClientIds {
     return millis >= INTERVAL_MILLIS_MIN && millis <= JOB_MILLIS_MAX;
   }
 
-  /** Returns the part of an id before its first slash, or an empty string if it has none. */
+  /**
+   * Returns the tenant of an id: the part before its first slash. All ids without one have the
+   * empty tenant. Whatever keeps tenants apart uses this definition.
+   */
   public static String tenant(String id) {
     return id.substring(0, Math.max(0, id.indexOf('/')));
   }

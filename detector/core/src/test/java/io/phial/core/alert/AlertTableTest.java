@@ -24,7 +24,7 @@ class AlertTableTest {
   private final Map<String, String> machines = new HashMap<>();
   private final List<Condition> conditions = new ArrayList<>();
   private final Set<String> wellNodes = new HashSet<>();
-  private AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, List.of());
+  private AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
   private String groupWithMinimum = "none";
   private boolean isPartial;
   private long nowMillis = 1_000_000_000_000L;
@@ -101,7 +101,7 @@ class AlertTableTest {
     pass(1);
     set(State.FAILING, "web/", 5, 20);
     pass(5);
-    table = new AlertTable(STEADY_SECONDS * 1_000L, table.rows());
+    table = new AlertTable(STEADY_SECONDS * 1_000L, false, table.rows());
     assertThat(open()).extracting(Alert::machine).containsExactly("m1", "m2", "m1");
     machines.put("db/0", "m3");
     fail("web/20");
@@ -248,7 +248,7 @@ class AlertTableTest {
 
   @Test
   void shouldKeepAClosedAlertUntilItIsDeliveredWhateverOtherTenantsDo() {
-    table = new AlertTable(0, List.of());
+    table = new AlertTable(0, false, List.of());
     fail("quiet/a");
     for (int round = 0; round < 10; round++) {
       set(State.FAILING, "loud/job", 0, 40);
@@ -301,11 +301,33 @@ class AlertTableTest {
     listed.put("b", State.FAILING);
     pass(1);
     var rows = table.rows();
-    table = new AlertTable(STEADY_SECONDS * 1_000L, rows);
+    table = new AlertTable(STEADY_SECONDS * 1_000L, false, rows);
     assertThat(table.rows()).isEqualTo(rows);
     listed.clear();
     nowMillis -= DAY_MILLIS;
     pass(5);
     assertThat(keys()).containsExactlyInAnyOrder("many:web/", "client:a", "client:b");
+  }
+
+  @Test
+  void shouldNotWaitForTheFailuresOfAnotherTenantUnderAccessControl() {
+    table = new AlertTable(0, true, List.of());
+    listed.put("bank/db", State.FAILING);
+    for (int second = 0; second < 4; second++) {
+      listed.put("shop/" + second, State.FAILING);
+      pass(1);
+    }
+    assertThat(keys()).containsExactly("client:bank/db");
+    pass(3);
+    assertThat(keys()).hasSize(5);
+  }
+
+  @Test
+  void shouldNameATenantsFewFailuresBehindTheFloodOfAnother() {
+    Tally tally = new Tally(1_024);
+    IntStream.range(0, 5_000).forEach(i -> tally.add("shop/" + i % 50 + "/" + i, "", false));
+    IntStream.range(0, 9).forEach(i -> tally.add("bank/" + i, "", false));
+
+    assertThat(tally.counts().get(50).ids()).hasSize(9);
   }
 }

@@ -24,8 +24,8 @@ class ChatMessagesTest {
 
   private final Map<String, State> listed = new LinkedHashMap<>();
   private final List<List<Notice>> messages = new ArrayList<>();
-  private AlertTable table = new AlertTable(STEADY_MILLIS, List.of());
-  private Notifier chat = new Notifier(false, REMIND_MILLIS, Notifier.State.EMPTY);
+  private AlertTable table = new AlertTable(STEADY_MILLIS, false, List.of());
+  private Notifier chat = new Notifier(false, REMIND_MILLIS, false, Notifier.State.EMPTY);
   private String machine = "";
   private boolean isAway;
   private long nowMillis = 1_000_000_000_000L;
@@ -160,8 +160,8 @@ class ChatMessagesTest {
     }
     listed.put("shop/stays", State.FAILING);
     pass(30);
-    table = new AlertTable(STEADY_MILLIS, table.rows());
-    chat = new Notifier(false, REMIND_MILLIS, chat.state());
+    table = new AlertTable(STEADY_MILLIS, false, table.rows());
+    chat = new Notifier(false, REMIND_MILLIS, false, chat.state());
     isAway = false;
     pass(1_000);
     assertThat(heard())
@@ -170,5 +170,11 @@ class ChatMessagesTest {
             "OPENED shop/told", "OPENED shop/stays", "MISSED shop/back", "CLOSED shop/told");
     assertThat(messages.get(1)).extracting(Notice::news).contains(News.MISSED);
     assertThat(table.alerts()).extracting(Alert::subject).containsExactly("shop/stays");
+  }
+
+  @Test
+  void shouldNotDelayADeathForAnotherTenantThatNamesItsMachineUnderAccessControl() {
+    chat = new Notifier(false, REMIND_MILLIS, true, Notifier.State.EMPTY);
+    shouldNotDelayADeathForTheMassFailureOfOthers("greedy", 1, "good/db");
   }
 }

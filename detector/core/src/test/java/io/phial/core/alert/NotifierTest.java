@@ -14,7 +14,7 @@ class NotifierTest {
 
   private final List<Alert> alerts = new ArrayList<>();
   private final Set<String> muted = new HashSet<>();
-  private Notifier notifier = new Notifier(false, HOUR_MILLIS, Notifier.State.EMPTY);
+  private Notifier notifier = new Notifier(false, HOUR_MILLIS, false, Notifier.State.EMPTY);
   private long nowMillis = 1_000_000_000_000L;
   private boolean isAway;
   private long retryAfterMillis;
@@ -43,7 +43,7 @@ class NotifierTest {
   }
 
   private void beMirror() {
-    notifier = new Notifier(true, HOUR_MILLIS, Notifier.State.EMPTY);
+    notifier = new Notifier(true, HOUR_MILLIS, false, Notifier.State.EMPTY);
   }
 
   /** Returns the messages that the receiver accepts in this time. */
@@ -103,7 +103,7 @@ class NotifierTest {
 
   @Test
   void shouldNotRemindWhenRemindersAreOff() {
-    notifier = new Notifier(false, 0, Notifier.State.EMPTY);
+    notifier = new Notifier(false, 0, false, Notifier.State.EMPTY);
     open("a");
     assertThat(pass(90_000)).containsExactly("OPENED a");
   }
@@ -143,7 +143,7 @@ class NotifierTest {
     pass(10);
     isAway = false;
     assertThat(notifier.isFailing()).isTrue();
-    notifier = new Notifier(false, HOUR_MILLIS, notifier.state());
+    notifier = new Notifier(false, HOUR_MILLIS, false, notifier.state());
     assertThat(pass(290)).isEmpty();
     assertThat(notifier.isFailing()).isTrue();
     assertThat(pass(10)).containsExactly("OPENED a");
@@ -160,7 +160,7 @@ class NotifierTest {
     assertThat(poll()).hasSize(1);
     assertThat(pass(60)).isEmpty();
 
-    notifier = new Notifier(false, HOUR_MILLIS, notifier.state());
+    notifier = new Notifier(false, HOUR_MILLIS, false, notifier.state());
     close("closes");
     assertThat(pass(600)).containsExactly("OPENED unanswered, CLOSED closes");
   }
@@ -207,7 +207,7 @@ class NotifierTest {
 
   @Test
   void shouldTellOfASecondMassDeathThatJoinsTheRestOfAFold() {
-    notifier = new Notifier(false, 0, Notifier.State.EMPTY);
+    notifier = new Notifier(false, 0, false, Notifier.State.EMPTY);
     alerts.add(alert("shop/", 500, nowMillis, 0));
     assertThat(pass(600)).containsExactly("OPENED shop/");
     for (int count : List.of(2, 500, 2, 500, 2)) {

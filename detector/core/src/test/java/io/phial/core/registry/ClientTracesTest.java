@@ -154,4 +154,19 @@ class ClientTracesTest {
     assertThat(shard.snapshot(row, fixture.now).phi()).isZero();
     assertThat(trace(row).curve()).containsSequence(sinceDeath);
   }
+
+  @Test
+  void shouldKeepATraceWhileAnotherTenantRequestsMany() {
+    ShardFixture node = new ShardFixture();
+    node.shard.traces().enable(0, 4);
+    int bank = node.register(udp("bank/1", 0));
+    node.shard.traces().read(bank, node.now);
+    node.beat(bank, -1, 2, MILLI);
+    for (int i = 0; i < 10; i++) {
+      node.pass(MILLI);
+      node.shard.traces().read(node.register(udp("shop/" + i, 0)), node.now);
+    }
+
+    assertThat(node.shard.traces().read(bank, node.now).beatNanos()).hasSize(2);
+  }
 }

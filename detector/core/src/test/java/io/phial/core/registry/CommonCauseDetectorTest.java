@@ -247,24 +247,19 @@ class CommonCauseDetectorTest {
 
   @Test
   void shouldNotCountTheDeadNorTheGone() {
-    CommonCauseDetector guard = new CommonCauseDetector(4);
+    fleet("west", "west");
     for (int n = 0; n < 100; n++) {
-      guard.count(3, 9, ALIVE, 1);
+      f.shard.onGoodbye(rows[n], f.now);
     }
-    assertThat(guard.bound(3, 4)).isEqualTo(guard.bound(CommonCauseDetector.ofZone(9), 4));
-    guard.count(3, 9, DEAD, 1);
-    for (int n = 0; n < 20; n++) {
-      guard.count(3, 9, ALIVE, -1);
-      guard.count(3, 9, SUSPECT, 1);
-    }
-    assertThat(guard.delayNanos(3, 9, 4, 0, 0)).isZero();
-    assertThat(guard.delayNanos(3, 0, 4, 0, 0)).isZero();
-    assertThat(guard.delayNanos(2, 0, 4, 0, 0)).isZero();
-    assertThat(guard.episodes()).isEqualTo(2);
-    assertThat(guard.reason(3, 9, "west")).contains("20 of 100 in zone west");
-    for (int n = 0; n < 20; n++) {
-      guard.count(3, 9, SUSPECT, -1);
-    }
-    assertThat(guard.reason(3, 9, "west")).isEmpty();
+    beats(4, n -> n >= 200);
+    f.pass(SECOND / 10);
+    beats(3, n -> n >= 200);
+
+    int dead = f.shard.count(DEAD);
+    assertThat(dead).isPositive();
+    assertThat(f.changes)
+        .filteredOn(c -> c.to() == DEAD)
+        .last()
+        .matches(c -> c.reason().contains((101 - dead) + " of " + (901 - dead) + " in zone west"));
   }
 }

@@ -109,6 +109,7 @@ public final class AlertService {
   private final Vertx vertx;
   private final String selfId;
   private final long steadyMillis;
+  private final boolean areTenantsApart;
   private final ClusterBackend cluster;
   private final Survey survey;
   private final SavedValue file;
@@ -155,11 +156,12 @@ public final class AlertService {
     this.steadyMillis = config.alertsCloseAfter().toMillis();
     this.cluster = cluster;
     this.survey = survey;
+    this.areTenantsApart = config.auth().isEnabled();
     this.mutes = mutes;
     this.file = file;
     this.delivery = delivery;
     this.eventCount = eventCount;
-    table = new AlertTable(steadyMillis, List.of());
+    table = new AlertTable(steadyMillis, areTenantsApart, List.of());
     for (Alert.Kind kind : Alert.Kind.values()) {
       Gauge.builder("phial.alerts.open", () -> open().filter(r -> r.alert().kind() == kind).count())
           .tag("kind", kind.name())
@@ -361,7 +363,7 @@ public final class AlertService {
   }
 
   private void restore(Copy from) {
-    table = new AlertTable(steadyMillis, from.rows);
+    table = new AlertTable(steadyMillis, areTenantsApart, from.rows);
     delivery.restore(from.told);
     last = null;
   }

@@ -48,6 +48,7 @@ public final class Delivery {
 
   private final DeliverySettings settings;
   private final Transport transport;
+  private final boolean areTenantsApart;
   private final Supplier<Messages> messages;
   private final Counter accepted;
   private final Counter failed;
@@ -68,6 +69,7 @@ public final class Delivery {
   Delivery(NodeConfig config, Transport transport, Supplier<String> ownPage, MeterRegistry meters) {
     this.transport = transport;
     settings = config.delivery();
+    areTenantsApart = config.auth().isEnabled();
     messages =
         () -> {
           String page = settings.pageUrl();
@@ -106,6 +108,7 @@ public final class Delivery {
           new Notifier(
               receiver.format() == Receiver.Format.ALERTMANAGER,
               settings.remind().toMillis(),
+              areTenantsApart,
               state.getOrDefault(receiver.name(), Notifier.State.EMPTY)));
     }
   }

@@ -4,7 +4,6 @@ import io.phial.core.DurationText;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
-import io.phial.core.alert.Tenants;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Receiver.Format;
 import io.vertx.core.json.JsonArray;
@@ -150,7 +149,7 @@ record Messages(String cluster, String page) {
     Map<String, Integer> counts = new HashMap<>();
     Map<Notice, Integer> turns = new HashMap<>();
     for (Notice notice : notices) {
-      turns.put(notice, counts.merge(Tenants.tenantOf(notice.alert().subject()), 1, Integer::sum));
+      turns.put(notice, counts.merge(ClientIds.tenant(notice.alert().subject()), 1, Integer::sum));
     }
     List<Notice> sorted = new ArrayList<>(notices);
     sorted.sort(

@@ -3,12 +3,12 @@ package io.phial.node.api;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.FairShares;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.sockets.ConnectionLimit;
-import io.phial.node.sockets.FairShares;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -70,7 +70,7 @@ final class EventStreams {
       response.end().onFailure(cause -> response.reset());
       return;
     }
-    if (readers.size() >= readersMax && !makeRoomFor(rights.subject())) {
+    if (readers.size() >= readersMax && !makeRoomFor(rights.holder())) {
       refused.increment();
       // A browser gives up for good after any status but 200. It retries a stream that ends.
       response
@@ -83,7 +83,7 @@ final class EventStreams {
         new EventSubscriber(
             vertx.getOrCreateContext(), response, journal, start, window, missed::increment);
     readers.add(reader);
-    places.add(reader, rights.subject());
+    places.add(reader, rights.holder());
     // If the hold fails, the stream still works but may be evicted at the connection limit.
     room.hold(request.connection());
     Runnable remove =

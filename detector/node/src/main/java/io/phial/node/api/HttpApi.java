@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.core.FairShares;
 import io.phial.core.registry.Verdict;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
@@ -14,7 +15,6 @@ import io.phial.node.metrics.Metrics;
 import io.phial.node.owner.Mutes;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
-import io.phial.node.sockets.FairShares;
 import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
@@ -237,14 +237,14 @@ public final class HttpApi {
   }
 
   private void list(HttpServerRequest request, Rights rights, Supplier<Future<Buffer>> scan) {
-    if (!rights.subject().isEmpty() && lists.placesOf(rights.subject()) >= LISTS_PER_SUBJECT_MAX) {
+    if (!rights.holder().isEmpty() && lists.placesOf(rights.holder()) >= LISTS_PER_SUBJECT_MAX) {
       request.response().putHeader("retry-after", "1");
       answers.error(request, 503, "too many lists are running for this subject, try again");
       return;
     }
     Context own = vertx.getOrCreateContext();
     Future<Buffer> found = scan.get();
-    lists.add(request, rights.subject());
+    lists.add(request, rights.holder());
     found.onComplete(done -> own.runOnContext(nothing -> lists.remove(request)));
     answers.later(request, found, json -> answers.send(request, 200, HttpResponses.JSON, json));
   }

@@ -248,7 +248,7 @@ final class HttpRoutes {
           rights -> {
             // Callers without credentials get one of these two.
             if (!rights.equals(Rights.NONE) && !rights.equals(Rights.ALL)) {
-              trust(request, rights.subject());
+              trust(request, rights.holder());
             }
             try {
               act(

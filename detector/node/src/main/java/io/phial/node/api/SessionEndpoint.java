@@ -48,7 +48,7 @@ final class SessionEndpoint {
     if (issuer.isOpen() || request.isSSL() || OriginPolicy.isLoopback(sender.hostAddress())) {
       answers.later(
           request,
-          issuer.register(hello, address, rights.subject()),
+          issuer.register(hello, address, rights.holder()),
           reply -> answer(request, reply));
     } else {
       counters.refused.increment();

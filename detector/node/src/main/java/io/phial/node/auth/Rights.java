@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * came from. Whoever keeps them must ask {@link #whyInvalid}, which covers both. Ended rights allow
  * no change. They still filter a read as before, because an emptied answer would look healthy.
  *
- * @param subject names the caller in logs and quotas; empty without a token or certificate
+ * @param subject names the caller in logs; empty without a token or certificate
  * @param beat prefixes of the ids that it may send beats and goodbyes for
  * @param read prefixes of the ids that it may see
  * @param expect prefixes of the ids that it may expect, forget and mute
@@ -92,6 +92,15 @@ public record Rights(
   /** True if the caller may see this event. Any read right shows the events of nodes. */
   public boolean maySee(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.NODE ? !read.isEmpty() : mayRead(event.id());
+  }
+
+  /**
+   * Names the caller in quotas; empty without a token or certificate. It includes a prefix, because
+   * the tokens of two tenants may have the same subject, or none.
+   */
+  public String holder() {
+    List<String> prefixes = !beat.isEmpty() ? beat : read.isEmpty() ? expect : read;
+    return subject.isEmpty() || prefixes.isEmpty() ? subject : subject + "\n" + prefixes.get(0);
   }
 
   /** True if no answer needs to be filtered for this caller. */

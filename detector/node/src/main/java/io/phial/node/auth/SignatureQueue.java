@@ -2,6 +2,7 @@ package io.phial.node.auth;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.phial.core.Quota;
 import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.SourceAddress;
 import java.lang.management.ManagementFactory;
@@ -9,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,10 +50,9 @@ final class SignatureQueue {
           .executor(Runnable::run)
           .build();
   private final List<Thread> threads = new ArrayList<>();
-  private final Map<String, Long> bytesByAddress = new HashMap<>();
+  private final Quota bytes = new Quota();
   private final long bytesMax;
   private final AdmissionBacklog backlog;
-  private long bytes;
   private long pausedUntilNanos = System.nanoTime();
 
   /**
@@ -90,8 +89,8 @@ final class SignatureQueue {
     String address = SourceAddress.of(host);
     boolean isThrottled =
         throttled.containsKey(address) || failedRecently.getIfPresent(address) != null;
-    if (bytes >= (isThrottled ? bytesMax / 4 : bytesMax)
-        || bytesByAddress.getOrDefault(address, 0L) >= bytesMax / 2) {
+    if (bytes.total() >= (isThrottled ? bytesMax / 4 : bytesMax)
+        || bytes.of(address) >= bytesMax / 2) {
       return CompletableFuture.failedFuture(busy());
     }
     Deque<Check<?>> checks =
@@ -108,9 +107,7 @@ final class SignatureQueue {
   }
 
   private void count(String address, long moreBytes) {
-    bytes += moreBytes;
-    bytesByAddress.merge(address, moreBytes, Long::sum);
-    bytesByAddress.remove(address, 0L);
+    bytes.add(address, moreBytes);
     // Throttled addresses wait because of their own failures.
     backlog.report(this, normal.size());
   }
@@ -184,7 +181,7 @@ final class SignatureQueue {
     Deque<Check<?>> checks = normal.remove(address);
     if (checks != null) {
       backlog.report(this, normal.size());
-      while (checks.size() > (bytes > bytesMax / 4 ? 0 : PER_THROTTLED_ADDRESS_MAX)) {
+      while (checks.size() > (bytes.total() > bytesMax / 4 ? 0 : PER_THROTTLED_ADDRESS_MAX)) {
         count(address, -checks.getLast().bytes());
         dropped.add(checks.removeLast());
       }

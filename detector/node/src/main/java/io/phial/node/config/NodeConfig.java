@@ -235,11 +235,6 @@ public record NodeConfig(
       List<Secret> secretsAccepted,
       String secretFile,
       List<Profile> profiles) {
-    /** Registrations or connections per second of one tenant. */
-    public int tenantPerSecondMax() {
-      return DerivedLimits.admissionsPerSecond(registrationsPerSecondMax);
-    }
-
     /** Maximum number of tenants that admission control tracks. */
     public int tenantsMax() {
       return DerivedLimits.byHeap(1024);

@@ -2,6 +2,7 @@ package io.phial.node.gossip;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.netty.channel.Channel;
+import io.phial.core.FairShares;
 import io.phial.core.member.ProbeResult;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
@@ -9,7 +10,6 @@ import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.node.sockets.ConnectFailures;
-import io.phial.node.sockets.FairShares;
 import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.sockets.SourceAddress;
 import io.vertx.core.Future;

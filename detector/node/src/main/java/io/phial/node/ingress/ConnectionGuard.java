@@ -3,6 +3,7 @@ package io.phial.node.ingress;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
+import io.phial.core.Quota;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
@@ -28,13 +29,20 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionGuard {
   // Setting up TLS takes longer, so those ports accept in smaller batches.
   private static final int TLS_ACCEPT_ROOM = 128;
+  // As with ids, a holder gets more connections while it has less than a multiple of the free room.
+  private static final int SUBJECT_MULTIPLE = 4;
+  private static final int TENANT_MULTIPLE = 8;
+  private static final int RETRY_MILLIS = 5_000;
+
   private static final String UNTRUSTED = "untrusted";
 
   private final Authenticator authenticator;
   private final OpenFileBudget files;
   private final int untrustedMax;
   private final UntrustedPool pool;
-  private final ConnectionQuotas quotas;
+  private final int connectionsMax;
+  private final Quota bySubject = new Quota();
+  private final Quota byTenant = new Quota();
   private final SubjectAllowances allowances;
   private final int tlsWeight;
 
@@ -68,7 +76,7 @@ public final class ConnectionGuard {
       SubjectAllowances allowances) {
     this.allowances = allowances;
     this.authenticator = authenticator;
-    this.quotas = new ConnectionQuotas(connectionsMax);
+    this.connectionsMax = connectionsMax;
     this.tlsWeight = tlsWeight;
     this.files = OpenFileBudget.of(vertx);
     this.untrustedMax = (int) Math.max(8, Math.min(connectionsMax / 4, files.clientsMax() / 8));
@@ -179,22 +187,53 @@ public final class ConnectionGuard {
     if (!caller.rights.mayBeat(id)) {
       return new Denial(Denial.Kind.FORBIDDEN, "no beat right for " + ClientIds.printable(id), 0);
     }
-    String subject = caller.rights.subject();
+    String subject = caller.rights.holder();
     String tenant = ClientIds.tenant(id);
     int weight = tlsSession(channel) == null ? 1 : tlsWeight;
-    Denial overQuota = quotas.take(subject, tenant, weight, files.clientsLeft());
+    Denial overQuota = overQuota(subject, tenant, weight, files.clientsLeft());
     if (overQuota == null) {
-      channel.closeFuture().addListener(closed -> quotas.release(subject, tenant, weight));
+      count(subject, tenant, weight);
+      channel.closeFuture().addListener(closed -> count(subject, tenant, -weight));
       throttle(channel, subject);
       caller.isTrusted = true;
     }
     return overQuota;
   }
 
+  /**
+   * Returns why there is no room for a connection, or null. Ids without a slash have no tenant
+   * quota.
+   *
+   * @param weight how many plain connections it counts as
+   * @param freeFiles how many more connections the process has files for
+   */
+  @Nullable Denial overQuota(String subject, String tenant, int weight, long freeFiles) {
+    long free = connectionsMax - bySubject.total();
+    long room = Math.min(free, Math.max(1, Math.min(free, freeFiles)) * weight);
+    if (free < weight) {
+      return usedUp("node");
+    } else if (!bySubject.allows(subject, SUBJECT_MULTIPLE, room)) {
+      return usedUp("subject");
+    }
+    return tenant.isEmpty() || byTenant.allows(tenant, TENANT_MULTIPLE, room)
+        ? null
+        : usedUp("tenant");
+  }
+
+  void count(String subject, String tenant, int change) {
+    bySubject.add(subject, change);
+    byTenant.add(tenant, change);
+  }
+
+  private static Denial usedUp(String holder) {
+    return new Denial(
+        Denial.Kind.BUSY, "connection quota of this " + holder + " is used up", RETRY_MILLIS);
+  }
+
   /** Returns the subject of a connection that is being admitted, or an empty string. */
   String subject(Channel channel) {
     UntrustedConnection caller = untrusted(channel);
-    return caller == null ? "" : caller.rights.subject();
+    return caller == null ? "" : caller.rights.holder();
   }
 
   /**

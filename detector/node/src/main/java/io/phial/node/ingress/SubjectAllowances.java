@@ -2,8 +2,7 @@ package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.Counter;
 import io.phial.core.TokenBucket;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.function.Function;
 
 /**
  * The message rates of one protocol's trusted connections. Each connection has enough for one
@@ -14,17 +13,14 @@ final class SubjectAllowances {
   // Only subjects with a fast connection get an entry. The least recently used one goes first.
   private static final int SUBJECTS_MAX = 1_024;
 
-  private final Map<String, TokenBucket> bySubject = new LinkedHashMap<>(16, 0.75f, true);
+  private final Function<String, TokenBucket> bySubject;
   private final int connectionPerSecond;
-  private final int subjectPerSecond;
-  private final int subjectBurst;
   private final Counter throttled;
 
   private SubjectAllowances(
       int connectionPerSecond, int subjectPerSecond, int subjectBurst, Counter throttled) {
     this.connectionPerSecond = connectionPerSecond;
-    this.subjectPerSecond = subjectPerSecond;
-    this.subjectBurst = subjectBurst;
+    this.bySubject = TokenBucket.perKey(SUBJECTS_MAX, subjectBurst, subjectPerSecond);
     this.throttled = throttled;
   }
 
@@ -46,14 +42,7 @@ final class SubjectAllowances {
    * Spends from a subject's allowance. Returns false, and spends nothing, if too little is left.
    */
   boolean take(String subject, int messages, long nowNanos) {
-    TokenBucket shared = bySubject.get(subject);
-    if (shared == null) {
-      if (bySubject.size() == SUBJECTS_MAX) {
-        bySubject.remove(bySubject.keySet().iterator().next());
-      }
-      shared = new TokenBucket(subjectBurst, subjectPerSecond);
-      bySubject.put(subject, shared);
-    }
+    TokenBucket shared = bySubject.apply(subject);
     if (shared.left(nowNanos) < messages) {
       return false;
     }

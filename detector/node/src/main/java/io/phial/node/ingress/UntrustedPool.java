@@ -2,9 +2,9 @@ package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.EventLoop;
+import io.phial.core.Quota;
 import io.phial.core.TokenBucket;
 import io.phial.node.sockets.AdmissionBacklog;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -13,6 +13,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -55,14 +56,14 @@ final class UntrustedPool {
               .thenComparingLong(group -> group.first().number));
   // Connections with unread input, in the order in which their addresses get a turn.
   private final Map<String, NavigableSet<UntrustedConnection>> waiting = new LinkedHashMap<>();
-  private final Map<String, TokenBucket> credits = new LinkedHashMap<>(16, 0.75f, true);
-  private final Map<String, Long> bytesBySource = new HashMap<>();
+  private final Function<String, TokenBucket> credits =
+      TokenBucket.perKey(CREDITS_MAX, CREDIT_NANOS, CREDIT_NANOS_PER_SECOND);
+  private final Quota bytes = new Quota();
 
   /** When each address last proved a right, for those that did within {@link #PROOF_NANOS}. */
   private final Map<String, Long> provedNanos = new HashMap<>();
 
   private long added;
-  private long bytes;
   private int size;
   private boolean isServing;
 
@@ -89,9 +90,7 @@ final class UntrustedPool {
 
   void grow(UntrustedConnection connection, int moreBytes) {
     connection.weightBytes += moreBytes;
-    bytesBySource.merge(connection.source, (long) moreBytes, Long::sum);
-    bytesBySource.remove(connection.source, 0L);
-    bytes += moreBytes;
+    bytes.add(connection.source, moreBytes);
   }
 
   /** Stops counting a connection's memory and exempts it from eviction. */
@@ -131,12 +130,8 @@ final class UntrustedPool {
   /** Evicts connections until the rest fit. */
   void trim() {
     long sizeMax = connectionsMax.getAsLong();
-    while (size > sizeMax || bytes > bytesMax) {
-      var group =
-          size > sizeMax
-              ? largestFirst.first()
-              : bySource.get(
-                  Collections.max(bytesBySource.entrySet(), Map.Entry.comparingByValue()).getKey());
+    while (size > sizeMax || bytes.total() > bytesMax) {
+      var group = size > sizeMax ? largestFirst.first() : bySource.get(bytes.largest());
       // If a storm always evicted the oldest, no handshake would ever finish.
       expel(group.first().isInProgress() ? group.last() : group.first());
     }
@@ -184,7 +179,7 @@ final class UntrustedPool {
         // The cap keeps class loading or a pause of the JVM from blocking newcomers for long.
         long spentNanos = Math.min(CREDIT_NANOS, System.nanoTime() - nowNanos);
         time.spend((double) spentNanos);
-        TokenBucket credit = creditOf(next.source);
+        TokenBucket credit = credits.apply(next.source);
         if (credit.left(nowNanos) > -CREDIT_NANOS) {
           credit.spend((double) spentNanos);
         }
@@ -209,7 +204,7 @@ final class UntrustedPool {
         .anyMatch(
             source ->
                 provedNanos.containsKey(source)
-                    || creditOf(source).left(nowNanos) > CREDIT_NANOS / 2);
+                    || credits.apply(source).left(nowNanos) > CREDIT_NANOS / 2);
   }
 
   private @Nullable UntrustedConnection next(long nowNanos) {
@@ -220,19 +215,11 @@ final class UntrustedPool {
       long extra = first.turns > 0 && first.turns < OPENING_TURNS ? CREDIT_NANOS : 0;
       if (shared > 0
           || (shared + OVERDRAFT_NANOS + extra > 0
-              && creditOf(first.source).left(nowNanos) + extra > 0)) {
+              && credits.apply(first.source).left(nowNanos) + extra > 0)) {
         return takeTurn(first.source);
       }
     }
     return null;
-  }
-
-  private TokenBucket creditOf(String source) {
-    if (credits.size() > CREDITS_MAX) {
-      credits.remove(credits.keySet().iterator().next());
-    }
-    return credits.computeIfAbsent(
-        source, key -> new TokenBucket(CREDIT_NANOS, CREDIT_NANOS_PER_SECOND));
   }
 
   private UntrustedConnection takeTurn(String source) {
@@ -253,6 +240,6 @@ final class UntrustedPool {
       provedNanos.put(connection.source, System.nanoTime());
     }
     time.spend((double) -connection.spentNanos);
-    creditOf(connection.source).spend((double) -connection.spentNanos);
+    credits.apply(connection.source).spend((double) -connection.spentNanos);
   }
 }

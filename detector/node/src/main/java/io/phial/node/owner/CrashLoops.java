@@ -2,8 +2,9 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.FairShares;
 import io.phial.core.Nanos;
-import io.phial.core.alert.Tenants;
+import io.phial.core.wire.ClientIds;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,7 +55,8 @@ public final class CrashLoops {
       // In batches, because the choice looks at all entries.
       int kept = ENTRIES_MAX * 3 / 4;
       evicted.increment(byId.size() - kept);
-      byId.keySet().retainAll(new HashSet<>(Tenants.fairShare(byId.keySet(), key -> key, kept)));
+      byId.keySet()
+          .retainAll(new HashSet<>(FairShares.keep(byId.keySet(), ClientIds::tenant, kept)));
     }
   }
 
@@ -66,7 +68,7 @@ public final class CrashLoops {
   /** Forgets the clients that are steady or gone, and updates {@link #ids}. */
   void sweep(Predicate<String> isHere, long nowNanos) {
     byId.values().removeIf(crashes -> nowNanos - crashes.lastNanos > STEADY_NANOS);
-    ids = Tenants.fairShare(looping().filter(isHere).toList(), id -> id, IDS_MAX);
+    ids = FairShares.keep(looping().filter(isHere).toList(), ClientIds::tenant, IDS_MAX);
   }
 
   /** Returns all clients that keep restarting. Some may no longer be listed. */

@@ -2,10 +2,12 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.FairShares;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
+import io.phial.core.wire.ClientIds;
 import io.phial.node.logging.RateLimitedLog;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +45,8 @@ public final class DuplicateIds {
     boolean warned;
   }
 
-  // In access order, so that active conflicts are evicted last.
-  private final Map<String, Contest> contests = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, Contest> contests = new HashMap<>();
+  private final FairShares<String> places = new FairShares<>();
   private final RateLimitedLog log =
       new RateLimitedLog(LoggerFactory.getLogger(DuplicateIds.class));
   private final Counter found;
@@ -115,6 +117,8 @@ public final class DuplicateIds {
       contest.expiresNanos = expiresNanos;
     }
     contest.conflicts++;
+    // Active conflicts are evicted last.
+    places.add(id, ClientIds.tenant(id));
     if (contest.conflicts >= CONFLICTS_TO_WARN
         && !contest.warned
         && !contest.previous.address().isEmpty()) {
@@ -144,10 +148,10 @@ public final class DuplicateIds {
 
       contest.expiresNanos = expiry(intervalNanos, nowNanos);
       contests.put(id, contest);
-      if (contests.size() > ENTRIES_MAX) {
-        Contest oldest = contests.remove(contests.keySet().iterator().next());
-        evicted.increment(oldest.expiresNanos - nowNanos > 0 ? 1 : 0);
-      }
+    }
+    places.add(id, ClientIds.tenant(id));
+    if (places.size() > ENTRIES_MAX) {
+      evicted.increment(contests.remove(places.evict()).expiresNanos - nowNanos > 0 ? 1 : 0);
     }
     return contest;
   }

@@ -1,7 +1,8 @@
 package io.phial.node.owner;
 
+import io.phial.core.FairShares;
 import io.phial.core.Nanos;
-import io.phial.core.alert.Tenants;
+import io.phial.core.wire.ClientIds;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -30,7 +31,8 @@ public final class FailedRuns {
     byId.put(id, new Failure(reason, payload, nowNanos + UNSEEN_NANOS));
     if (byId.size() > ENTRIES_MAX) {
       byId.keySet()
-          .retainAll(new HashSet<>(Tenants.fairShare(byId.keySet(), key -> key, ENTRIES_MAX / 2)));
+          .retainAll(
+              new HashSet<>(FairShares.keep(byId.keySet(), ClientIds::tenant, ENTRIES_MAX / 2)));
     }
   }
 

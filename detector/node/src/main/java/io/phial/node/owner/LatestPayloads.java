@@ -2,8 +2,11 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.FairShares;
+import io.phial.core.wire.ClientIds;
 import java.util.ArrayDeque;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -11,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The latest payloads of one shard's clients. They are kept apart from the fixed-size records, and
  * most clients send none. Shard thread only.
  *
- * <p>A full table evicts and counts the oldest payload. Payloads of removed clients are swept
- * incrementally.
+ * <p>A full table evicts and counts the oldest payload of the tenant with the most bytes. Payloads
+ * of removed clients are swept incrementally.
  */
 public final class LatestPayloads {
   private static final int SWEPT_AT_ONCE = 4096;
@@ -20,11 +23,11 @@ public final class LatestPayloads {
   /** A shorter payload counts as this long, which bounds the number of entries. */
   private static final int BYTES_MIN = 256;
 
-  private final LinkedHashMap<String, Payload> payloads = new LinkedHashMap<>();
+  private final Map<String, Payload> payloads = new HashMap<>();
+  private final FairShares<String> bytes = new FairShares<>();
   private final int bytesMax;
   private final Counter forgotten;
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
-  private int bytes;
 
   /**
    * A client's latest payload.
@@ -42,14 +45,12 @@ public final class LatestPayloads {
   }
 
   void put(String id, String protocol, byte[] payload, long nowNanos) {
-    // Remove first to keep the map in arrival order.
-    remove(id);
-    bytes += Math.max(BYTES_MIN, payload.length);
-    while (bytes > bytesMax && !payloads.isEmpty()) {
-      remove(payloads.keySet().iterator().next());
+    payloads.put(id, new Payload(protocol, payload, nowNanos, false));
+    bytes.add(id, ClientIds.tenant(id), Math.max(BYTES_MIN, payload.length));
+    while (bytes.places() > bytesMax && bytes.size() > 1) {
+      payloads.remove(bytes.evict());
       forgotten.increment();
     }
-    payloads.put(id, new Payload(protocol, payload, nowNanos, false));
   }
 
   /** Ends a job's run. If it sent no log, that of an earlier run must not pass for its own. */
@@ -60,11 +61,6 @@ public final class LatestPayloads {
     } else if (last != null) {
       payloads.put(id, new Payload(last.protocol(), last.bytes(), last.atNanos(), true));
     }
-  }
-
-  private void remove(String id) {
-    Payload removed = payloads.remove(id);
-    bytes -= removed == null ? 0 : Math.max(BYTES_MIN, removed.bytes().length);
   }
 
   /** Returns a client's latest payload, or null. */
@@ -84,7 +80,8 @@ public final class LatestPayloads {
     for (int i = 0; i < SWEPT_AT_ONCE && !toSweep.isEmpty(); i++) {
       String id = toSweep.remove();
       if (!isHere.test(id)) {
-        remove(id);
+        payloads.remove(id);
+        bytes.remove(id);
       }
     }
   }

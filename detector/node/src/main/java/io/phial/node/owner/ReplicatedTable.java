@@ -1,7 +1,7 @@
 package io.phial.node.owner;
 
+import io.phial.core.FairShares;
 import io.phial.core.wire.ClientIds;
-import io.phial.node.sockets.FairShares;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -14,7 +14,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -298,9 +297,7 @@ public final class ReplicatedTable<T> {
         .sorted(Change.ORDER)
         .forEach(change -> removals.add(change.id(), Integer.toString(change.by())));
     while (removals.size() > format.rowsMax()) {
-      String oldest = Objects.requireNonNull(removals.oldestOfLargest(0));
-      removals.remove(oldest);
-      next.remove(oldest);
+      next.remove(removals.evict());
     }
     if (next.equals(inStore)) {
       adopt(next);

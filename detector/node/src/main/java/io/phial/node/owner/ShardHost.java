@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -43,7 +44,7 @@ final class ShardHost implements Owner.Actions {
   private final String selfId;
   private final ShardLoop loop;
   private final IdQuotas.ShardQuotas quotas;
-  private final AdmissionControl admission;
+  private final Function<String, Reply.@Nullable Refused> admission;
   private final Shards.Outputs outputs;
   private final Map<Verdict, Counter> published = new EnumMap<>(Verdict.class);
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger(ShardHost.class));
@@ -54,7 +55,7 @@ final class ShardHost implements Owner.Actions {
       NodeConfig config,
       ShardLoop loop,
       IdQuotas.ShardQuotas quotas,
-      AdmissionControl admission,
+      Function<String, Reply.@Nullable Refused> admission,
       Shards.Outputs outputs,
       MeterRegistry meters) {
     this.selfId = config.node().id();
@@ -160,7 +161,7 @@ final class ShardHost implements Owner.Actions {
 
   @Override
   public Reply.@Nullable Refused admit(String id) {
-    return admission.refuseDatagrams(id);
+    return admission.apply(id);
   }
 
   @Override

@@ -1,9 +1,11 @@
 package io.phial.node.owner;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.alert.Tenants;
+import io.phial.core.FairShares;
+import io.phial.core.Nanos;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.BeatStatistics;
@@ -11,8 +13,11 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientTraces;
 import io.phial.core.registry.Profiles;
 import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.TenantRateLimit;
 import io.phial.core.registry.Verdict;
 import io.phial.core.report.Message;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
@@ -24,6 +29,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The shards of this node. A client's slot determines its shard, so no lookup is needed. */
 public final class Shards {
@@ -41,7 +47,12 @@ public final class Shards {
 
   private final List<ShardLoop> shards = new ArrayList<>();
   private final Profiles profiles;
-  private final AdmissionControl admission;
+
+  // Each new client loads the slot's owner and the store. Connections have their own limit, since
+  // they cannot beat while they wait.
+  private final TenantRateLimit registrations;
+  private final TenantRateLimit connections;
+  private final Counter deferred;
 
   /** What the shards need from the rest of the node. Called on their threads. */
   public interface Outputs {
@@ -67,7 +78,14 @@ public final class Shards {
     int count = config.node().eventLoops();
     long heapBytes = Runtime.getRuntime().maxMemory();
     this.profiles = options.allProfiles();
-    this.admission = new AdmissionControl(config.clients());
+    NodeConfig.Clients limits = config.clients();
+    long now = System.nanoTime();
+    this.deferred = meters.counter("phial.registrations.deferred");
+    this.registrations =
+        new TenantRateLimit(
+            limits.registrationsPerSecondMax(), Nanos.SECOND, limits.tenantsMax(), now);
+    this.connections =
+        new TenantRateLimit(limits.connectsPerSecondMax(), Nanos.SECOND, limits.tenantsMax(), now);
     // Under access control, tenants get their own statistics, in 1/16 of the heap.
     long cohortsFitting = heapBytes / 16 / COHORT_BYTES_MAX / count;
     int cohorts =
@@ -80,20 +98,39 @@ public final class Shards {
               options,
               config.clients().queueMax(),
               loop ->
-                  new ShardHost(config, loop, quotas.forShard(cohorts), admission, outputs, meters),
+                  new ShardHost(
+                      config,
+                      loop,
+                      quotas.forShard(cohorts),
+                      this::refuseDatagrams,
+                      outputs,
+                      meters),
               outputs::horizonNanos,
               meters);
       shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX);
       shard.gauges().watchLoad(config.clients().busyMax());
       shards.add(shard);
     }
-    admission.meter(meters);
     meter(meters);
   }
 
-  /** Returns the rate limits for new clients. */
-  public AdmissionControl admission() {
-    return admission;
+  /** Returns the rejection for a connectionless client, or null if it may register now. */
+  public @Nullable Refused refuseDatagrams(String id) {
+    return refusal(registrations, id);
+  }
+
+  /** Returns the rejection for a connected client, or null if it may register now. */
+  public @Nullable Refused refuseConnection(String id) {
+    return refusal(connections, id);
+  }
+
+  private @Nullable Refused refusal(TenantRateLimit limit, String id) {
+    int retryAfterMillis = limit.retryAfterMillis(id, System.nanoTime());
+    if (retryAfterMillis == 0) {
+      return null;
+    }
+    deferred.increment();
+    return new Refused("busy", retryAfterMillis);
   }
 
   /** Runs a {@linkplain ShardLoop#command command} on each shard. */
@@ -114,7 +151,7 @@ public final class Shards {
   /** Returns some of the clients that keep restarting, up to a second old. Thread-safe. */
   public List<String> restarting() {
     var all = shards.stream().flatMap(shard -> shard.crashLoops().ids().stream()).toList();
-    return Tenants.fairShare(all, id -> id, CrashLoops.IDS_MAX);
+    return FairShares.keep(all, ClientIds::tenant, CrashLoops.IDS_MAX);
   }
 
   /** Returns the profiles. */

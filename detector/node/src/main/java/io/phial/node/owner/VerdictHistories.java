@@ -2,16 +2,20 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.FairShares;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
+import io.phial.core.wire.ClientIds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -19,7 +23,8 @@ import java.util.stream.Stream;
  * The last published verdicts of one shard's clients, oldest first. They are kept apart from the
  * fixed-size rows, so that a large healthy fleet needs no memory for them. Shard thread only.
  *
- * <p>A full table evicts and counts the history that has been unchanged for longest.
+ * <p>A full table evicts and counts the history that has been unchanged for longest, of the tenant
+ * with the most bytes.
  */
 public final class VerdictHistories {
   /** A history of nothing but a registration is kept only while the table is smaller than this. */
@@ -32,14 +37,14 @@ public final class VerdictHistories {
   private static final int SWEPT_AT_ONCE = 512;
 
   // Heap use apart from the text.
-  private static final int CLIENT_BYTES = 144;
+  private static final int CLIENT_BYTES = 240;
   private static final int ENTRY_BYTES = 80;
 
-  private final LinkedHashMap<String, List<PastVerdict>> histories = new LinkedHashMap<>();
+  private final Map<String, List<PastVerdict>> histories = new HashMap<>();
+  private final FairShares<String> bytes = new FairShares<>();
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
   private final long bytesMax;
   private final Counter forgotten;
-  private long bytes;
 
   VerdictHistories(long bytesMax, MeterRegistry meters) {
     this.bytesMax = bytesMax;
@@ -108,16 +113,18 @@ public final class VerdictHistories {
     List<PastVerdict> kept =
         List.copyOf(all.subList(Math.max(0, all.size() - PastVerdict.HISTORY_MAX), all.size()));
     long needed = bytesOf(id, kept);
-    while (bytes + needed > bytesMax && !histories.isEmpty()) {
+    String tenant = ClientIds.tenant(id);
+    while (bytes.places() + needed > bytesMax && !histories.isEmpty()) {
       forgotten.increment();
-      String oldest = histories.keySet().iterator().next();
-      if (!known && !displaces(last(kept), last(of(oldest)))) {
+      String oldest = Objects.requireNonNull(bytes.oldestOfLargest(0));
+      boolean isModest = bytes.oldestOfLargest(2 * (bytes.placesOf(tenant) + needed)) != null;
+      if (!known && !isModest && !displaces(last(kept), last(of(oldest)))) {
         return;
       }
       remove(oldest);
     }
     histories.put(id, kept);
-    bytes += needed;
+    bytes.add(id, tenant, needed);
   }
 
   private static boolean isOnlyRegistration(List<PastVerdict> history) {
@@ -132,9 +139,8 @@ public final class VerdictHistories {
   }
 
   private boolean remove(String id) {
-    List<PastVerdict> removed = histories.remove(id);
-    bytes -= removed == null ? 0 : bytesOf(id, removed);
-    return removed != null;
+    bytes.remove(id);
+    return histories.remove(id) != null;
   }
 
   private static long bytesOf(String id, List<PastVerdict> history) {

@@ -415,7 +415,7 @@ public final class Routing implements ReportSink {
   @Override
   public Future<Reply> request(Report report, long sinceNanos) {
     if (report instanceof Report.Register register) {
-      Reply.Refused later = shards.admission().refuseDatagrams(register.spec().id());
+      Reply.Refused later = shards.refuseDatagrams(register.spec().id());
       if (later != null) {
         return Future.succeededFuture(later);
       }
@@ -457,8 +457,7 @@ public final class Routing implements ReportSink {
     @Override
     public Future<Reply> declare(ClientSpec spec) {
       boolean isNew = spec().equals(UNDECLARED);
-      Reply.Refused later =
-          isNew && !spec.anonymous() ? shards.admission().refuseConnection(spec.id()) : null;
+      Reply.Refused later = isNew && !spec.anonymous() ? shards.refuseConnection(spec.id()) : null;
       if (later != null) {
         Routing.this.send(
             new Report.Deferred(new Sender.Named(spec.id()), later.retryAfterMillis()));

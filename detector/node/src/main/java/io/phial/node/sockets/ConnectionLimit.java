@@ -1,10 +1,10 @@
 package io.phial.node.sockets;
 
+import io.phial.core.FairShares;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.SocketAddress;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * Limits the connections of one HTTP port by closing the one that has been idle longest, of the
@@ -55,7 +55,7 @@ public final class ConnectionLimit {
     }
     FairShares<HttpConnection> crowded =
         idleByAddress.size() > Math.max(1, idle / 4) ? idleByAddress : idleBySubject;
-    HttpConnection longest = Objects.requireNonNull(crowded.oldestOfLargest(0));
+    HttpConnection longest = crowded.evict();
     closed(longest);
     ConnectionCloser.evict(longest);
     return true;

@@ -9,9 +9,9 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import io.phial.core.FairShares;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.impl.ConnectionBase;
-import java.util.Objects;
 
 /**
  * Resets HTTP/1 connections that pile up requests or leave responses unread. Vert.x would keep both
@@ -105,9 +105,7 @@ public final class HttpBacklogLimit {
       }
       var unused = context.write(message, sent);
       if (unsent.size() > UNSENT_RESPONSES_MAX) {
-        ChannelPromise oldest = Objects.requireNonNull(unsent.oldestOfLargest(0));
-        unsent.remove(oldest);
-        reset(oldest.channel());
+        reset(unsent.evict().channel());
       }
     }
   }

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.TenantRateLimit;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Future;
@@ -50,6 +51,7 @@ public final class HazelcastCluster implements ClusterStore {
   private static final int STOP_SECONDS_MAX = 40;
   private static final int RETIRED_MAX =
       (int) Math.min(100_000, Runtime.getRuntime().maxMemory() / 5000);
+  private static final int TENANTS_MAX = 1_024;
   private static final int QUEUED_RECORDS_MAX = 65_536;
 
   private enum State {
@@ -70,7 +72,10 @@ public final class HazelcastCluster implements ClusterStore {
   private final ClusterThreads threads = ClusterThreads.create();
   private final MemberEviction eviction = new MemberEviction();
   private final RecordQueue queue = new RecordQueue(QUEUED_RECORDS_MAX);
-  private final DeadRecordQuota retired;
+
+  /** Limits the DEAD and LEFT records per retention period, so at most twice as many exist. */
+  private final TenantRateLimit retired;
+
   private final RecordWriter writer;
   private final NodeBus bus;
   private final ViewChangeNotifier hints;
@@ -108,7 +113,12 @@ public final class HazelcastCluster implements ClusterStore {
     this.seal = new ClusterSeal(options.clusterName(), keys, meters);
     this.handlers = new BusHandlers(vertx);
     this.hints = new ViewChangeNotifier(handlers);
-    this.retired = new DeadRecordQuota(RETIRED_MAX, options.deadRetention(), meters);
+    this.retired =
+        new TenantRateLimit(
+            RETIRED_MAX,
+            Math.max(1, options.deadRetention().toNanos()),
+            TENANTS_MAX,
+            System.nanoTime());
     this.writer = new RecordWriter(queue, options, seal, meters, this::clients, threads);
     this.bus = new ClusterBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
     this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
@@ -224,8 +234,11 @@ public final class HazelcastCluster implements ClusterStore {
   public void retireRecords(Collection<ClientRecord> records) {
     for (ClientRecord record : records) {
       // The quotas of the shards limit DEAD jobs.
-      boolean stays =
-          record.spec().retentionNanos(record.verdict(), 0) > 0 || retired.take(System.nanoTime());
+      boolean stays = record.spec().retentionNanos(record.verdict(), 0) > 0;
+      if (!stays && !options.deadRetention().isZero()) {
+        stays = retired.retryAfterMillis(record.spec().id(), System.nanoTime()) == 0;
+        meters.recordsLeftOut.increment(stays ? 0 : 1);
+      }
       enqueue(record.spec().id(), stays ? RecordChange.retire(record) : RecordChange.REMOVE);
     }
     writer.kick();

@@ -1,11 +1,11 @@
 package io.phial.node.store;
 
 import io.netty.util.NetUtil;
+import io.phial.core.FairShares;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.ReplayGuard;
 import io.phial.core.wire.ValueSeal;
 import io.phial.node.logging.RateLimitedLog;
-import io.phial.node.sockets.FairShares;
 import io.phial.node.sockets.SourceAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -25,7 +25,7 @@ class AlertCopiesTest {
     Row both = row("both", Kind.CLIENT, later);
     Row client = row("client", Kind.CLIENT, later);
     Row told = row("told", Kind.PHIAL, later);
-    var chat = new Notifier(false, 0, Notifier.State.EMPTY);
+    var chat = new Notifier(false, 0, false, Notifier.State.EMPTY);
     chat.poll(List.of(told.alert()), any -> false, later);
     chat.poll(List.of(told.alert()), any -> false, later + Notifier.BATCH_MILLIS);
     chat.onAccepted(later + Notifier.BATCH_MILLIS);

@@ -28,7 +28,7 @@ class DerivedLimitsTest {
             "1000");
     NodeConfig config = ConfigLoader.load(null, Map.of(), flags).config();
     assertThat(config.udp().registrationsPerSecondMax()).isEqualTo(50_000);
-    assertThat(config.clients().tenantPerSecondMax()).isEqualTo(50_000);
+    assertThat(config.clients().connectsPerSecondMax()).isEqualTo(50_000);
     assertThat(config.cluster().operationTimeout()).hasSeconds(15);
     assertThat(config.http().idleTimeout()).hasMinutes(10);
     assertThat(config.protocols().payloads().bytesMax()).isEqualTo(1000);

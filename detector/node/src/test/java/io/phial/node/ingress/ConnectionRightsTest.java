@@ -54,7 +54,8 @@ class ConnectionRightsTest {
   private static Rights rightsOf(String token) {
     return switch (token) {
       case "shop" -> new Rights("till", List.of("shop/"), List.of(), false, Long.MAX_VALUE);
-      case "bank" -> new Rights("teller", List.of("bank/"), List.of(), false, Long.MAX_VALUE);
+      // The same subject must not make two tenants share a quota.
+      case "bank" -> new Rights("till", List.of("bank/"), List.of(), false, Long.MAX_VALUE);
       case "old" -> new Rights("till", List.of("shop/"), List.of(), false, 1);
       default -> throw new AuthenticationException("forged", token.equals("busy") ? 1_500 : 0);
     };
@@ -129,7 +130,7 @@ class ConnectionRightsTest {
     assertThat(exchange("AUTH shop\r\n" + lines)).isEqualTo("ACK\nACK\nOK\n");
     assertThat(sink.calls).containsExactly("connect shop/1", "gone shop/1 oom");
     assertThat(sink.listeners.get(0).caller().subjectHash())
-        .isEqualTo(Caller.of("", "till").subjectHash());
+        .isEqualTo(Caller.of("", rightsOf("shop").holder()).subjectHash());
   }
 
   @Test
@@ -252,7 +253,7 @@ class ConnectionRightsTest {
     exchange(connect(4, "shop/1", "shop") + "\60\21\0\15phial/quiet/b1h" + "\340\0");
     assertThat(sink.calls).containsExactly("connect shop/1", "goodbye shop/1");
     assertThat(sink.listeners.get(0).caller().subjectHash())
-        .isEqualTo(Caller.of("", "till").subjectHash());
+        .isEqualTo(Caller.of("", rightsOf("shop").holder()).subjectHash());
   }
 
   private String upgrade(String id, String... headers) throws IOException {
@@ -299,6 +300,6 @@ class ConnectionRightsTest {
     assertThat(upgrade("shop/1", foreign, "sec-websocket-protocol: bearer.shop, phial"))
         .contains(" 101 ", "sec-websocket-protocol: phial\r");
     assertThat(sink.listeners.get(0).caller().subjectHash())
-        .isEqualTo(Caller.of("", "till").subjectHash());
+        .isEqualTo(Caller.of("", rightsOf("shop").holder()).subjectHash());
   }
 }

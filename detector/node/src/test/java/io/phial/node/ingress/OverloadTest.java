@@ -25,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -225,5 +226,25 @@ class OverloadTest {
 
     Await.isTrue(() -> handled.contains("turn"));
     assertThat(handled).startsWith("beat", "turn");
+  }
+
+  private boolean take(String subject, String tenant, int weight, long freeFiles) {
+    boolean fits = guard.overQuota(subject, tenant, weight, freeFiles) == null;
+    guard.count(subject, tenant, fits ? weight : 0);
+    return fits;
+  }
+
+  @Test
+  void shouldStopATenantWithManySubjects() {
+    assertThat(IntStream.range(0, 2_000).filter(i -> take("s" + i, "shop", 1, Long.MAX_VALUE)))
+        .hasSize(889);
+    assertThat(take("teller", "bank", 110, Long.MAX_VALUE)).isTrue();
+    assertThat(take("other", "", 10, Long.MAX_VALUE)).isFalse();
+    assertThat(take("other", "", 1, Long.MAX_VALUE)).isTrue();
+  }
+
+  @Test
+  void shouldLeaveOpenFilesForOthers() {
+    assertThat(IntStream.range(0, 200).filter(i -> take("till", "shop", 1, 50L - i))).hasSize(40);
   }
 }

@@ -2,6 +2,7 @@ package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.Nanos;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
@@ -103,5 +104,17 @@ class DuplicateIdsTest {
       node.pass(Duration.ofSeconds(61));
     }
     assertThat(node.count("phial.duplicate.ids")).isZero();
+  }
+
+  @Test
+  void shouldKeepAWarningWhileAnotherTenantFillsTheTable() {
+    var duplicates = new DuplicateIds(new SimpleMeterRegistry());
+    var one = new DuplicateIds.Sender("a:1", 0);
+    var other = new DuplicateIds.Sender("b:1", 0);
+    for (int i = 0; i < 10_000; i++) {
+      duplicates.onReplaced(i < 4 ? "bank/1" : "shop/" + i, one, other, 0);
+    }
+
+    assertThat(duplicates.addresses("bank/1", 0)).containsExactly("a:1", "b:1");
   }
 }

@@ -41,4 +41,16 @@ class LatestPayloadsTest {
     assertThat(payloads.of("a")).isNull();
     assertThat(payloads.of("b")).isNotNull();
   }
+
+  @Test
+  void shouldNotLetOneTenantDisplaceAnother() {
+    LatestPayloads shared = new LatestPayloads(4_096, meters);
+    shared.put("bank/backup", "http", new byte[1_000], 1);
+    for (int i = 0; i < 100; i++) {
+      shared.put("shop/" + i, "http", new byte[1_000], 2);
+    }
+
+    assertThat(shared.of("bank/backup")).isNotNull();
+    assertThat(shared.size()).isEqualTo(4);
+  }
 }

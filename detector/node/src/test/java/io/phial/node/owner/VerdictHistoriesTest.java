@@ -2,6 +2,7 @@ package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Evidence;
@@ -124,5 +125,19 @@ class VerdictHistoriesTest {
     table.add("c", past(4, Verdict.SUSPECT));
     assertThat(table.of("c")).hasSize(1);
     assertThat(first.count("phial.histories.forgotten")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldNotLetOneTenantDisplaceOrLockOutAnother() {
+    var histories = new VerdictHistories(20_000, new SimpleMeterRegistry());
+    histories.add("bank/old", past(1, Verdict.DEAD));
+    for (int i = 0; i < 1_000; i++) {
+      histories.add("shop/" + i, past(2, Verdict.DEAD));
+    }
+    histories.add("bank/new", past(3, Verdict.SUSPECT));
+
+    assertThat(histories.of("bank/old")).hasSize(1);
+    assertThat(histories.of("bank/new")).hasSize(1);
+    assertThat(histories.of("shop/0")).isEmpty();
   }
 }

@@ -109,7 +109,7 @@ public final class HttpIngress {
       return;
     }
     ClientSpec declared = BeatUrlParameters.spec(id, Transport.UDP, parameters);
-    Caller caller = Caller.of(address(request), rights.subject());
+    Caller caller = Caller.of(address(request), rights.holder());
     if (BeatUrlParameters.isRun(parameters)) {
       Report.Run run = BeatUrlParameters.run(declared, parameters, caller, profiles);
       int bytesMax = Math.max(Payloads.LOG_BYTES, bytesMax(run.spec()));

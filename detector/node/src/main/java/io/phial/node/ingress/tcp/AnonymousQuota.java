@@ -1,9 +1,9 @@
 package io.phial.node.ingress.tcp;
 
+import io.phial.core.FairShares;
 import io.phial.core.TokenBucket;
 import io.phial.node.ingress.Denial;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,59 +20,35 @@ final class AnonymousQuota<T> {
   private static final double REFILL_SECONDS = 1_800;
   private static final int RETRY_MILLIS = 30_000;
 
-  private final Share total;
-  private final Map<String, Share> bySource = new HashMap<>();
-  private final Map<T, Share> clients = new HashMap<>();
-
-  private static final class Share {
-    final int max;
-    final TokenBucket arrivals;
-    int open;
-
-    Share(int max) {
-      this.max = max;
-      this.arrivals = new TokenBucket(max, max / REFILL_SECONDS);
-    }
-
-    boolean allows(int more, long nowNanos) {
-      return open + more <= max && arrivals.left(nowNanos) >= 1;
-    }
-
-    void take(int more) {
-      open += more;
-      arrivals.spend(1);
-    }
-  }
+  private final int totalMax;
+  private final TokenBucket arrivals;
+  private final Function<String, TokenBucket> arrivalsBySource =
+      TokenBucket.perKey(8 * TOTAL_MAX, PER_SOURCE_MAX, PER_SOURCE_MAX / REFILL_SECONDS);
+  private final FairShares<T> clients = new FairShares<>();
 
   AnonymousQuota(int connectionsMax) {
-    this.total = new Share(Math.min(TOTAL_MAX, connectionsMax));
+    this.totalMax = Math.min(TOTAL_MAX, connectionsMax);
+    this.arrivals = new TokenBucket(totalMax, totalMax / REFILL_SECONDS);
   }
 
   /** Counts a registration or a recovery. Returns null if it is within the quota. */
   @Nullable Denial charge(T client, String source, long nowNanos) {
-    int more = clients.containsKey(client) ? 0 : 1;
-    if (!total.allows(more, nowNanos)) {
+    int more = clients.contains(client) ? 0 : 1;
+    if (clients.size() + more > totalMax || arrivals.left(nowNanos) < 1) {
       return usedUp("node");
     }
-    Share own = bySource.computeIfAbsent(source, key -> new Share(PER_SOURCE_MAX));
-    if (!own.allows(more, nowNanos)) {
+    if (clients.placesOf(source) + more > PER_SOURCE_MAX
+        || !arrivalsBySource.apply(source).tryTake(nowNanos)) {
       return usedUp("address");
     }
-    total.take(more);
-    own.take(more);
-    clients.put(client, own);
-    // The total allowance bounds both this table and how often it is searched.
-    bySource.values().removeIf(one -> one.open == 0 && one.arrivals.left(nowNanos) >= one.max);
+    arrivals.spend(1);
+    clients.add(client, source);
     return null;
   }
 
   /** Frees the place of a client that has closed or named itself. */
   void release(T client) {
-    Share own = clients.remove(client);
-    if (own != null) {
-      own.open--;
-      total.open--;
-    }
+    clients.remove(client);
   }
 
   private static Denial usedUp(String owner) {

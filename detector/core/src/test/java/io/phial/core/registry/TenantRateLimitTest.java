@@ -1,28 +1,23 @@
 package io.phial.core.registry;
 
-import static io.phial.core.registry.ShardFixture.MILLI;
-import static io.phial.core.registry.ShardFixture.SECOND;
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
 import java.util.PriorityQueue;
 import org.junit.jupiter.api.Test;
 
-class RegistrationRateLimitTest {
+class TenantRateLimitTest {
   private static final int TENANTS_MAX = 64;
-  private static final int RETRY_MILLIS_MAX = 60_000;
 
-  private static RegistrationRateLimit admission(
-      int perSecondMax, int tenantPerSecondMax, long nowNanos) {
-    return new RegistrationRateLimit(
-        new RegistrationRateLimit.Limits(
-            perSecondMax, tenantPerSecondMax, TENANTS_MAX, RETRY_MILLIS_MAX),
-        nowNanos);
+  private static TenantRateLimit admission(int perSecondMax, long nowNanos) {
+    return new TenantRateLimit(perSecondMax, SECOND, TENANTS_MAX, nowNanos);
   }
 
   @Test
   void shouldLetACrowdInWithinTheTimeThatTheLimitNeeds() {
-    RegistrationRateLimit admission = admission(2_000, 2_000, -5);
+    TenantRateLimit admission = admission(2_000, -5);
     PriorityQueue<Long> comes = new PriorityQueue<>();
     for (int i = 0; i < 30_000; i++) {
       comes.add(i * SECOND / 30_000);
@@ -50,7 +45,7 @@ class RegistrationRateLimitTest {
 
   @Test
   void shouldSpreadACrowdThatIsLongerThanTheLongestWait() {
-    RegistrationRateLimit admission = admission(1_000, 1_000, 0);
+    TenantRateLimit admission = admission(1_000, 0);
     PriorityQueue<Long> comes = new PriorityQueue<>();
     for (int i = 0; i < 200_000; i++) {
       comes.add(i * SECOND / 200_000);
@@ -74,20 +69,20 @@ class RegistrationRateLimitTest {
 
   @Test
   void shouldNotLetOneTenantCrowdTheOthersOut() {
-    RegistrationRateLimit admission = admission(1_000, 100, 0);
+    TenantRateLimit admission = admission(1_000, 0);
     int greedy = 0;
     for (int i = 0; i < 5_000; i++) {
       greedy += admission.retryAfterMillis("greedy/" + i, 1) == 0 ? 1 : 0;
     }
-    assertThat(greedy).isEqualTo(100);
+    assertThat(greedy).isEqualTo(900);
     assertThat(admission.retryAfterMillis("modest/1", 1)).isZero();
     assertThat(admission.retryAfterMillis("none", 1)).isZero();
-    assertThat(admission.retryAfterMillis("greedy/1", 1)).isEqualTo(49_011);
+    assertThat(admission.retryAfterMillis("greedy/1", 1)).isEqualTo(4_102);
   }
 
   @Test
-  void shouldLetOthersInDuringTheStormOfATenantWithoutALimit() {
-    RegistrationRateLimit admission = admission(1_000, 20_000, 0);
+  void shouldLetOthersInDuringTheStormOfATenant() {
+    TenantRateLimit admission = admission(1_000, 0);
     int greedy = 0;
     int sentAway = 0;
     for (int milli = 0; milli < 10_000; milli++) {
@@ -104,24 +99,25 @@ class RegistrationRateLimitTest {
 
   @Test
   void shouldSendNobodyAwayForLongerThanTheLimitAndKeepFewTenants() {
-    RegistrationRateLimit admission = admission(1, 1, 0);
+    TenantRateLimit admission = admission(1, 0);
     int longest = 0;
     for (int i = 0; i < 3 * TENANTS_MAX; i++) {
       longest = Math.max(longest, admission.retryAfterMillis("t" + i + "/c", 1));
     }
-    assertThat(longest).isEqualTo(RETRY_MILLIS_MAX);
+    assertThat(longest).isEqualTo(TenantRateLimit.RETRY_MILLIS_MAX);
   }
 
   @Test
-  void shouldCountTheTenantsThatItForgetsTooEarly() {
-    RegistrationRateLimit admission = admission(1_000, 10, 0);
-    for (int i = 0; i < TENANTS_MAX; i++) {
-      admission.retryAfterMillis("t" + i + "/c", 1);
+  void shouldKeepAReserveThroughALongPeriod() {
+    var limit = new TenantRateLimit(100, 600 * SECOND, TENANTS_MAX, 0);
+    int greedy = 0;
+    for (int second = 0; second <= 600; second++) {
+      greedy += limit.retryAfterMillis("greedy/1", second * SECOND) == 0 ? 1 : 0;
     }
-    assertThat(admission.tenantsForgotten()).isZero();
-    admission.retryAfterMillis("one-more/c", 1);
-    assertThat(admission.tenantsForgotten()).isEqualTo(1);
-    admission.retryAfterMillis("later/c", 2 * SECOND);
-    assertThat(admission.tenantsForgotten()).as("it was quiet for a second").isEqualTo(1);
+
+    assertThat(greedy).isBetween(185, 200);
+    for (int i = 0; i < 9; i++) {
+      assertThat(limit.retryAfterMillis("modest/" + i, 600 * SECOND)).isZero();
+    }
   }
 }
