@@ -2,6 +2,7 @@ package io.phial.agent;
 
 import io.phial.client.access.Credentials;
 import io.phial.core.DurationText;
+import io.phial.core.Secret;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
@@ -79,8 +80,8 @@ record AgentConfig(
     private final transient AgentConfig rest;
 
     Refused(List<String> problems, AgentConfig rest) {
-      super(String.join("; ", problems));
-      this.problems = List.copyOf(problems);
+      super(Secret.quote(String.join("; ", problems)));
+      this.problems = problems.stream().map(Secret::quote).toList();
       this.rest = rest;
     }
 
@@ -131,7 +132,12 @@ record AgentConfig(
       } else if (equals < 0 && i + 1 == flags.size()) {
         problems.add(name + " needs a value");
       } else {
-        texts.put(option.get(), equals < 0 ? flags.get(++i) : flag.substring(equals + 1));
+        String text = equals < 0 ? flags.get(++i) : flag.substring(equals + 1);
+        if (option.get() == AgentOption.HTTP && text.contains("?")) {
+          problems.add("use PHIAL_AGENT_HTTP for a query, because other users can see flags");
+        } else {
+          texts.put(option.get(), text);
+        }
       }
     }
     return texts;
@@ -198,7 +204,9 @@ record AgentConfig(
         return Credentials.warningTo(text -> new Log(System.err).line("warning", "problem", text))
             .withSettings(environment.getOrDefault(TOKEN, ""), file, text(AgentOption.CA_FILE));
       } catch (IllegalArgumentException e) {
-        problems.add((file.isEmpty() ? TOKEN : "--token-file") + ": " + e.getMessage());
+        String source = file.isEmpty() ? TOKEN : "--token-file";
+        boolean isCa = Secret.looksLikeKey(text(AgentOption.CA_FILE));
+        problems.add((isCa ? "--ca-file" : source) + ": " + e.getMessage());
         return Credentials.NONE;
       }
     }

@@ -51,6 +51,22 @@ class AgentConfigTest {
   }
 
   @Test
+  void shouldRefuseMisplacedSecretsWithoutQuotingThem() {
+    String token = "eyJhbGci.hush.hush";
+    for (String flag :
+        List.of(
+            "--nodes=tls://u:hush@n:1:2",
+            "--http=80/?key=hush",
+            "--ca-file=" + token,
+            "--interval=" + token,
+            token)) {
+      assertThatThrownBy(() -> AgentConfig.load(List.of("--nodes=n", "--name=a", flag), Map.of()))
+          .isInstanceOf(AgentConfig.Refused.class)
+          .hasMessageNotContaining("hush");
+    }
+  }
+
+  @Test
   void shouldNotLookForLongerThanAnInterval() throws Exception {
     List<String> quick = List.of("--nodes=a", "--name=a", "--interval=500ms");
     assertThat(AgentConfig.load(quick, Map.of()).timeout()).isEqualTo(Duration.ofMillis(500));

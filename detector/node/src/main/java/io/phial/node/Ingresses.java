@@ -3,6 +3,7 @@ package io.phial.node;
 import static io.phial.core.Nanos.SECOND;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.Secret;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.api.ExpectationsApi;
@@ -121,11 +122,12 @@ final class Ingresses {
             sink,
             profiles,
             meters);
+    Secret first = config.clients().secret();
     SessionIssuer sessions =
         new SessionIssuer(
             secrets,
             authenticator.isOpen(),
-            config.clients().secret().isGenerated(),
+            first.isGenerated(),
             config.clients().max(),
             sink,
             profiles);

@@ -11,6 +11,7 @@ import io.phial.core.wire.NodeInfo;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
@@ -32,6 +33,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
@@ -66,10 +68,14 @@ public final class NodeFixture {
     options.put("clients.grace-min", "500ms");
     options.put("clients.reconnect-grace", "500ms");
     options.putAll(more);
-    // Keys cannot be passed as flags, because other users can read those.
-    String keys = options.remove("gossip.keys");
+    // Secrets cannot be passed as flags, because other users can read those.
+    Map<String, String> environment = new HashMap<>();
+    for (String name : List.of("gossip.keys", "alerts.receivers", "alerts.watchdog-url")) {
+      String variable = Settings.byName(name).orElseThrow().environmentName();
+      environment.put(variable, Objects.requireNonNullElse(options.remove(name), ""));
+    }
     try {
-      return ConfigLoader.load(null, Map.of("PHIAL_GOSSIP_KEYS", keys), options).config();
+      return ConfigLoader.load(null, environment, options).config();
     } catch (ConfigException e) {
       throw new IllegalArgumentException(e);
     }

@@ -59,10 +59,6 @@ public final class Credentials {
 
   /** Returns a copy with a {@linkplain CredentialsBuilder#tokenFile token file}. */
   public Credentials withTokenFile(Path path) {
-    // Errors name the path, so it must not be a JWT that was passed by mistake.
-    if (path.toString().matches("eyJ[\\w-]+\\.[\\w-]+\\.[\\w-]+\\s*")) {
-      throw new IllegalArgumentException("the token file must be a path, not the token itself");
-    }
     RotatedFile<String> file = new RotatedFile<>("token file", path, Credentials::checked);
     return new Credentials(file::read, trusted, warning, warnedOfExposure);
   }

@@ -1,5 +1,6 @@
 package io.phial.client.access;
 
+import io.phial.core.Secret;
 import io.phial.core.wire.Endpoint;
 import java.util.List;
 
@@ -41,12 +42,12 @@ public record NodeList(List<Endpoint> endpoints, boolean tls) {
   private static Endpoint endpoint(String node, String scheme, boolean tls) {
     if (tls && !node.startsWith(scheme)) {
       throw new IllegalArgumentException(
-          "nodes must all start with " + scheme + " if one does, was " + node);
+          "nodes must all start with " + scheme + " if one does, was " + Secret.quote(node));
     }
     String address = tls ? node.substring(scheme.length()) : node;
     if (address.contains("/")) {
       throw new IllegalArgumentException(
-          "nodes must be host:port or " + scheme + "host:port, was " + node);
+          "nodes must be host:port or " + scheme + "host:port, was " + Secret.quote(node));
     }
     return Endpoint.parse(address);
   }

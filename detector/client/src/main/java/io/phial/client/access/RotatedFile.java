@@ -1,5 +1,6 @@
 package io.phial.client.access;
 
+import io.phial.core.Secret;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,10 @@ final class RotatedFile<T> {
 
   /** The parser reports invalid content with an {@link IllegalArgumentException}. */
   RotatedFile(String kind, Path path, Function<String, T> parser) {
+    // Errors name the path.
+    if (Secret.looksLikeKey(path.toString())) {
+      throw new IllegalArgumentException("the " + kind + " must be a path, not a token or key");
+    }
     this.kind = kind;
     this.path = path;
     this.parser = parser;

@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import io.phial.core.Secret;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,7 +18,7 @@ public final class AddressCharacterException extends IllegalArgumentException {
             "character '%1$c' (U+%1$04X) is not allowed at position %2$d of %3$s",
             address.codePointAt(index),
             index + 1,
-            address));
+            Secret.quote(address)));
   }
 
   /** Throws for the first character that no host name, numeric address or port can contain. */

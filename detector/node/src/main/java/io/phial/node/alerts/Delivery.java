@@ -84,7 +84,8 @@ public final class Delivery {
     Map<Receiver, HttpReceiver> clients = new ConcurrentHashMap<>();
     return (receiver, body) -> {
       boolean isText = receiver.format() == Receiver.Format.TEXT;
-      Map<String, String> headers = new HashMap<>(receiver.headers());
+      Map<String, String> headers = new HashMap<>();
+      receiver.headers().forEach((name, value) -> headers.put(name, value.text()));
       headers.putIfAbsent(
           "content-type", isText ? "text/plain; charset=utf-8" : "application/json");
       return clients

@@ -1,10 +1,10 @@
 package io.phial.node.api;
 
+import io.phial.core.Secret;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
-import io.phial.node.config.Secret;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.logging.Logging;
 import io.phial.node.view.FormatLevelGuard;
@@ -16,7 +16,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,8 +23,6 @@ import org.slf4j.LoggerFactory;
 /** Serves {@code /v1/admin} on the API's event loop, and logs who did what. */
 public final class AdminApi {
   private static final Logger AUDIT = LoggerFactory.getLogger(Logging.AUDIT);
-  private static final Pattern URL_USER = Pattern.compile("://[^/\\s]*@");
-  private static final Pattern URL_PATH = Pattern.compile("(://[^/?#\\s,]*)[/?#][^\\s,]+");
 
   private final Promise<Void> drain = Promise.promise();
   private final LogLevel configuredLevel;
@@ -129,16 +126,12 @@ public final class AdminApi {
     return level.name().toLowerCase(Locale.ROOT);
   }
 
-  /** The loader has masked the secrets, but a URL can hold one too. */
+  /** The answer leaves the machine, so it also masks the paths of all URLs. */
   private EffectiveSetting shown(EffectiveSetting setting) {
     if (setting.name().equals("log.level") && level != configuredLevel) {
       return new EffectiveSetting(setting.name(), levelName(), "API");
     }
-    String value = URL_USER.matcher(setting.value()).replaceAll("://");
-    value = URL_PATH.matcher(value).replaceAll("$1/" + Secret.MASK);
-    // Some webhook services put the secret in the host name.
-    boolean isHidden = setting.name().equals("webhooks.urls") && !value.isEmpty();
-    return new EffectiveSetting(setting.name(), isHidden ? Secret.MASK : value, setting.source());
+    return new EffectiveSetting(setting.name(), Secret.quote(setting.value()), setting.source());
   }
 
   static void audit(HttpServerRequest request, Rights rights, String action) {

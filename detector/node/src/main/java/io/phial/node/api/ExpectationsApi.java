@@ -4,7 +4,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
-import io.phial.node.config.PingSecrets;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
@@ -15,6 +14,7 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
@@ -70,11 +70,13 @@ public final class ExpectationsApi {
   private Future<Outcome> expect(
       HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
     RequestGuard.refuseBody(request, "?min=2");
-    String secret = PingSecrets.random();
+    // 122 random bits, in the form that some tools insist on.
+    String secret = UUID.randomUUID().toString();
     Expectation wanted;
     try {
       wanted =
-          Expectation.of(parameters.get("id"), parameters).withSecretHash(PingSecrets.hash(secret));
+          Expectation.of(parameters.get("id"), parameters)
+              .withSecretHash(Expectation.hashOf(secret));
     } catch (IllegalArgumentException e) {
       throw new Unreadable(String.valueOf(e.getMessage()));
     }
@@ -94,7 +96,7 @@ public final class ExpectationsApi {
                 change += " " + stored.scheduleOptions();
               }
               if (stored.secretHash().equals(wanted.secretHash())) {
-                body.put("pingPath", PingSecrets.PATH + secret);
+                body.put("pingPath", Expectation.PING_PATH + secret);
                 change += " with a new ping URL";
               }
               AdminApi.audit(request, rights, change);

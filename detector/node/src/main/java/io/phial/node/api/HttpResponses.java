@@ -1,7 +1,6 @@
 package io.phial.node.api;
 
 import io.phial.core.DurationText;
-import io.phial.node.config.Secret;
 import io.phial.node.ingress.Problem;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -99,7 +98,7 @@ final class HttpResponses {
 
   /** Sends a 503. The cause appears only in the log. */
   void failed(HttpServerRequest request, Throwable cause) {
-    LOG.debug("request failed path={}", pathToLog(request), cause);
+    LOG.debug("request failed path={}", request.path(), cause);
     error(request, 503, sentence(cause));
   }
 
@@ -120,11 +119,7 @@ final class HttpResponses {
         .putHeader("x-content-type-options", "nosniff")
         .end(body)
         .onFailure(
-            failure -> LOG.debug("could not send response path={}", pathToLog(request), failure));
-  }
-
-  private static String pathToLog(HttpServerRequest request) {
-    return String.valueOf(request.path()).replaceFirst("/ping/.*", "/ping/" + Secret.MASK);
+            failure -> LOG.debug("could not send response path={}", request.path(), failure));
   }
 
   private String sentence(Throwable cause) {

@@ -3,7 +3,7 @@ package io.phial.node.api;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.wire.ClientIds;
-import io.phial.node.config.PingSecrets;
+import io.phial.node.config.Expectation;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.owner.Expectations;
 import io.vertx.core.http.HttpMethod;
@@ -22,10 +22,10 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
   /** Answers and returns true if the request is for a ping URL. */
   boolean take(HttpServerRequest request) {
     String path = Objects.requireNonNullElse(request.path(), "");
-    if (!path.startsWith(PingSecrets.PATH)) {
+    if (!path.startsWith(Expectation.PING_PATH)) {
       return false;
     }
-    String[] parts = path.substring(PingSecrets.PATH.length()).split("/", 2);
+    String[] parts = path.substring(Expectation.PING_PATH.length()).split("/", 2);
     ClientSpec job = table.jobOf(parts[0]);
     if (!RequestGuard.isRead(request) && !request.method().equals(HttpMethod.POST)) {
       routes.notAllowed(request, List.of("GET", "HEAD", "POST"));

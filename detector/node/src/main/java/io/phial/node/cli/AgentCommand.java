@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.node.config.Settings;
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -59,6 +60,9 @@ final class AgentCommand implements Callable<Integer> {
     for (String name : hasToken ? List.of("CA_FILE") : List.of("CA_FILE", "TOKEN", "TOKEN_FILE")) {
       environment.putIfAbsent("PHIAL_AGENT_" + name, environment.getOrDefault("PHIAL_" + name, ""));
     }
+    String token = environment.get("PHIAL_AGENT_TOKEN");
+    Settings.removeSecrets(environment);
+    environment.put("PHIAL_AGENT_TOKEN", token);
   }
 
   // Stop the agent gracefully so that it can send its goodbye.

@@ -47,7 +47,7 @@ final class AlertsCommand implements Callable<Integer> {
     Fields answer = api.call("POST", "/v1/admin/test-alert");
     List<Fields> receivers = answer.objects("receivers");
     if (receivers.isEmpty()) {
-      throw new IOException("the node has no receivers: start it with --alert-to URL");
+      throw new IOException("the node has no receivers: start it with PHIAL_ALERTS_RECEIVERS=URL");
     }
     TextTable table = new TextTable("RECEIVER", "FORMAT", "ANSWER");
     receivers.forEach(one -> table.row(one.text("name"), one.text("format"), one.text("answer")));

@@ -151,12 +151,13 @@ final class ApiOptions {
       // An address copied from the live page ends in a fragment.
       String bare = api.replaceFirst("/*(#.*)?$", "");
       String url = bare.matches("[^/]+:[0-9]+") ? "http://" + bare : bare;
-      if (Url.parse(url).isHttp()) {
+      if (Url.parse(url).isHttp() && !url.contains("?")) {
         return url;
       }
     } catch (IllegalArgumentException e) {
       hint = AddressCharacterException.hint(e);
     }
+    hint += api.matches(".*[@?].*") ? "; pass a token with --token-file or PHIAL_TOKEN" : "";
     throw new ParameterException(
         spec.commandLine(),
         source + " must be a URL such as http://127.0.0.1:8080, was " + api + hint);

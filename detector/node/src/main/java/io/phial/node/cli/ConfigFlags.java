@@ -25,11 +25,11 @@ final class ConfigFlags {
   @Option(names = "--config", paramLabel = "FILE", description = "YAML file of settings.")
   private @Nullable Path file;
 
-  /** Adds a flag for each declared setting. */
+  /** Adds a flag for each declared setting. That of a secret exists only to be refused. */
   @Spec
   void addFlags(CommandSpec command) {
     for (var setting : Settings.general()) {
-      if (!setting.isSecret() && command.findOption(setting.flags().get(0)) == null) {
+      if (command.findOption(setting.flags().get(0)) == null) {
         command.addOption(flag(setting));
       }
     }
@@ -55,6 +55,7 @@ final class ConfigFlags {
         .fallbackValue("true")
         .description(
             setting.help().replace("`", "") + (value.isEmpty() ? "" : " Default: " + value))
+        .hidden(setting.isSecret())
         .setter(store)
         .build();
   }

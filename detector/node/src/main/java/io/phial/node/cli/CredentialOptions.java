@@ -2,6 +2,7 @@ package io.phial.node.cli;
 
 import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
+import io.phial.core.Secret;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -45,7 +46,8 @@ final class CredentialOptions {
                                 "warning: " + Terminal.escape(AccessProblems.withAdvice(text))))
                 .withSettings(token, tokenFile, caFile);
       } catch (IllegalArgumentException e) {
-        String source = tokenFile.isEmpty() ? "PHIAL_TOKEN: " : "--token-file: ";
+        String ofToken = tokenFile.isEmpty() ? "PHIAL_TOKEN: " : "--token-file: ";
+        String source = Secret.looksLikeKey(caFile) ? "--ca-file: " : ofToken;
         throw new ParameterException(command, source + e.getMessage(), e);
       }
     }

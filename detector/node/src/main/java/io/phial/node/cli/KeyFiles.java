@@ -1,8 +1,11 @@
 package io.phial.node.cli;
 
+import static io.phial.node.config.PrivateFiles.CLIENT_SECRETS_MAX;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.core.Secret;
 import io.phial.node.auth.TokenIssuer;
+import io.phial.node.config.PrivateFiles;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -11,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -20,7 +24,6 @@ import java.util.List;
 final class KeyFiles {
   static final String JWKS = "jwks.json";
   static final String PRIVATE = "rw-------";
-  private static final int CLIENT_SECRETS_MAX = 4;
   private static final int KEY_BYTES_MAX = 65_536;
 
   private KeyFiles() {}
@@ -75,7 +78,9 @@ final class KeyFiles {
       return TokenIssuer.fromPem(new String(in.readNBytes(KEY_BYTES_MAX), UTF_8));
     } catch (IOException | IllegalArgumentException e) {
       throw new IOException(
-          "--key must be a readable PEM file with an unencrypted RSA private key, was " + file, e);
+          "--key must be a readable PEM file with an unencrypted RSA private key, was "
+              + Secret.quote(file.toString()),
+          e);
     }
   }
 
@@ -83,8 +88,7 @@ final class KeyFiles {
   static int addClientSecret(Path file, byte[] secret) throws IOException {
     List<String> lines = new ArrayList<>(Files.exists(file) ? Files.readAllLines(file) : List.of());
     lines.removeIf(String::isBlank);
-    if (lines.size() >= CLIENT_SECRETS_MAX
-        || !lines.stream().allMatch(line -> line.strip().matches("\\p{XDigit}{32,128}"))) {
+    if (PrivateFiles.readKeys(file.toString(), CLIENT_SECRETS_MAX - 1).size() != lines.size()) {
       throw new IOException(
           file + " must hold fewer than " + CLIENT_SECRETS_MAX + " secrets and nothing else");
     }
@@ -94,7 +98,10 @@ final class KeyFiles {
     return lines.size();
   }
 
-  /** Replaces a file atomically, because a node may read it at any time. It keeps its mode. */
+  /**
+   * Replaces a file atomically, because a node may read it at any time. It keeps its mode, unless
+   * every user could read it.
+   */
   static void replace(Path file, String text, String modeIfNew) throws IOException {
     write(
         file, text, modeIfNew, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -108,11 +115,10 @@ final class KeyFiles {
     try {
       Files.writeString(next, text, StandardOpenOption.SYNC);
       if (whole.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+        var fresh = PosixFilePermissions.fromString(modeIfNew);
+        var mode = Files.exists(whole) ? Files.getPosixFilePermissions(whole) : fresh;
         Files.setPosixFilePermissions(
-            next,
-            Files.exists(whole)
-                ? Files.getPosixFilePermissions(whole)
-                : PosixFilePermissions.fromString(modeIfNew));
+            next, mode.contains(PosixFilePermission.OTHERS_READ) ? fresh : mode);
       }
       Files.move(next, whole, move);
     } finally {

@@ -1,11 +1,11 @@
 package io.phial.node.cli;
 
 import io.phial.client.NameCache;
+import io.phial.core.Secret;
 import io.phial.node.NodeHandle;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Secret;
 import io.phial.node.config.Version;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -139,17 +139,20 @@ public final class Main {
       refused.problems().forEach(line.getErr()::println);
       return MISUSED;
     }
-    line.getErr().println(cause.getMessage() == null ? cause.toString() : cause.getMessage());
+    line.getErr()
+        .println(Secret.hideIn(cause.getMessage() == null ? cause.toString() : cause.getMessage()));
     return FAILED;
   }
 
   private static int misused(CommandLine.ParameterException cause, String[] args) {
     CommandLine line = cause.getCommandLine();
-    // A misspelled option or a missing quote must not put a receiver's secret into a log.
-    String secret = "(?<=://|password=|header=).*(?='$)";
-    boolean quotesArguments = cause instanceof CommandLine.UnmatchedArgumentException;
     String message = cause.getMessage();
-    line.getErr().println(quotesArguments ? message.replaceFirst(secret, Secret.MASK) : message);
+    if (cause instanceof CommandLine.UnmatchedArgumentException) {
+      // What follows a misspelled option may be its secret.
+      message = message.replaceFirst("(?s)(?<==|', ').*", Secret.MASK + "'");
+      message += message.matches(".*'--token['=].*") ? "; use --token-file or PHIAL_TOKEN" : "";
+    }
+    line.getErr().println(Secret.quote(message));
     CommandLine.UnmatchedArgumentException.printSuggestions(cause, line.getErr());
     line.getErr().println("See '" + line.getCommandSpec().qualifiedName() + " --help'.");
     return MISUSED;

@@ -1,13 +1,14 @@
 package io.phial.node.cli;
 
 import io.phial.core.DurationText;
+import io.phial.core.Secret;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Secret;
+import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
@@ -87,8 +88,8 @@ final class NodeCommand implements Callable<Integer> {
     Secret secret = config.clients().secret();
     if (secret.isGenerated() && !config.node().dataDir().isEmpty()) {
       try {
-        KeyFiles.addClientSecret(
-            Path.of(config.node().dataDir(), Secret.SAVED_FILE), secret.bytes());
+        Path directory = PrivateFiles.createDirectories(Path.of(config.node().dataDir()));
+        KeyFiles.addClientSecret(directory.resolve(PrivateFiles.SAVED_SECRET), secret.bytes());
       } catch (IOException e) {
         LOG.warn("cannot save the clients' secret in node.data-dir: {}", e.toString());
       }

@@ -2,7 +2,9 @@ package io.phial.node.cli;
 
 import io.phial.client.JobRun;
 import io.phial.client.Phial;
+import io.phial.core.Secret;
 import io.phial.core.registry.Schedule;
+import io.phial.node.config.Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -88,7 +90,7 @@ final class RunCommand implements Callable<Integer> {
       return isJob ? runJob() : runBeating();
     } catch (ParameterException e) {
       // Nothing has started yet. A mistyped schedule must not cost a backup.
-      spec.commandLine().getErr().println("phial: NOT WATCHED: " + e.getMessage());
+      spec.commandLine().getErr().println("phial: NOT WATCHED: " + Secret.quote(e.getMessage()));
       try {
         return start().waitFor();
       } catch (IOException failure) {
@@ -149,7 +151,9 @@ final class RunCommand implements Callable<Integer> {
   // The lock makes a signal that arrives during the start wait for the process.
   private synchronized Process start() throws IOException {
     signals.forwardTo(this::forward);
-    process = new ProcessBuilder(RawArguments.exact(command)).inheritIO().start();
+    ProcessBuilder builder = new ProcessBuilder(RawArguments.exact(command)).inheritIO();
+    Settings.removeSecrets(builder.environment());
+    process = builder.start();
     return process;
   }
 

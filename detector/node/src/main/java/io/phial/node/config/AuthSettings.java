@@ -55,7 +55,7 @@ public record AuthSettings(
           "sealed because " + exposed + " (only a node that runs with auth.open may differ)");
     }
     boolean hasSecret =
-        rules.of(Settings.CLIENTS_SECRET).length > 0
+        !rules.of(Settings.CLIENTS_SECRET).isEmpty()
             || !rules.of(Settings.CLIENTS_SECRET_FILE).isEmpty();
     if (mayBeOpen && !isEnabled()) {
       warnings.add(

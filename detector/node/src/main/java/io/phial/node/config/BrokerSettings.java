@@ -1,8 +1,7 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import io.phial.core.wire.Endpoint;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,7 +26,6 @@ public record BrokerSettings(
     List<TopicPattern> topics,
     List<TopicPattern> willTopics,
     boolean discovery) {
-  private static final int PASSWORD_BYTES_MAX = 4096;
   private static final String TLS = "mqtts://";
 
   /** Whether the connection uses TLS. */
@@ -64,8 +62,8 @@ public record BrokerSettings(
       return null;
     }
     String username = rules.of(Settings.BROKER_USERNAME);
-    byte[] password = readPassword(rules).getBytes(StandardCharsets.UTF_8);
-    if (username.isEmpty() && password.length > 0) {
+    Secret password = readPassword(rules);
+    if (username.isEmpty() && !password.isEmpty()) {
       rules.violated(Settings.BROKER_USERNAME, "set when a password is given");
     }
     String caFile = rules.of(Settings.BROKER_CA_FILE);
@@ -74,12 +72,11 @@ public record BrokerSettings(
     } else if (!caFile.isEmpty() && !Files.isReadable(Path.of(caFile))) {
       rules.violated(Settings.BROKER_CA_FILE, "a readable PEM file");
     }
-    return new BrokerSettings(
-        url, username, new Secret(password), caFile, topics, wills, discovery);
+    return new BrokerSettings(url, username, password, caFile, topics, wills, discovery);
   }
 
-  private static String readPassword(ConfigRules rules) {
-    String given = rules.of(Settings.BROKER_PASSWORD);
+  private static Secret readPassword(ConfigRules rules) {
+    Secret given = rules.of(Settings.BROKER_PASSWORD);
     String file = rules.of(Settings.BROKER_PASSWORD_FILE);
     if (file.isEmpty()) {
       return given;
@@ -87,14 +84,10 @@ public record BrokerSettings(
     if (!given.isEmpty()) {
       rules.violated(Settings.BROKER_PASSWORD_FILE, "empty when mqtt.broker.password is given");
     }
-    try {
-      if (Files.size(Path.of(file)) <= PASSWORD_BYTES_MAX) {
-        return Files.readString(Path.of(file)).lines().findFirst().orElse("");
-      }
-    } catch (IOException e) {
-      // Reported below.
+    Secret password = Secret.of(PrivateFiles.read(file).text().lines().findFirst().orElse(""));
+    if (password.isEmpty() || password.bytes().length > 4096) {
+      rules.violated(Settings.BROKER_PASSWORD_FILE, "a readable text file of at most 4096 bytes");
     }
-    rules.violated(Settings.BROKER_PASSWORD_FILE, "a readable text file of at most 4096 bytes");
-    return "";
+    return password;
   }
 }

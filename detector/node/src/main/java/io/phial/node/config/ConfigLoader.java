@@ -1,7 +1,9 @@
 package io.phial.node.config;
 
 import io.phial.core.DurationText;
+import io.phial.core.Secret;
 import io.phial.core.wire.AddressCharacterException;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +35,10 @@ public final class ConfigLoader {
 
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private final Map<String, EffectiveSetting> given = new HashMap<>();
+  private final Map<String, Given> given = new HashMap<>();
+  private final Map<String, String> quoted = new HashMap<>();
+
+  private record Given(Secret text, String source) {}
 
   private ConfigLoader() {}
 
@@ -73,7 +78,7 @@ public final class ConfigLoader {
     Map<String, Object> values = new HashMap<>();
     List<EffectiveSetting> settings = new ArrayList<>();
     options.forEach(option -> settings.add(parse(option, values)));
-    ConfigRules rules = new ConfigRules(values, settings, problems, warnings);
+    ConfigRules rules = new ConfigRules(values, quoted, problems, warnings);
     if (problems.isEmpty()) {
       rules.check();
     }
@@ -115,7 +120,7 @@ public final class ConfigLoader {
   }
 
   private void put(String name, String text, String source) {
-    given.put(name, new EffectiveSetting(name, text.strip(), source));
+    given.put(name, new Given(Secret.of(text.strip()), source));
   }
 
   private void putVariable(List<Setting<?>> options, String name, String text) {
@@ -141,43 +146,65 @@ public final class ConfigLoader {
   }
 
   private void putFlag(String name, String text) {
-    Optional<Setting<?>> option = Settings.byName(name);
-    if (option.isEmpty()) {
-      problems.add("unknown option " + name + Settings.advice(name, Setting::name));
-    } else if (option.get().isSecret()) {
-      problems.add(
-          name
-              + " must be given by a file or the environment, was given as a flag"
-              + " (every user of this machine can read flags)");
+    if (Settings.byName(name).isEmpty()) {
+      problems.add("unknown option " + Secret.quote(name) + Settings.advice(name, Setting::name));
     } else {
       put(name, text, FLAG);
     }
   }
 
+  private void refuseFlag(Setting<?> option) {
+    String file = Settings.byName(option + "-file").isPresent() ? ", " + option + "-file" : "";
+    String why = " must be given by a file or the environment, because other users can read flags";
+    problems.add(option + why + "; use " + option.environmentName() + file + " or --config");
+  }
+
   /** Records the parsed value or a problem. Returns the setting with secrets masked. */
   private EffectiveSetting parse(Setting<?> option, Map<String, Object> values) {
     String name = option.name();
-    EffectiveSetting found =
-        given.getOrDefault(name, new EffectiveSetting(name, option.defaultText(), DEFAULT));
-    String source = found.source();
-    String shown = option.isSecret() && !found.value().isEmpty() ? Secret.MASK : found.value();
+    Given found = given.getOrDefault(name, new Given(Secret.of(option.defaultText()), DEFAULT));
     try {
-      values.put(name, option.kind().parse(found.value()));
+      values.put(name, option.kind().parse(found.text().text()));
     } catch (IllegalArgumentException e) {
-      String wrong = e instanceof InvalidListItemException list ? list.part() : shown;
-      String from = source.equals(FLAG) || source.equals(DEFAULT) ? "" : " (" + source + ")";
-      String hint =
-          option.equals(Settings.EXPECT_IDS) && e.getCause() != null
-              ? ": " + e.getCause().getMessage()
-              : AddressCharacterException.hint(e);
-      problems.add(new Violation(name, option.bound(), wrong).message() + hint + from);
+      problems.add(refusal(option, found, e));
+      return new EffectiveSetting(name, "", found.source());
     }
-    if (values.get(name) instanceof Duration duration) {
-      shown = DurationText.exact(duration);
-    } else if (values.get(name) instanceof List<?> urls
-        && urls.stream().anyMatch(url -> url instanceof SecretUrl || url instanceof Receiver)) {
-      shown = String.join(",", urls.stream().map(String::valueOf).toList());
+    var setting = new EffectiveSetting(name, show(option, found, values.get(name)), found.source());
+    if (found.source().equals(FLAG) && setting.value().contains(Secret.MASK)) {
+      refuseFlag(option);
     }
-    return new EffectiveSetting(name, shown, source);
+    String shown = setting.value();
+    boolean isPath = shown.startsWith("/") || new File(shown).exists();
+    boolean isSafe = option.kind().holdsSecrets() || isPath || mayQuote(shown, found);
+    quoted.put(name, isSafe ? shown : Secret.MASK);
+    return setting;
+  }
+
+  private static String show(Setting<?> option, Given found, Object value) {
+    if (option.kind().holdsSecrets()) {
+      List<?> items = value instanceof List<?> list ? list : List.of(value);
+      return String.join(",", items.stream().map(String::valueOf).toList());
+    }
+    return value instanceof Duration time ? DurationText.exact(time) : found.text().text();
+  }
+
+  /** Any longer text in a file or the environment may be a password in the wrong setting. */
+  private static boolean mayQuote(String text, Given found) {
+    return found.source().equals(FLAG) || text.matches(".{0,7}|-?[0-9.]{1,10}[a-z]{0,2}");
+  }
+
+  private static String refusal(Setting<?> option, Given found, IllegalArgumentException e) {
+    String wrong = e instanceof InvalidListItemException item ? item.part() : found.text().text();
+    String hint =
+        option.equals(Settings.EXPECT_IDS) && e.getCause() != null
+            ? ": " + Secret.quote(String.valueOf(e.getCause().getMessage()))
+            : AddressCharacterException.hint(e);
+    if (option.kind().holdsSecrets() || !mayQuote(wrong, found)) {
+      String at = e instanceof InvalidListItemException item ? " (item " + item.number() + ")" : "";
+      wrong = Secret.MASK + at;
+      hint = hint.replaceFirst("(?s)( at position |, was |: \").*", "");
+    }
+    String from = found.source().equals(FLAG) ? "" : " (" + found.source() + ")";
+    return new Violation(option.name(), option.bound(), wrong).message() + hint + from;
   }
 }

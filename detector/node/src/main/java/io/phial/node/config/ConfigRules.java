@@ -1,17 +1,15 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import io.phial.core.registry.Profile;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.node.config.ClientProtocolSettings.Ports;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfigRules {
 
   private final Map<String, Object> values;
-  private final Map<String, String> texts = new HashMap<>();
+  private final Map<String, String> texts;
   private final List<String> problems;
   private final List<String> warnings;
 
@@ -35,11 +33,11 @@ final class ConfigRules {
    */
   ConfigRules(
       Map<String, Object> values,
-      List<EffectiveSetting> shown,
+      Map<String, String> shown,
       List<String> problems,
       List<String> warnings) {
     this.values = values;
-    shown.forEach(setting -> texts.put(setting.name(), setting.value()));
+    this.texts = shown;
     this.problems = problems;
     this.warnings = warnings;
   }
@@ -53,17 +51,11 @@ final class ConfigRules {
     atLeast(Settings.MEMBER_STABILITY, Settings.MEMBER_INTERVAL);
     atLeast(Settings.CLIENTS_DEAD_PHI, Settings.CLIENTS_SUSPECT_PHI);
     profileNames().forEach(this::checkProfile);
-    if (of(Settings.CLIENTS_SECRET).length > 0 && !of(Settings.CLIENTS_SECRET_FILE).isEmpty()) {
-      violated(Settings.CLIENTS_SECRET_FILE, "empty when clients.secret is given");
-    }
-    if (!of(Settings.GOSSIP_KEYS).isEmpty() && !of(Settings.GOSSIP_KEYS_FILE).isEmpty()) {
-      violated(Settings.GOSSIP_KEYS_FILE, "empty when gossip.keys is given");
-    }
-    if (of(Settings.WEBHOOKS_SECRET).length > 0 && !of(Settings.WEBHOOKS_SECRET_FILE).isEmpty()) {
-      violated(Settings.WEBHOOKS_SECRET_FILE, "empty when webhooks.secret is given");
-    }
+    exclusive(Settings.CLIENTS_SECRET, Settings.CLIENTS_SECRET_FILE);
+    exclusive(Settings.GOSSIP_KEYS, Settings.GOSSIP_KEYS_FILE);
+    exclusive(Settings.WEBHOOKS_SECRET, Settings.WEBHOOKS_SECRET_FILE);
     if (!of(Settings.WEBHOOKS_URLS).isEmpty()
-        && of(Settings.WEBHOOKS_SECRET).length == 0
+        && of(Settings.WEBHOOKS_SECRET).isEmpty()
         && of(Settings.WEBHOOKS_SECRET_FILE).isEmpty()) {
       violated(Settings.WEBHOOKS_URLS, "used together with webhooks.secret or its file");
     }
@@ -76,6 +68,12 @@ final class ConfigRules {
     // Last, so that the commands in its message are all that is left to do.
     if (problems.isEmpty()) {
       AuthSettings.read(this).check(this, problems, warnings);
+    }
+  }
+
+  private void exclusive(Setting<Secret> secret, Setting<String> file) {
+    if (!of(secret).isEmpty() && !of(file).isEmpty()) {
+      violated(file, "empty when " + secret + " is given");
     }
   }
 
@@ -258,10 +256,9 @@ final class ConfigRules {
   }
 
   private Secret webhookSecret() {
-    byte[] given = of(Settings.WEBHOOKS_SECRET);
     String file = of(Settings.WEBHOOKS_SECRET_FILE);
-    return given.length > 0 || file.isEmpty()
-        ? new Secret(given)
+    return file.isEmpty()
+        ? of(Settings.WEBHOOKS_SECRET)
         : fromFile(Settings.WEBHOOKS_SECRET_FILE, file, 1).get(0);
   }
 
@@ -299,11 +296,8 @@ final class ConfigRules {
               + ": anyone who can reach the gossip port can forge messages between nodes");
     }
     if (!of(Settings.GOSSIP_KEYS).isEmpty()) {
-      return shared(
-          KeyRing.parse(of(Settings.GOSSIP_KEYS)),
-          Settings.GOSSIP_KEYS,
-          "keys plus a cluster id (cluster:ID; 'phial keygen' prints both)",
-          Secret.MASK);
+      String bound = "keys plus a cluster id (cluster:ID; 'phial keygen' prints both)";
+      return shared(KeyRing.parse(of(Settings.GOSSIP_KEYS).text()), Settings.GOSSIP_KEYS, bound);
     }
     String file = of(Settings.GOSSIP_KEYS_FILE);
     if (!file.isEmpty()) {
@@ -314,24 +308,19 @@ final class ConfigRules {
 
   private @Nullable KeyRing keysFrom(String file) {
     try {
-      if (Files.size(Path.of(file)) <= KeyRing.TEXT_CHARS_MAX) {
-        return shared(
-            KeyRing.parse(Files.readString(Path.of(file), StandardCharsets.US_ASCII)),
-            Settings.GOSSIP_KEYS_FILE,
-            "a file that includes a cluster id ('phial keygen --file FILE' adds it)",
-            file);
-      }
-    } catch (IOException | IllegalArgumentException e) {
-      // Reported below without the cause, which may quote a key.
+      String bound = "a file that includes a cluster id ('phial keygen --file FILE' adds it)";
+      return shared(
+          KeyRing.parse(PrivateFiles.read(file).text()), Settings.GOSSIP_KEYS_FILE, bound);
+    } catch (IllegalArgumentException e) {
+      violated(Settings.GOSSIP_KEYS_FILE, "a readable file with " + Settings.GOSSIP_KEYS.bound());
+      return null;
     }
-    violated(Settings.GOSSIP_KEYS_FILE, "a readable file with " + Settings.GOSSIP_KEYS.bound());
-    return null;
   }
 
   /** Requires a cluster id when Hazelcast is used, because it admits members by that id. */
-  private KeyRing shared(KeyRing ring, Setting<String> option, String bound, String shown) {
+  private KeyRing shared(KeyRing ring, Setting<?> option, String bound) {
     if (view() == ViewStoreKind.HAZELCAST && ring.clusterId().isEmpty()) {
-      problems.add(new Violation(option.name(), bound, shown).message());
+      violated(option, bound);
     }
     return ring;
   }
@@ -341,12 +330,13 @@ final class ConfigRules {
     warnings.add(
         "no gossip.keys are configured: this node generated a temporary key, so no"
             + " other node can join it; run 'phial keygen' to create a shared key");
-    SecureRandom random = new SecureRandom();
-    byte[] key = new byte[32];
-    random.nextBytes(key);
-    byte[] cluster = new byte[KeyRing.CLUSTER_BYTES];
-    random.nextBytes(cluster);
-    return KeyRing.of(1, key).withCluster(cluster);
+    return KeyRing.of(1, random(32)).withCluster(random(KeyRing.CLUSTER_BYTES));
+  }
+
+  private static byte[] random(int count) {
+    byte[] bytes = new byte[count];
+    new SecureRandom().nextBytes(bytes);
+    return bytes;
   }
 
   private NodeConfig.Http http() {
@@ -419,13 +409,13 @@ final class ConfigRules {
 
   /** Returns the client secrets, with the active one first. */
   private List<Secret> secrets(@Nullable KeyRing keys) {
-    byte[] given = of(Settings.CLIENTS_SECRET);
+    Secret given = of(Settings.CLIENTS_SECRET);
     String file = of(Settings.CLIENTS_SECRET_FILE);
-    if (given.length > 0) {
-      return List.of(new Secret(given));
+    if (!given.isEmpty()) {
+      return List.of(given);
     }
     if (!file.isEmpty()) {
-      return fromFile(Settings.CLIENTS_SECRET_FILE, file, Secret.CLIENT_SECRETS_MAX);
+      return fromFile(Settings.CLIENTS_SECRET_FILE, file, PrivateFiles.CLIENT_SECRETS_MAX);
     }
     String clusterId = keys != null && hasKeys() ? keys.clusterId() : "";
     warnings.add(
@@ -436,24 +426,27 @@ final class ConfigRules {
                 : "it is derived from the cluster id in the gossip keys and cannot be rotated")
             + "; run 'phial keygen --secret FILE' and set clients.secret-file");
     if (!clusterId.isEmpty()) {
-      return List.of(Secret.ofCluster(clusterId));
+      // The random cluster id outlives the gossip keys.
+      byte[] derived = Secret.of("phial client secret of cluster id " + clusterId).digest();
+      return List.of(new Secret(derived, false));
     }
     String directory = of(Settings.NODE_DATA_DIR);
-    Path saved = Path.of(directory, Secret.SAVED_FILE);
+    Path saved = Path.of(directory, PrivateFiles.SAVED_SECRET);
     return !directory.isEmpty() && Files.exists(saved)
         ? fromFile(Settings.CLIENTS_SECRET_FILE, saved.toString(), 1)
-        : List.of(Secret.random());
+        : List.of(new Secret(random(32), true));
   }
 
   /** Reads one secret per line. */
   private List<Secret> fromFile(Setting<String> option, String file, int max) {
-    List<Secret> found = Secret.read(file, max);
+    List<Secret> found = PrivateFiles.readKeys(file, max);
     if (!found.isEmpty()) {
       return found;
     }
     String bound = "a readable file with " + Settings.CLIENTS_SECRET.bound();
-    problems.add(new Violation(option.name(), bound, file).message());
-    return List.of(new Secret(new byte[0]));
+    String shown = of(option).isEmpty() ? file : texts.get(option.name());
+    problems.add(new Violation(option.name(), bound, shown).message());
+    return List.of(Secret.of(""));
   }
 
   // The cast is safe because the setting's own ValueType parsed the value.

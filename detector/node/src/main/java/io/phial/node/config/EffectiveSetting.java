@@ -1,5 +1,7 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
+
 /**
  * One effective setting and where it came from.
  *
@@ -7,4 +9,9 @@ package io.phial.node.config;
  * @param value the value in configuration syntax; secrets are masked
  * @param source {@code default}, {@code file NAME}, {@code environment NAME} or {@code flag}
  */
-public record EffectiveSetting(String name, String value, String source) {}
+public record EffectiveSetting(String name, String value, String source) {
+  /** Masks the secrets that any text can hold, such as the query of a URL. */
+  public EffectiveSetting {
+    value = Secret.hideIn(value);
+  }
+}

@@ -1,10 +1,12 @@
 package io.phial.node.config;
 
 import io.phial.core.DurationText;
+import io.phial.core.Secret;
 import io.phial.core.registry.Schedule;
 import io.phial.core.wire.ClientIds;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -19,12 +21,15 @@ import org.jspecify.annotations.Nullable;
  *     final slash.
  * @param min the group's minimum, or 0 for a single client
  * @param schedule makes a single client a job; otherwise null
- * @param secretHash the {@linkplain PingSecrets#hash hash} of a job's ping secret; empty for none
+ * @param secretHash the {@linkplain #hashOf hash} of a job's ping secret; empty for none
  */
 public record Expectation(String id, int min, @Nullable Schedule schedule, String secretHash) {
 
   /** The most expectations in the settings, and the most that the API stores. */
   public static final int COUNT_MAX = 1_000;
+
+  /** What comes before the secret in the path of a ping URL. */
+  public static final String PING_PATH = "/ping/";
 
   private static final Set<String> SCHEDULE_OPTIONS =
       Set.of("cron", "tz", "interval", "grace", "max-run");
@@ -93,6 +98,11 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
     return options;
   }
 
+  /** Hashes a ping secret, which nodes do not keep. A random one needs no salt or slow hash. */
+  public static String hashOf(String secret) {
+    return HexFormat.of().formatHex(Secret.of(secret).digest(), 0, 16);
+  }
+
   /** Returns a copy with another ping secret. */
   public Expectation withSecretHash(String hash) {
     return new Expectation(id, min, schedule, hash);
@@ -120,12 +130,12 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
     if (file == null) {
       return parsed;
     }
-    String hash = PingSecrets.hashOfFile(file);
-    if (parsed.schedule == null || hash.isEmpty()) {
+    String secret = PrivateFiles.read(file).text().strip();
+    if (parsed.schedule == null || !secret.matches("[\\w-]{22,128}")) {
       throw new IllegalArgumentException(
-          "secret-file needs a schedule, and a readable file with " + PingSecrets.BOUND);
+          "secret-file needs a schedule, and a readable file with 22 to 128 characters of A-Z a-z 0-9 _ -");
     }
-    return parsed.withSecretHash(hash);
+    return parsed.withSecretHash(hashOf(secret));
   }
 
   /** Returns the id, and a group's minimum as in the settings. */

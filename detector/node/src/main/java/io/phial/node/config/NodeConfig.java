@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import io.phial.core.registry.Profile;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
@@ -266,8 +267,7 @@ public record NodeConfig(
    * @param timeout request timeout
    * @param pauseMax longest delay between retries
    */
-  public record Webhooks(
-      List<SecretUrl> urls, Secret secret, Duration timeout, Duration pauseMax) {}
+  public record Webhooks(List<Url> urls, Secret secret, Duration timeout, Duration pauseMax) {}
 
   /**
    * Logging settings.

@@ -102,6 +102,12 @@ public record ProbeTarget(
     }
   }
 
+  /** Leaves out the path, which may hold a secret. */
+  @Override
+  public String toString() {
+    return id;
+  }
+
   private static int port(Url url, Kind kind) {
     return url.port() < 0 && kind == Kind.HTTP ? 80 : url.port();
   }

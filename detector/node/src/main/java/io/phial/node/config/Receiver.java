@@ -1,9 +1,9 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import io.phial.core.wire.ClientIds;
-import java.nio.charset.StandardCharsets;
+import java.net.URI;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -18,10 +18,9 @@ import java.util.regex.Pattern;
  * @param prefix of the ids that it hears about; empty for all, and for Phial's own problems
  */
 public record Receiver(
-    String name, SecretUrl url, Format format, String prefix, Map<String, String> headers) {
+    String name, Url url, Format format, String prefix, Map<String, Secret> headers) {
   static final int COUNT_MAX = 16;
 
-  private static final String ALERTMANAGER_PATH = "/api/v2/alerts";
   private static final String NAME = "[\\w.-]{1,64}";
   private static final Pattern NEXT = Pattern.compile("[,\\n]\\s*(?=(" + NAME + " +)?\\w+://)");
   private static final Pattern WORD = Pattern.compile("(?:[^\\s\"]++|\"[^\"]*+\")++");
@@ -42,7 +41,7 @@ public record Receiver(
     }
   }
 
-  /** Parses receivers that are separated by commas or line breaks. No error quotes the text. */
+  /** Parses receivers that are separated by commas or line breaks. */
   static List<Receiver> parseAll(String text, int countMax) {
     List<Receiver> all = new ArrayList<>();
     for (String item : NEXT.split(text.replaceAll("(?m)^\\s*#.*", "").strip(), -1)) {
@@ -51,9 +50,8 @@ public record Receiver(
           ValueTypes.require(all.size() < countMax);
           all.add(parse(item.replaceFirst(",\\s*$", ""), all));
         }
-      } catch (IllegalArgumentException quotesSecret) {
-        String part = Secret.MASK + " (item " + (all.size() + 1) + ")";
-        throw new InvalidListItemException(part, new IllegalArgumentException());
+      } catch (IllegalArgumentException e) {
+        throw new InvalidListItemException(Secret.MASK, all.size() + 1, e);
       }
     }
     return List.copyOf(all);
@@ -65,31 +63,30 @@ public record Receiver(
     String name = words.size() > 1 && words.get(0).matches(NAME) ? words.remove(0) : "";
     ValueTypes.require(!words.isEmpty() && text.length() <= 8192);
     Map<String, String> options = new HashMap<>();
-    Map<String, String> headers = new HashMap<>();
-    SecretUrl url = SecretUrl.parse(words.remove(0));
+    Map<String, Secret> headers = new HashMap<>();
+    Url url = Url.parseWithUser(words.remove(0));
     for (String word : words) {
       String[] pair = word.split("=", 2);
       ValueTypes.require(word.matches("(format|prefix|user|password|header)=.+"));
       if (pair[0].equals("header")) {
         Matcher header = HEADER.matcher(pair[1]);
         ValueTypes.require(header.matches());
-        headers.put(header.group(1).toLowerCase(Locale.ROOT), header.group(2));
+        headers.put(header.group(1).toLowerCase(Locale.ROOT), Secret.of(header.group(2)));
       } else {
         options.put(pair[0], pair[1]);
       }
     }
     if (options.containsKey("user") || options.containsKey("password")) {
-      String both = options.getOrDefault("user", "") + ":" + options.getOrDefault("password", "");
-      byte[] bytes = both.getBytes(StandardCharsets.UTF_8);
-      url = new SecretUrl(url.url(), "Basic " + Base64.getEncoder().encodeToString(bytes));
+      url =
+          url.withUser(
+              options.getOrDefault("user", "") + ":" + options.getOrDefault("password", ""));
     }
     Format format =
-        ValueTypes.choice(Format.class)
-            .parse(options.getOrDefault("format", guess(url.url()).word()));
-    String address = url.url().uri().toString();
-    if (format == Format.ALERTMANAGER && !address.contains(ALERTMANAGER_PATH)) {
-      address = address.replaceFirst("/*(?=\\?|$)", ALERTMANAGER_PATH);
-      url = new SecretUrl(Url.parse(address), url.authorization());
+        ValueTypes.choice(Format.class).parse(options.getOrDefault("format", guess(url).word()));
+    String address = url.uri().toString();
+    if (format == Format.ALERTMANAGER && !address.contains(Url.ALERTMANAGER_PATH)) {
+      address = address.replaceFirst("/*(?=\\?|$)", Url.ALERTMANAGER_PATH);
+      url = new Url(URI.create(address), url.host(), url.port(), url.authorization());
     }
     if (name.isEmpty()) {
       name = format.word() + (isTaken(format.word(), earlier) ? "-" + (earlier.size() + 1) : "");
@@ -104,7 +101,7 @@ public record Receiver(
   }
 
   private static Format guess(Url url) {
-    if (url.port() == 9093 || url.uri().getRawPath().endsWith(ALERTMANAGER_PATH)) {
+    if (url.port() == 9093 || url.uri().getRawPath().endsWith(Url.ALERTMANAGER_PATH)) {
       return Format.ALERTMANAGER;
     }
     return url.host().startsWith("ntfy") ? Format.TEXT : Format.SLACK;
@@ -112,6 +109,10 @@ public record Receiver(
 
   @Override
   public String toString() {
-    return name + " " + url + (prefix.isEmpty() ? "" : " prefix=" + prefix);
+    return name
+        + " "
+        + url
+        + (prefix.isEmpty() ? "" : " prefix=" + prefix)
+        + (headers.isEmpty() ? "" : " header=" + Secret.MASK);
   }
 }

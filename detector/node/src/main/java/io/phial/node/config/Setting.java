@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import java.util.List;
 import java.util.Locale;
 
@@ -13,7 +14,6 @@ public final class Setting<T> {
   private final String name;
   private final ValueType<T> kind;
   private final String defaultText;
-  private boolean secret;
   private String alias = "";
   private String help = "";
 
@@ -21,11 +21,6 @@ public final class Setting<T> {
     this.name = name;
     this.kind = kind;
     this.defaultText = defaultText;
-  }
-
-  Setting<T> secret() {
-    secret = true;
-    return this;
   }
 
   Setting<T> alias(String flag) {
@@ -43,14 +38,8 @@ public final class Setting<T> {
     return help;
   }
 
-  /**
-   * Returns the flags, such as {@code --gossip-port}. Secrets have none, because other users can
-   * read command lines.
-   */
+  /** Returns the flags, such as {@code --gossip-port}. The loader refuses a secret in one. */
   public List<String> flags() {
-    if (secret) {
-      return List.of();
-    }
     String flag = "--" + name.replace('.', '-');
     return alias.isEmpty() ? List.of(flag) : List.of(alias, flag);
   }
@@ -76,9 +65,9 @@ public final class Setting<T> {
     return kind.bound();
   }
 
-  /** Returns whether the value must be masked. */
+  /** Returns whether the whole value is a secret. */
   public boolean isSecret() {
-    return secret;
+    return kind.holdsSecrets() && kind.parse(defaultText) instanceof Secret;
   }
 
   ValueType<T> kind() {

@@ -1,9 +1,11 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -111,9 +113,8 @@ public final class Settings {
           .help(
               "Encryption between nodes. `sealed` requires AES-GCM. For migration, `mixed` "
                   + "encrypts but also accepts plain text. `plain` protects nothing.");
-  static final Setting<String> GOSSIP_KEYS =
+  static final Setting<Secret> GOSSIP_KEYS =
       option("gossip.keys", ValueTypes.keys(), "")
-          .secret()
           .help(
               "Keys and cluster id from `phial keygen`, the same on all nodes. The first "
                   + "key encrypts; all decrypt. Needed when `join` names other nodes.");
@@ -179,10 +180,8 @@ public final class Settings {
           .help("Your MQTT broker. Give all nodes the same broker settings. Empty: no connector.");
   static final Setting<String> BROKER_USERNAME =
       option("mqtt.broker.username", ValueTypes.credential(), "").help("User name at the broker.");
-  static final Setting<String> BROKER_PASSWORD =
-      option("mqtt.broker.password", ValueTypes.credential(), "")
-          .secret()
-          .help("Password at the broker.");
+  static final Setting<Secret> BROKER_PASSWORD =
+      option("mqtt.broker.password", ValueTypes.password(), "").help("Password at the broker.");
   static final Setting<String> BROKER_PASSWORD_FILE =
       option("mqtt.broker.password-file", ValueTypes.path(), "")
           .help("File to use instead of `mqtt.broker.password`.");
@@ -260,7 +259,7 @@ public final class Settings {
           .alias("--alert-to")
           .help(
               "Chats and Alertmanagers that hear of alerts; one URL is enough. Give all nodes the"
-                  + " same list. Other users of the machine can read a flag.");
+                  + " same list. The flag takes only URLs without a secret.");
   static final Setting<String> ALERTS_RECEIVERS_FILE =
       option("alerts.receivers-file", ValueTypes.path(), "")
           .help("File to use instead of `alerts.receivers`, with one receiver per line.");
@@ -357,9 +356,8 @@ public final class Settings {
           .help(
               "UDP and HTTP registrations per second on this node. Higher: a fleet returns "
                   + "sooner after an outage. Lower: a storm disturbs other clients less.");
-  static final Setting<byte[]> CLIENTS_SECRET =
+  static final Setting<Secret> CLIENTS_SECRET =
       option("clients.secret", ValueTypes.hex(), "")
-          .secret()
           .help(
               "Key that authenticates UDP heartbeats, the same on all nodes. Empty (only on"
                   + " loopback or with `auth.open`): derived from the cluster id in the gossip"
@@ -398,14 +396,13 @@ public final class Settings {
               "Events kept in the log, the same on all nodes. More: readers can be away "
                   + "longer. Fewer: less memory (500 bytes per event and copy).");
 
-  static final Setting<List<SecretUrl>> WEBHOOKS_URLS =
+  static final Setting<List<Url>> WEBHOOKS_URLS =
       option("webhooks.urls", ValueTypes.urls(16), "")
           .help(
               "URLs that get every event at least once, with an optional `user:password@`. Give"
-                  + " all nodes the same list.");
-  static final Setting<byte[]> WEBHOOKS_SECRET =
+                  + " all nodes the same list. The flag takes only URLs without a secret.");
+  static final Setting<Secret> WEBHOOKS_SECRET =
       option("webhooks.secret", ValueTypes.hex(), "")
-          .secret()
           .help("Key that signs webhooks, the same on all nodes. Needed with `webhooks.urls`.");
   static final Setting<String> WEBHOOKS_SECRET_FILE =
       option("webhooks.secret-file", ValueTypes.path(), "")
@@ -438,6 +435,14 @@ public final class Settings {
     return OPTIONS.stream()
         .filter(option -> ProfileSettings.profileOf(option.name()).isEmpty())
         .toList();
+  }
+
+  /** Removes the tokens and the settings with secrets from the environment of a child process. */
+  public static void removeSecrets(Map<String, String> environment) {
+    environment.keySet().removeAll(List.of("PHIAL_TOKEN", "PHIAL_AGENT_TOKEN"));
+    OPTIONS.stream()
+        .filter(option -> option.kind().holdsSecrets())
+        .forEach(option -> environment.remove(option.environmentName()));
   }
 
   /** Suggests a similar name for an unknown setting, or points to the reference. */

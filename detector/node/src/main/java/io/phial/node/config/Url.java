@@ -1,25 +1,34 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import io.phial.core.wire.AddressCharacterException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A URL with a host and no credentials. Unlike {@link URI#getHost}, it accepts underscores in host
- * names, which Docker Compose uses. Immutable.
+ * A URL with a host. {@link #toString} masks its user, path, query and subdomain, because any of
+ * them may be a secret. Unlike {@link URI#getHost}, it accepts underscores in host names, which
+ * Docker Compose uses. Immutable.
  *
- * @param uri provides the scheme, path and query
+ * @param uri provides the scheme, path and query; never print it
  * @param host a name or a numeric address; IPv6 in brackets
  * @param port 1 to 65535, or -1 if absent
+ * @param authorization the header that carries the user and password (RFC 7617), or empty
  */
-public record Url(URI uri, String host, int port) {
+public record Url(URI uri, String host, int port, Secret authorization) {
+  static final String ALERTMANAGER_PATH = "/api/v2/alerts";
+
   private static final Pattern AUTHORITY = Pattern.compile("(\\[.+]|[^:]+)(?::(\\d{1,5}))?");
+  private static final Pattern USER = Pattern.compile("^(\\w+://)([^/?#:]*):?([^/?#]*)@");
 
   /**
-   * Parses a URL without resolving its host.
+   * Parses a URL that has no user, without resolving its host.
    *
    * @throws IllegalArgumentException if it is malformed
    */
@@ -33,21 +42,54 @@ public record Url(URI uri, String host, int port) {
           text.replaceFirst("^[^/]*//", "").replaceFirst("[/?#].*", ""));
       throw e.getIndex() >= 0 && e.getIndex() < text.length()
           ? new AddressCharacterException(text, e.getIndex())
-          : new IllegalArgumentException(e);
+          : new IllegalArgumentException(e.getReason());
     }
     String authority = Objects.requireNonNullElse(uri.getRawAuthority(), "");
     AddressCharacterException.checkHost(authority);
     Matcher parts = AUTHORITY.matcher(authority);
     if (!parts.matches()) {
-      throw new IllegalArgumentException("URL must have a host, was " + text);
+      throw new IllegalArgumentException("URL must have a host, was " + Secret.quote(text));
     }
     String port = parts.group(2);
     int checked = ValueTypes.endpoint(port == null ? authority + ":1" : authority, 1).port();
-    return new Url(uri, parts.group(1), port == null ? -1 : checked);
+    return new Url(uri, parts.group(1), port == null ? -1 : checked, Secret.of(""));
+  }
+
+  /** Parses an HTTP URL, which may have a percent-encoded user and password. */
+  public static Url parseWithUser(String text) {
+    Matcher user = USER.matcher(text);
+    Url url = parse(user.replaceFirst("$1"));
+    ValueTypes.require(text.length() <= 2048 && url.isHttp());
+    if (!user.reset().find()) {
+      return url;
+    }
+    String encoded = (user.group(2) + ":" + user.group(3)).replace("+", "%2B");
+    return url.withUser(URLDecoder.decode(encoded, StandardCharsets.UTF_8));
+  }
+
+  Url withUser(String userAndPassword) {
+    byte[] pair = userAndPassword.getBytes(StandardCharsets.UTF_8);
+    return new Url(uri, host, port, Secret.of("Basic " + Base64.getEncoder().encodeToString(pair)));
   }
 
   /** Returns whether the scheme is http or https. */
   public boolean isHttp() {
     return "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
+  }
+
+  /** Returns a numeric host as it is, and of a name only the last two labels. */
+  public String maskedHost() {
+    return host.replaceFirst("^.+(\\.[^.]+\\.[A-Za-z][^.]*\\.?)$", Secret.MASK + "$1");
+  }
+
+  @Override
+  public String toString() {
+    boolean isPublic =
+        uri.getRawQuery() == null && uri.getRawPath().matches("/?|" + ALERTMANAGER_PATH);
+    return uri.getScheme()
+        + (authorization.isEmpty() ? "://" : "://" + authorization + "@")
+        + maskedHost()
+        + (port < 0 ? "" : ":" + port)
+        + (isPublic ? "" : "/" + Secret.MASK);
   }
 }

@@ -8,8 +8,17 @@ import java.util.function.Function;
  * @param <T> the value
  * @param bound completes the sentence "the option must be …"
  * @param reader throws {@link IllegalArgumentException} for a text outside the bound
+ * @param holdsSecrets whether the text must never be shown; the value then masks itself
  */
-record ValueType<T>(String bound, Function<String, T> reader) {
+record ValueType<T>(String bound, Function<String, T> reader, boolean holdsSecrets) {
+  ValueType(String bound, Function<String, T> reader) {
+    this(bound, reader, false);
+  }
+
+  ValueType<T> withSecrets() {
+    return new ValueType<>(bound, reader, true);
+  }
+
   T parse(String text) {
     return reader.apply(text);
   }

@@ -1,6 +1,7 @@
 package io.phial.node.config;
 
 import io.netty.util.NetUtil;
+import io.phial.core.Secret;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Endpoint;
@@ -19,8 +20,6 @@ import java.util.stream.Stream;
 
 /** The value types that settings use. */
 final class ValueTypes {
-  static final int SECRET_BYTES_MIN = 16;
-  static final int SECRET_BYTES_MAX = 64;
   static final String UNITS = " (a number with ns, us, ms, s, m, h or d)";
 
   private static final String OCTET = "(25[0-5]|2[0-4]\\d|[01]?\\d?\\d)";
@@ -112,21 +111,22 @@ final class ValueTypes {
 
   /** The address of an MQTT broker; empty if unset. */
   static ValueType<String> brokerUrl() {
-    return new ValueType<>(
+    return text(
         "mqtt://host[:port] or mqtts://host[:port], without credentials",
-        text -> {
-          if (text.contains("@")) {
-            String masked = Secret.MASK + text.substring(text.lastIndexOf('@'));
-            throw new InvalidListItemException(masked, new IllegalArgumentException("credentials"));
-          }
-          require(text.isEmpty() || BrokerSettings.addressOf(text).port() > 0);
-          return text;
-        });
+        text -> text.isEmpty() || BrokerSettings.addressOf(text).port() > 0);
   }
 
   /** A user name or a password. */
   static ValueType<String> credential() {
     return text("at most 4096 characters", text -> text.length() <= 4096 && text.indexOf('\0') < 0);
+  }
+
+  static ValueType<Secret> password() {
+    return secret(credential());
+  }
+
+  private static ValueType<Secret> secret(ValueType<String> text) {
+    return new ValueType<>(text.bound(), text.reader().andThen(Secret::of), true);
   }
 
   /** Topic patterns of beats or of last wills. */
@@ -149,7 +149,7 @@ final class ValueTypes {
       try {
         found.add(reader.apply(item.strip()));
       } catch (IllegalArgumentException e) {
-        throw new InvalidListItemException(item.strip(), e);
+        throw new InvalidListItemException(item.strip(), found.size() + 1, e);
       }
     }
     return List.copyOf(found);
@@ -202,7 +202,7 @@ final class ValueTypes {
   static ValueType<String> path() {
     return text(
         "a path of at most 4096 characters",
-        path -> path.length() <= 4096 && path.indexOf('\0') < 0);
+        path -> path.length() <= 4096 && path.indexOf('\0') < 0 && !Secret.looksLikeKey(path));
   }
 
   /**
@@ -226,19 +226,10 @@ final class ValueTypes {
   }
 
   /** HTTP or HTTPS URLs that may hold secrets. Neither errors nor listings show those. */
-  static ValueType<List<SecretUrl>> urls(int max) {
-    return list(
-        max, "http or https addresses, separated by commas", text -> urls(text, max), all -> true);
-  }
-
-  private static List<SecretUrl> urls(String text, int max) {
-    try {
-      return itemsWithUrls(text, max, SecretUrl::parse);
-    } catch (IllegalArgumentException e) {
-      // Nobody knows where the secret of a malformed URL is, and the cause quotes it.
-      String character = AddressCharacterException.hint(e).replaceFirst("(?s) at position .*", "");
-      throw new InvalidListItemException(Secret.MASK + character, new IllegalArgumentException());
-    }
+  static ValueType<List<Url>> urls(int max) {
+    String what = "http or https addresses, separated by commas";
+    return list(max, what, text -> itemsWithUrls(text, max, Url::parseWithUser), all -> true)
+        .withSecrets();
   }
 
   /** An HTTP or HTTPS URL that holds no secret; empty if unset. */
@@ -248,17 +239,19 @@ final class ValueTypes {
 
   static ValueType<List<Receiver>> receivers() {
     return list(
-        Receiver.COUNT_MAX,
-        "of [name] URL [format=slack, text or alertmanager] [prefix=shop/] [header=Name:value]"
-            + " [user=U password=P], separated by commas",
-        text -> Receiver.parseAll(text, Receiver.COUNT_MAX),
-        all -> true);
+            Receiver.COUNT_MAX,
+            "of [name] URL [format=slack, text or alertmanager] [prefix=shop/] [header=Name:value]"
+                + " [user=U password=P], separated by commas",
+            text -> Receiver.parseAll(text, Receiver.COUNT_MAX),
+            all -> true)
+        .withSecrets();
   }
 
   static ValueType<List<Receiver>> watchdog() {
     return new ValueType<>(
         "an http or https address, with an optional header=Name:value",
-        text -> Receiver.parseAll(text.isEmpty() ? "" : "watchdog " + text, 1));
+        text -> Receiver.parseAll(text.isEmpty() ? "" : "watchdog " + text, 1),
+        true);
   }
 
   /** A place to read public keys from. Over plain HTTP, others could replace them. */
@@ -351,21 +344,23 @@ final class ValueTypes {
   }
 
   /** Hexadecimal digits; empty when not given. */
-  static ValueType<byte[]> hex() {
-    return checked(
-        2 * SECRET_BYTES_MIN + " to " + 2 * SECRET_BYTES_MAX + " hexadecimal digits",
-        HexFormat.of()::parseHex,
-        key ->
-            key.length == 0 || (key.length >= SECRET_BYTES_MIN && key.length <= SECRET_BYTES_MAX));
+  static ValueType<Secret> hex() {
+    return new ValueType<>(
+        "32 to 128 hexadecimal digits",
+        text -> {
+          require(text.matches("(\\p{XDigit}{32,128})?"));
+          return new Secret(HexFormat.of().parseHex(text), false);
+        },
+        true);
   }
 
   /** Gossip encryption keys as text; empty if unset. */
-  static ValueType<String> keys() {
-    return checked(
-        "1 to 16 of id:base64 (ids 1 to 255, keys of 16 or 32 bytes) and one cluster:ID, separated"
-            + " by commas",
-        String::strip,
-        text -> text.isEmpty() || !KeyRing.parse(text).ids().isEmpty());
+  static ValueType<Secret> keys() {
+    return secret(
+        text(
+            "1 to 16 of id:base64 (ids 1 to 255, keys of 16 or 32 bytes) and one cluster:ID, separated"
+                + " by commas",
+            text -> text.isEmpty() || !KeyRing.parse(text).ids().isEmpty()));
   }
 
   /** Takes an address in its canonical spelling. */

@@ -1,17 +1,20 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
+
 /**
  * An invalid setting.
  *
  * @param option the option's name
  * @param bound the allowed values
- * @param value the actual value; the caller masks secrets
+ * @param value the actual value
  */
 public record Violation(String option, String bound, String value) {
   private static final int VALUE_CHARACTERS_MAX = 200;
 
-  /** Truncates long values to keep the message readable. */
+  /** Masks secrets, and truncates long values to keep the message readable. */
   public Violation {
+    value = Secret.quote(value);
     if (value.length() > VALUE_CHARACTERS_MAX) {
       value = value.substring(0, VALUE_CHARACTERS_MAX) + "…";
     }

@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.Secret;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -63,7 +64,10 @@ final class YamlFile {
         problems.add(path + " must be a YAML mapping of options");
       }
     } catch (MarkedYAMLException e) {
-      problems.add(path + " must be YAML: " + e.getProblem() + at(e.getProblemMark().getLine()));
+      // The parser's own words may quote a value, such as a password that starts with an asterisk.
+      String advice =
+          ": check the indentation and brackets, and quote values with special characters";
+      problems.add(path + " must be YAML" + advice + at(e.getProblemMark().getLine()));
     } catch (YAMLException e) {
       problems.add(path + " must be YAML: " + e.getMessage());
     } catch (IOException e) {
@@ -101,9 +105,11 @@ final class YamlFile {
     if (node instanceof MappingNode mapping && Settings.byName(name).isEmpty()) {
       mapping(name + ".", mapping, depth + 1);
     } else if (Settings.byName(name).isEmpty()) {
+      // A name without a value may be a piece of a value, as in {password:secret}.
+      boolean hasValue = !(node instanceof ScalarNode scalar && scalar.getValue().isEmpty());
       problems.add(
           "unknown option "
-              + name
+              + (hasValue ? Secret.quote(name) : "without a value")
               + " in "
               + path
               + at(line)

@@ -6,7 +6,7 @@ import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Verdict;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.SecretUrl;
+import io.phial.node.config.Url;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.store.ClusterBackend;
@@ -156,7 +156,7 @@ public final class EventLogService {
     }
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     List<Webhook> hooks = new ArrayList<>();
-    for (SecretUrl url : settings.urls()) {
+    for (Url url : settings.urls()) {
       hooks.add(
           new Webhook(
               vertx,

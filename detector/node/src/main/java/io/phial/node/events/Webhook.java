@@ -3,7 +3,7 @@ package io.phial.node.events;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.SecretUrl;
+import io.phial.node.config.Url;
 import io.phial.node.sockets.HttpReceiver;
 import io.phial.node.store.SharedLog;
 import io.vertx.core.AsyncResult;
@@ -84,7 +84,7 @@ public final class Webhook {
    */
   public Webhook(
       Vertx vertx,
-      SecretUrl url,
+      Url url,
       NodeConfig.Webhooks settings,
       EventJournal journal,
       SharedLog store,
@@ -105,8 +105,8 @@ public final class Webhook {
   }
 
   /** Names the mark that holds a receiver's position. */
-  static String markName(SecretUrl url) {
-    String text = url.url().uri() + url.authorization();
+  static String markName(Url url) {
+    String text = url.uri() + url.authorization().text();
     CRC32 check = new CRC32();
     check.update(text.getBytes(StandardCharsets.UTF_8));
     return "webhook-" + Long.toHexString(check.getValue()) + "-" + text.length();

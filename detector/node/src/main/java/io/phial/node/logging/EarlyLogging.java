@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.status.NopStatusListener;
+import io.phial.core.Secret;
 
 /**
  * Sends warnings to stderr until {@link Logging} has read the settings. Logback finds this class as
@@ -22,7 +23,7 @@ public final class EarlyLogging extends ContextAwareBase implements Configurator
         new AppenderBase<>() {
           @Override
           protected void append(ILoggingEvent event) {
-            System.err.print(new TextLine().of(event));
+            System.err.print(Secret.hideIn(new TextLine().of(event)));
           }
         };
     stderr.setContext(loggers);

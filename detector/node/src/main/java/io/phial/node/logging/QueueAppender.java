@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import io.phial.core.Secret;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -108,10 +109,13 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     }
   }
 
-  /** Formats an event. A formatting error must not kill the writer thread. */
+  /**
+   * Formats an event and masks secrets, whoever logged them. A formatting error must not kill the
+   * writer thread.
+   */
   private String text(ILoggingEvent event) {
     try {
-      return line.of(event);
+      return Secret.hideIn(line.of(event));
     } catch (RuntimeException e) {
       return "log line lost: " + e.getClass().getName() + "\n";
     }

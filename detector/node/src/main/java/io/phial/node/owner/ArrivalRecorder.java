@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ArrivalListener;
+import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.StartException;
 import io.vertx.core.Future;
 import java.io.BufferedOutputStream;
@@ -15,6 +16,7 @@ import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.math.BigDecimal;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +66,7 @@ public final class ArrivalRecorder implements ArrivalListener {
    */
   public static ArrivalRecorder open(Path file, long bytesMax, MeterRegistry meters) {
     try {
+      PrivateFiles.open(file, StandardOpenOption.APPEND).close();
       dropUnfinishedRow(file);
       OutputStream out = new BufferedOutputStream(new FileOutputStream(file.toFile(), true));
       ArrivalRecorder recorder = new ArrivalRecorder(file, bytesMax, meters);
@@ -72,7 +75,7 @@ public final class ArrivalRecorder implements ArrivalListener {
       thread.start();
       return recorder;
     } catch (IOException e) {
-      throw new StartException("node.record cannot be opened: " + e.getMessage(), e);
+      throw new StartException("node.record cannot be opened: " + e, e);
     }
   }
 

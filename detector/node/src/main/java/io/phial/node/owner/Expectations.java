@@ -5,7 +5,6 @@ import io.phial.core.registry.Schedule;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.PingSecrets;
 import io.phial.node.owner.ReplicatedTable.RefusedException;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
@@ -92,7 +91,7 @@ public final class Expectations {
   /** Returns the job for which a ping secret speaks, or null. */
   public @Nullable ClientSpec jobOf(String secret) {
     // The time that this takes tells a guesser only about hashes.
-    return jobsBySecretHash.get(PingSecrets.hash(secret));
+    return jobsBySecretHash.get(Expectation.hashOf(secret));
   }
 
   /** Returns whether this node has never read the store, or has expectations and cannot read it. */

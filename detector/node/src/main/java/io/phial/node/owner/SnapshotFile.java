@@ -1,10 +1,9 @@
 package io.phial.node.owner;
 
 import static java.nio.file.StandardOpenOption.APPEND;
-import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
-import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.phial.node.config.PrivateFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -87,7 +86,7 @@ record SnapshotFile(Path path, int entriesMax) {
     header.put(VERSION).putLong(atEpochMillis).putInt(entries.size());
     List<byte[]> bodies = new ArrayList<>(List.of(header.array()));
     bodies.addAll(entries);
-    writeFrames(FileChannel.open(beside, CREATE, WRITE, TRUNCATE_EXISTING), HEADER_INDEX, bodies);
+    writeFrames(PrivateFiles.open(beside, TRUNCATE_EXISTING), HEADER_INDEX, bodies);
     Files.move(beside, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     // The new name survives a power cut only once the directory is synced. Windows cannot do that.
     if (path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
@@ -172,7 +171,10 @@ record SnapshotFile(Path path, int entriesMax) {
     if (Files.exists(newest) && Files.mismatch(path, newest) < 0) {
       return newest;
     }
-    Path copy = Files.copy(path, sibling(".kept-new"), StandardCopyOption.REPLACE_EXISTING);
+    Path copy = sibling(".kept-new");
+    try (OutputStream out = Channels.newOutputStream(PrivateFiles.open(copy, TRUNCATE_EXISTING))) {
+      Files.copy(path, out);
+    }
     for (int number = KEPT_MAX - 1; number >= 1; number--) {
       if (Files.exists(kept(number))) {
         Files.move(kept(number), kept(number + 1), StandardCopyOption.REPLACE_EXISTING);

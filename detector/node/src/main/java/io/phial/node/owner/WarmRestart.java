@@ -7,6 +7,7 @@ import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.PrivateFiles;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.store.ClusterStore;
 import io.phial.node.store.SharedValueDecoder;
@@ -15,7 +16,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -157,7 +157,7 @@ public final class WarmRestart {
     }
     return vertx.executeBlocking(
         () -> {
-          Files.createDirectories(nodesFile.path().toAbsolutePath().getParent());
+          PrivateFiles.createDirectories(nodesFile.path().toAbsolutePath().getParent());
           memory = readNodes();
           formatLevel = memory.formatLevel();
           read(

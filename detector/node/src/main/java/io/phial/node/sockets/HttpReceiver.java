@@ -1,7 +1,7 @@
 package io.phial.node.sockets;
 
 import io.netty.handler.codec.DateFormatter;
-import io.phial.node.config.SecretUrl;
+import io.phial.node.config.Url;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 public final class HttpReceiver {
   private static final long RETRY_AFTER_MILLIS_MAX = 3_600_000;
 
-  private final SecretUrl url;
+  private final Url url;
   private final long timeoutMillis;
   private final HttpClientAgent client;
 
@@ -46,7 +46,7 @@ public final class HttpReceiver {
    *
    * @param timeout for connecting, and again for the answer
    */
-  public HttpReceiver(Vertx vertx, SecretUrl url, Duration timeout) {
+  public HttpReceiver(Vertx vertx, Url url, Duration timeout) {
     this.url = url;
     this.timeoutMillis = timeout.toMillis();
     this.client =
@@ -56,9 +56,9 @@ public final class HttpReceiver {
   /** Posts a body and discards that of the answer. The future never fails. */
   public Future<Answer> post(Map<String, String> headers, Buffer body) {
     RequestOptions options =
-        new RequestOptions().setMethod(HttpMethod.POST).setAbsoluteURI(url.url().uri().toString());
+        new RequestOptions().setMethod(HttpMethod.POST).setAbsoluteURI(url.uri().toString());
     if (!url.authorization().isEmpty()) {
-      options.putHeader("authorization", url.authorization());
+      options.putHeader("authorization", url.authorization().text());
     }
     headers.forEach(options::putHeader);
     return UnpooledRequest.send(
@@ -73,7 +73,7 @@ public final class HttpReceiver {
     // The parser quotes a malformed answer, and that may echo the request.
     return cause instanceof IllegalArgumentException
         ? "the answer is not HTTP"
-        : cause.toString().replace(url.url().host(), url.maskedHost());
+        : cause.toString().replace(url.host(), url.maskedHost());
   }
 
   private static Future<Answer> read(HttpClientResponse response) {

@@ -28,15 +28,15 @@ class DeliveryTest {
   private void start(String receivers) throws ConfigException {
     var settings =
         Map.of(
-            "alerts.receivers",
+            "PHIAL_ALERTS_RECEIVERS",
             receivers,
-            "alerts.watchdog-url",
+            "PHIAL_ALERTS_WATCHDOG_URL",
             "http://dog/",
-            "alerts.page-url",
+            "PHIAL_ALERTS_PAGE_URL",
             "http://page/");
     delivery =
         new Delivery(
-            ConfigLoader.load(null, Map.of(), settings).config(),
+            ConfigLoader.load(null, settings, Map.of()).config(),
             (receiver, body) -> {
               if (away.contains(receiver.name())) {
                 return Future.succeededFuture(new Answer(404, "HTTP status 404", 0));

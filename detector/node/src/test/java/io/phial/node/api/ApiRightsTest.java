@@ -91,11 +91,10 @@ class ApiRightsTest {
   void shouldDrainAndShowTheConfigurationOnlyForAdministrators() throws Exception {
     api.admin.show(
         List.of(
-            new EffectiveSetting("webhooks.urls", "https://secret.example", "flag"),
             new EffectiveSetting(
-                "auth.jwks", "https://u:secret@a/secret,http://b?secret,/keys", "flag")));
+                "auth.jwks", "/keys,https://u:secret@a/secret, http://b?secret", "flag")));
     assertThat(send("GET", "/v1/admin/config", "admin").body())
-        .contains("https://a/", "/keys")
+        .contains("@a/", "/keys")
         .doesNotContain("secret");
     assertThat(send("POST", "/v1/admin/test-alert", "*").statusCode()).isEqualTo(403);
     assertThat(send("POST", "/v1/admin/drain", "*").statusCode()).isEqualTo(403);

@@ -16,7 +16,8 @@ public final class CommandLineFixture {
     return run(Map.of(), args);
   }
 
-  int run(Map<String, String> environment, String... args) {
+  /** Runs a command with an environment. */
+  public int run(Map<String, String> environment, String... args) {
     return Main.run(
         args,
         new PrintWriter(out, true),

@@ -63,7 +63,7 @@ class MainTest {
         "|COMMAND must be one of node, agent, alerts, members, format-level, clients, groups, explain, check, expect, forget, mute, watch, beat, run, config, keygen, token, plan, completion, was empty",
         "nod|'nod'",
         "node --nope|--nope",
-        "node --alerts-to=https://chat/hush|--alerts-to=https://******'",
+        "node --alerts-to=https://chat/hush|--alerts-to=******'",
         "node --alert-to http://chat/ password=hush|password=******'",
         "node --gossip-port|--gossip-port",
         "node --gossip-port 70000|gossip.port must be 1 to 65535, was 70000",

@@ -2,9 +2,9 @@ package io.phial.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.Secret;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Secret;
 import io.phial.node.events.EventLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;

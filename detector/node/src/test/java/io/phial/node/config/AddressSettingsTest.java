@@ -15,7 +15,7 @@ class AddressSettingsTest {
   void shouldAcceptUnderscoresInHostsAndCommasInPaths() {
     assertThat(Settings.JOIN.kind().parse("app_node_1:7946,b_2")).hasSize(2);
     assertThat(Settings.WEBHOOKS_URLS.kind().parse("http://a_b:90/x?to=c,d,https://[::1]/y,"))
-        .extracting(url -> url.url().uri().toString())
+        .extracting(url -> url.uri().toString())
         .containsExactly("http://a_b:90/x?to=c,d", "https://[::1]/y");
     assertThat(
             Settings.PROBE_TARGETS
@@ -48,9 +48,10 @@ class AddressSettingsTest {
     var loaded =
         ConfigLoader.load(
             null,
-            Map.of("PHIAL_WEBHOOKS_SECRET", "ab".repeat(32)),
-            Map.of("node.id", "n1", "webhooks.urls", url));
-    assertThat(loaded.settings()).contains(new EffectiveSetting("webhooks.urls", shown, "flag"));
+            Map.of("PHIAL_WEBHOOKS_SECRET", "ab".repeat(32), "PHIAL_WEBHOOKS_URLS", url),
+            Map.of("node.id", "n1"));
+    assertThat(loaded.settings())
+        .contains(new EffectiveSetting("webhooks.urls", shown, "environment PHIAL_WEBHOOKS_URLS"));
     assertThat(loaded.config().webhooks().toString()).doesNotContain("hush");
   }
 

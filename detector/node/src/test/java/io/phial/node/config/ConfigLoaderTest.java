@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.phial.core.Secret;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.wire.Endpoint;

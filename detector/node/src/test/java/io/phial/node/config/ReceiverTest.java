@@ -3,6 +3,7 @@ package io.phial.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.core.Secret;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ReceiverTest {
   private static ConfigLoader.Loaded load(String setting, String text) throws ConfigException {
-    return ConfigLoader.load(null, Map.of(), Map.of(setting, text));
+    String variable = Settings.byName(setting).orElseThrow().environmentName();
+    return ConfigLoader.load(null, Map.of(variable, text), Map.of());
   }
 
   private static List<Receiver> receivers(String text) throws ConfigException {
@@ -35,7 +37,7 @@ class ReceiverTest {
   void shouldNeedOnlyAUrl(String text, String format, String path) throws ConfigException {
     Receiver receiver = receivers(text).get(0);
     assertThat(List.of(receiver.name(), receiver.format().word())).containsOnly(format);
-    assertThat(receiver.url().url().uri().getPath()).isEqualTo(path);
+    assertThat(receiver.url().uri().getPath()).isEqualTo(path);
   }
 
   @Test
@@ -45,11 +47,11 @@ class ReceiverTest {
             "shop http://a/?tags=x,y prefix=shop/ header=\"Authorization: Bearer a,b\","
                 + "http://me:p%40ss@b/, http://c/ user=me password=p@ss,");
     assertThat(all).map(Receiver::name).containsExactly("shop", "slack", "slack-3");
-    assertThat(all.get(0).url().url().uri().getQuery()).isEqualTo("tags=x,y");
+    assertThat(all.get(0).url().uri().getQuery()).isEqualTo("tags=x,y");
     assertThat(all.get(0).prefix()).isEqualTo("shop/");
-    assertThat(all.get(0).headers()).isEqualTo(Map.of("authorization", "Bearer a,b"));
+    assertThat(all.get(0).headers()).isEqualTo(Map.of("authorization", Secret.of("Bearer a,b")));
     assertThat(all.subList(1, 3))
-        .map(receiver -> receiver.url().authorization())
+        .map(receiver -> receiver.url().authorization().text())
         .containsOnly("Basic bWU6cEBzcw==");
   }
 

@@ -3,6 +3,7 @@ package io.phial.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.phial.core.Secret;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -70,7 +71,8 @@ class SecretTest {
     NodeConfig.Clients clients =
         environment("PHIAL_CLIENTS_SECRET_FILE", file.toString()).config().clients();
     assertThat(clients.secret().bytes()).isEqualTo(HexFormat.of().parseHex("ff".repeat(16)));
-    assertThat(clients.secretsAccepted()).containsExactly(new Secret(HexFormat.of().parseHex(HEX)));
+    assertThat(clients.secretsAccepted())
+        .containsExactly(new Secret(HexFormat.of().parseHex(HEX), false));
   }
 
   @Test

@@ -105,8 +105,8 @@ class WebhookTest {
     NodeConfig.Webhooks loaded =
         ConfigLoader.load(
                 null,
-                Map.of("PHIAL_WEBHOOKS_SECRET", SECRET),
-                Map.of("node.id", "n1", "webhooks.urls", url))
+                Map.of("PHIAL_WEBHOOKS_SECRET", SECRET, "PHIAL_WEBHOOKS_URLS", url),
+                Map.of("node.id", "n1"))
             .config()
             .webhooks();
     return new NodeConfig.Webhooks(

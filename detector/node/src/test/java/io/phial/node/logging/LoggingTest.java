@@ -54,6 +54,19 @@ class LoggingTest {
   }
 
   @Test
+  void shouldMaskSecretsWhoeverLogsThem() throws IOException {
+    var cause = new IOException("https://u:hush@a/?key=hush");
+    String ping = "/ping/" + "hush".repeat(6);
+    Runnable library = () -> LoggerFactory.getLogger("org.library").warn(ping, cause);
+    assertThat(logged(LogFormat.TEXT, LogLevel.INFO, library))
+        .contains("@a/")
+        .doesNotContain("hush");
+    JsonNode line =
+        JsonMapper.builder().build().readTree(logged(LogFormat.JSON, LogLevel.INFO, library));
+    assertThat(line.toString()).contains("@a/").doesNotContain("hush");
+  }
+
+  @Test
   void shouldLogATransitionAsJson() throws IOException {
     String text = logged(LogFormat.JSON, LogLevel.INFO, () -> TransitionLogger.log(EVENT));
     JsonNode line = JsonMapper.builder().build().readTree(text);

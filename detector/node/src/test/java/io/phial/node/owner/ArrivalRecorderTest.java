@@ -74,6 +74,6 @@ class ArrivalRecorderTest {
   void shouldNameTheSettingWhenTheFileCannotBeOpened() {
     assertThatThrownBy(() -> ArrivalRecorder.open(directory, 1, new SimpleMeterRegistry()))
         .isInstanceOf(StartException.class)
-        .hasMessageStartingWith("node.record cannot be opened: " + directory);
+        .hasMessageContainingAll("node.record cannot be opened: ", directory.toString());
   }
 }

@@ -3,7 +3,7 @@ package io.phial.node.sockets;
 import static io.phial.node.api.ApiFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.config.SecretUrl;
+import io.phial.node.config.Url;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServer;
@@ -27,7 +27,7 @@ class HttpReceiverTest {
   }
 
   private HttpReceiver.Answer post(String url) {
-    var receiver = new HttpReceiver(vertx, SecretUrl.parse(url), Duration.ofSeconds(5));
+    var receiver = new HttpReceiver(vertx, Url.parseWithUser(url), Duration.ofSeconds(5));
     return await(receiver.post(Map.of(), Buffer.buffer("hello")));
   }
 

@@ -9,7 +9,6 @@ import io.vertx.core.net.PemTrustOptions;
 import io.vertx.mqtt.MqttClient;
 import io.vertx.mqtt.MqttClientOptions;
 import io.vertx.mqtt.MqttConnectionException;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,8 +54,8 @@ final class BrokerConnection {
     if (!settings.username().isEmpty()) {
       options.setUsername(settings.username());
     }
-    if (settings.password().bytes().length > 0) {
-      options.setPassword(new String(settings.password().bytes(), StandardCharsets.UTF_8));
+    if (!settings.password().isEmpty()) {
+      options.setPassword(settings.password().text());
     }
     options.setSsl(settings.isTls()).setHostnameVerificationAlgorithm("HTTPS");
     if (!settings.caFile().isEmpty()) {

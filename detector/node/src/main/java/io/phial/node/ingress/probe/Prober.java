@@ -160,6 +160,10 @@ public final class Prober {
     if (ConnectFailures.isRefused(failure)) {
       return FailedCheck.REFUSED;
     }
+    if (failure instanceof IllegalArgumentException) {
+      // The parser quotes a malformed answer, and that may echo a secret in the request.
+      return "the answer is not HTTP";
+    }
     // The message may quote what the target sent.
     return text.substring(0, Math.min(text.length(), CAUSE_CHARACTERS_MAX))
         .replaceAll("[^ -~]", "?");

@@ -2,14 +2,13 @@ package io.phial.node.ingress.udp;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.Secret;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Secret;
+import io.phial.node.config.PrivateFiles;
 import io.phial.node.sockets.Reloader;
 import io.vertx.core.Vertx;
 import java.io.IOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -48,11 +47,11 @@ public final class ClientSecrets implements Supplier<SessionMasterSecret> {
   }
 
   private synchronized boolean reload() throws IOException {
-    List<Secret> found = Secret.read(file, Secret.CLIENT_SECRETS_MAX);
+    List<Secret> found = PrivateFiles.readKeys(file, PrivateFiles.CLIENT_SECRETS_MAX);
     if (found.isEmpty()) {
       throw new IOException(
           "it must have 1 to "
-              + Secret.CLIENT_SECRETS_MAX
+              + PrivateFiles.CLIENT_SECRETS_MAX
               + " lines of 32 to 128 hexadecimal digits");
     }
     boolean isChange = !found.equals(secrets);
@@ -70,11 +69,6 @@ public final class ClientSecrets implements Supplier<SessionMasterSecret> {
 
   // A configured secret may have any length, but the MAC key has a fixed length.
   private static SessionMasterSecret hashed(Secret configured) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(configured.bytes());
-      return SessionMasterSecret.of(Arrays.copyOf(digest, SessionMasterSecret.BYTES));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    return SessionMasterSecret.of(Arrays.copyOf(configured.digest(), SessionMasterSecret.BYTES));
   }
 }

@@ -1,0 +1,76 @@
+package io.phial.node.config;
+
+import io.phial.core.Secret;
+import io.phial.core.wire.KeyRing;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.EnumSet;
+import java.util.List;
+
+/** Reads files with secrets, and writes files that only this user can read. All methods block. */
+public final class PrivateFiles {
+  /** The most lines in {@code clients.secret-file}. */
+  public static final int CLIENT_SECRETS_MAX = 4;
+
+  /** The file in {@code node.data-dir} that keeps a generated clients' secret. */
+  public static final String SAVED_SECRET = "clients-secret";
+
+  private static final int SECRET_BYTES_MAX = KeyRing.TEXT_CHARS_MAX;
+
+  private PrivateFiles() {}
+
+  /** Creates a directory and its parents. An existing one may be shared, and keeps its mode. */
+  public static Path createDirectories(Path directory) throws IOException {
+    return Files.createDirectories(directory, mode(directory, "rwx------"));
+  }
+
+  /** Opens a file for writing. It is created if it is missing, and made private if it is not. */
+  public static FileChannel open(Path file, StandardOpenOption how) throws IOException {
+    var mode = mode(file, "rw-------");
+    try {
+      if (mode.length > 0 && Files.isRegularFile(file)) {
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+      }
+    } catch (FileSystemException e) {
+      // On some mounts, such as SMB, only the mount's options decide who can read.
+    }
+    var options = EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, how);
+    return FileChannel.open(file, options, mode);
+  }
+
+  private static FileAttribute<?>[] mode(Path path, String mode) {
+    var attribute = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode));
+    boolean hasModes = path.getFileSystem().supportedFileAttributeViews().contains("posix");
+    return hasModes ? new FileAttribute<?>[] {attribute} : new FileAttribute<?>[0];
+  }
+
+  /** Reads one hexadecimal key per line, or none if the file is unusable or has too many. */
+  public static List<Secret> readKeys(String file, int max) {
+    try {
+      List<String> lines = read(file).text().lines().filter(line -> !line.isBlank()).toList();
+      ValueTypes.require(lines.size() <= max);
+      return lines.stream().map(String::strip).map(ValueTypes.hex()::parse).toList();
+    } catch (IllegalArgumentException e) {
+      return List.of();
+    }
+  }
+
+  /** Returns the content of a file, which is empty if the file is unreadable or too long. */
+  static Secret read(String file) {
+    try (InputStream in = Files.newInputStream(Path.of(file))) {
+      byte[] all = in.readNBytes(SECRET_BYTES_MAX + 1);
+      return Secret.of(
+          all.length > SECRET_BYTES_MAX ? "" : new String(all, StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      return Secret.of("");
+    }
+  }
+}
