@@ -7,6 +7,8 @@ import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
+import java.io.File;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -200,9 +202,17 @@ record AgentConfig(
 
     private Credentials credentials(Map<String, String> environment) {
       String file = text(AgentOption.TOKEN_FILE);
+      String command = text(AgentOption.TOKEN_COMMAND);
+      if (!command.isEmpty() && !new File(command).canExecute()) {
+        problems.add("--token-command must be the path of an executable file, without arguments");
+      }
       try {
-        return Credentials.warningTo(text -> new Log(System.err).line("warning", "problem", text))
-            .withSettings(environment.getOrDefault(TOKEN, ""), file, text(AgentOption.CA_FILE));
+        Credentials given =
+            Credentials.warningTo(text -> new Log(System.err).line("warning", "problem", text))
+                .withSettings(environment.getOrDefault(TOKEN, ""), file, text(AgentOption.CA_FILE));
+        return command.isEmpty()
+            ? given
+            : given.withTokenCommand(Path.of(command).toAbsolutePath());
       } catch (IllegalArgumentException e) {
         String source = file.isEmpty() ? TOKEN : "--token-file";
         boolean isCa = Secret.looksLikeKey(text(AgentOption.CA_FILE));

@@ -13,6 +13,10 @@ enum AgentOption {
       "",
       "File with the access token. It is read again for each connection and request."
           + " Default: the token in PHIAL_AGENT_TOKEN, or none."),
+  TOKEN_COMMAND(
+      "",
+      "Program that prints an access token, instead of --token-file. It runs without arguments,"
+          + " before the token expires and at least once a minute."),
   CA_FILE("", "PEM certificates to trust for tls:// nodes. Default: Java's own."),
   NAME("", "Name of the program, such as the pod name. Default: the host name."),
   GROUP("", "Peer group, such as namespace/app. The client id is GROUP/NAME, or just NAME."),

@@ -35,6 +35,14 @@ class AgentAccessTest {
   }
 
   @Test
+  void shouldRefuseATokenCommandThatItCannotRun() {
+    List<String> arguments = List.of("--nodes=a", "--token-command=curl -u me:secret");
+    assertThatThrownBy(() -> AgentConfig.load(arguments, Map.of()))
+        .hasMessageContaining("--token-command must be the path")
+        .hasMessageNotContaining("secret");
+  }
+
+  @Test
   void shouldNeverShowItsToken() throws Exception {
     AgentConfig config =
         AgentConfig.load(List.of("--nodes=a", "--name=a"), Map.of("PHIAL_AGENT_TOKEN", "secret"));

@@ -633,6 +633,7 @@ public final class Phial implements AutoCloseable {
                     loop, options, guarded, random, security().sessions(), DatagramChannel::open);
             case TCP -> new TcpChannel(loop, options, guarded, random, security());
           };
+      credentials().useUntil(channel.ended());
       if (healthCheck != null) {
         channel.submit(
             new HealthCheck(id, healthCheck, healthPeriod, channel, credentials()::warn)::start);

@@ -7,7 +7,9 @@ import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.client.Phial;
+import io.phial.client.access.Credentials;
 import io.phial.client.watch.PhialWatcher;
+import io.phial.client.watch.WatcherStatus;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.FailedCheck;
 import io.phial.node.auth.Rights;
@@ -17,12 +19,16 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import java.io.StringWriter;
+import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -159,6 +165,81 @@ class ProtectedClientsTest {
       write("reader", token("shop/", HOUR_MILLIS));
       until("both events", () -> changes.contains("LEFT false"));
       assertThat(changes).startsWith("ALIVE false");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldKeepBeatingWhenTheSupplierFailsAndStopCallingItWhenClosed(Transport transport)
+      throws Exception {
+    String id = "shop/supplied-" + transport;
+    List<String> warnings = new CopyOnWriteArrayList<>();
+    AtomicBoolean isDown = new AtomicBoolean();
+    Phial.Builder builder =
+        client(id, transport, "localhost")
+            .credentials(Credentials.warningTo(warnings::add).withCaFile(certificate))
+            .tokenSupplier(
+                () -> {
+                  if (isDown.get()) {
+                    throw new ConnectException();
+                  }
+                  return token("shop/", 3_000);
+                });
+    try (Phial phial = builder.connect()) {
+      until("an ack", () -> phial.status().registered());
+      isDown.set(true);
+      until("a warning", () -> warnings.toString().contains("threw java.net.ConnectException"));
+      // A new client shows when the last token has expired.
+      until(
+          "the expiry",
+          () -> {
+            Phial late = builder.id(id + "-late").connect();
+            until(
+                "an outcome",
+                () -> late.status().registered() || !late.status().problem().isEmpty());
+            boolean isTold = late.status().problem().contains("the token supplier threw");
+            late.abandon();
+            return isTold;
+          });
+      long acks = phial.status().acknowledged();
+      until("more acks", () -> phial.status().acknowledged() > acks + 3);
+      isDown.set(false);
+    }
+    until(
+        "the supplier's thread ends",
+        () ->
+            Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().equals("phial-token")));
+  }
+
+  @Test
+  void shouldNotBreakABusyStreamWhenItsTokenIsRenewed() throws Exception {
+    AtomicInteger changes = new AtomicInteger();
+    AtomicLong firstExpiry = new AtomicLong(Long.MAX_VALUE);
+    Path file = directory.resolve("renewed");
+    try (PhialWatcher watcher =
+        PhialWatcher.builder().tokenFile(file).caFile(certificate).connect(List.of(API))) {
+      watcher.onChange("shop/busy", change -> changes.incrementAndGet());
+      until(
+          "a stream",
+          () -> {
+            write("renewed", token("shop/", 3_000));
+            firstExpiry.set(System.currentTimeMillis() + 3_000);
+            return watcher.status().connected();
+          });
+      write("renewed", token("shop/", HOUR_MILLIS));
+      WatcherStatus before = watcher.status();
+      // Events keep the watcher from reopening the stream of its own accord.
+      for (int i = 0; System.currentTimeMillis() < firstExpiry.get() + 500; i++) {
+        int seen = changes.get();
+        Phial phial =
+            client("shop/busy/" + i, Transport.TCP, "localhost")
+                .interval(Duration.ofSeconds(30))
+                .connect();
+        until("its event", () -> changes.get() > seen);
+        phial.close();
+      }
+      assertThat(watcher.status()).isSameAs(before);
     }
   }
 

@@ -3,6 +3,9 @@ package io.phial.client.access;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
@@ -19,10 +22,13 @@ public final class Credentials {
       warningTo(text -> System.getLogger("io.phial.client").log(System.Logger.Level.WARNING, text));
 
   private static final int TOKEN_CHARS_MAX = 16_384;
+  private static final long SUPPLIER_MILLIS_MAX = 30_000;
 
   @FunctionalInterface
-  private interface TokenSource {
+  interface TokenSource {
     String read() throws IOException;
+
+    default void addUsers(int count) {}
   }
 
   private final @Nullable TokenSource token;
@@ -63,6 +69,26 @@ public final class Credentials {
     return new Credentials(file::read, trusted, warning, warnedOfExposure);
   }
 
+  /** Returns a copy with a {@linkplain CredentialsBuilder#tokenSupplier token supplier}. */
+  public Credentials withTokenSupplier(Callable<String> supplier) {
+    var supplied =
+        new SuppliedToken(Objects.requireNonNull(supplier), SUPPLIER_MILLIS_MAX, warning);
+    return new Credentials(supplied, trusted, warning, warnedOfExposure);
+  }
+
+  /** Returns a copy whose token supplier is a program that prints a token. */
+  public Credentials withTokenCommand(Path program) {
+    return withTokenSupplier(() -> SuppliedToken.outputOf(program));
+  }
+
+  /** Lets a token supplier run until {@code end} completes. Clients and watchers call this. */
+  public void useUntil(CompletableFuture<?> end) {
+    if (token != null) {
+      token.addUsers(1);
+      var unused = end.whenComplete((result, failure) -> token.addUsers(-1));
+    }
+  }
+
   /** Returns a copy with a {@linkplain CredentialsBuilder#caFile CA file}. */
   public Credentials withCaFile(Path path) {
     return new Credentials(
@@ -82,7 +108,7 @@ public final class Credentials {
   }
 
   // RFC 6750, section 2.1. This keeps line breaks, and files such as private keys, off the wire.
-  private static String checked(String text) {
+  static String checked(String text) {
     String word = text.strip();
     if (word.length() > TOKEN_CHARS_MAX || !word.matches("[\\w.~+/-]+=*")) {
       throw new IllegalArgumentException("the token must be one word, as 'phial token' prints it");
@@ -90,7 +116,7 @@ public final class Credentials {
     return word;
   }
 
-  /** True if a token or a token file is set. */
+  /** True if a token, a token file or a supplier is set. */
   public boolean hasToken() {
     return token != null;
   }

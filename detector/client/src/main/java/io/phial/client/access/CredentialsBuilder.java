@@ -1,6 +1,7 @@
 package io.phial.client.access;
 
 import java.nio.file.Path;
+import java.util.concurrent.Callable;
 
 /**
  * The options for nodes with access control or TLS, which clients and watchers share.
@@ -14,7 +15,7 @@ public abstract class CredentialsBuilder<B extends CredentialsBuilder<B>> {
   protected CredentialsBuilder() {}
 
   /**
-   * Sets a fixed token. Prefer {@link #tokenFile} for a program that outlives its token.
+   * Sets a fixed token. A program that outlives its token needs a file or a supplier.
    *
    * @throws IllegalArgumentException if it is empty or has characters that no bearer token has
    */
@@ -28,6 +29,18 @@ public abstract class CredentialsBuilder<B extends CredentialsBuilder<B>> {
    */
   public B tokenFile(Path value) {
     return credentials(credentials.withTokenFile(value));
+  }
+
+  /**
+   * Gets tokens from a function, which may block and throw. A background thread calls it at the
+   * start, when half of the time to the token's {@code exp} has passed, and at least once a minute,
+   * until the client or watcher is closed. It may return the same token again.
+   *
+   * <p>Beats never wait for it. A call is interrupted after 30 s. A failure is logged and retried,
+   * and the last token is used until it expires. After that, the status names the failure.
+   */
+  public B tokenSupplier(Callable<String> value) {
+    return credentials(credentials.withTokenSupplier(value));
   }
 
   /**

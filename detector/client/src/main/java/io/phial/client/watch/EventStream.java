@@ -55,6 +55,7 @@ final class EventStream {
   private volatile String wantedFilter = "";
   private String filter = "";
   private String lastId = "";
+  private String token = "";
   private long beganMillis;
   private long pauseMillis = PAUSE_MILLIS_MIN;
 
@@ -113,6 +114,7 @@ final class EventStream {
   }
 
   private NodeRequests.Response open(NodeApi node) throws IOException {
+    token = nodes.token();
     filter = wantedFilter;
     String query = filter + (beganMillis == 0 ? "" : "&since=" + beganMillis);
     NodeRequests.Response response =
@@ -143,6 +145,10 @@ final class EventStream {
     } catch (SocketTimeoutException e) {
       pauseMillis = PAUSE_MILLIS_MIN;
     } catch (IOException e) {
+      // A node ends a stream when its token expires. With a renewed token, that is no break.
+      if (e instanceof EOFException && !nodes.token().equals(token)) {
+        return;
+      }
       nodes.forgetPreferred();
       throw new IOException(response.node() + ": " + e.getMessage(), e);
     }

@@ -125,6 +125,10 @@ final class NodeRequests {
     throw failure;
   }
 
+  String token() throws IOException {
+    return credentials.token();
+  }
+
   /** Lets the next request choose among all nodes again. */
   void forgetPreferred() {
     preferred = null;

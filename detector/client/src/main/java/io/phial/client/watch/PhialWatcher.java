@@ -42,6 +42,7 @@ import java.util.function.Consumer;
  */
 public final class PhialWatcher implements AutoCloseable {
   private final WatchedGroups groups;
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   /** Removes its listener when closed. A call that has begun may still finish. */
   @FunctionalInterface
@@ -146,6 +147,7 @@ public final class PhialWatcher implements AutoCloseable {
   @Override
   public void close() {
     groups.close();
+    closed.complete(null);
   }
 
   private static WatchedGroups.Query query(String text, boolean isId) {
@@ -200,7 +202,9 @@ public final class PhialWatcher implements AutoCloseable {
         throw new IllegalArgumentException("nodes must not be empty");
       }
       NodeRequests requests = new NodeRequests(NodeList.ofApis(nodes), credentials());
-      return new PhialWatcher(new WatchedGroups(requests, ageMax, groupsMax, clientsMax));
+      var watcher = new PhialWatcher(new WatchedGroups(requests, ageMax, groupsMax, clientsMax));
+      credentials().useUntil(watcher.closed);
+      return watcher;
     }
   }
 }

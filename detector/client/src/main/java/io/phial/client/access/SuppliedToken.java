@@ -1,0 +1,210 @@
+package io.phial.client.access;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A token from the program's function or from a command. Thread-safe.
+ *
+ * <p>It is renewed ahead of time, on threads of its own. A client that loses its connection has
+ * about three seconds to come back, which is too short to ask an identity provider.
+ */
+final class SuppliedToken implements Credentials.TokenSource {
+  private static final long SLOW_MILLIS = 2_000;
+  private static final long PAUSE_MILLIS_MIN = 250;
+  private static final long PAUSE_MILLIS_MAX = 60_000;
+  private static final long RETRY_MILLIS_MAX = 10_000;
+  private static final Pattern EXPIRY = Pattern.compile("\"exp\"\\s*:\\s*([0-9]{1,12})");
+
+  /** A failure in our own words. Other messages may quote a secret, and are never shown. */
+  private static final class Unusable extends Exception {
+    private static final long serialVersionUID = 1;
+
+    Unusable(String message) {
+      super(message);
+    }
+  }
+
+  private final Callable<String> supplier;
+  private final long callMillisMax;
+  private final Consumer<String> warning;
+
+  /** Bounds the threads that calls keep if they ignore the interrupt. */
+  private final Semaphore calls = new Semaphore(4);
+
+  // Guarded by this.
+  private int users;
+  private boolean isRunning;
+  private CompletableFuture<Void> firstCall = new CompletableFuture<>();
+  private String token = "";
+  private long expiresAtMillis;
+  private String problem = "";
+
+  SuppliedToken(Callable<String> supplier, long callMillisMax, Consumer<String> warning) {
+    this.supplier = supplier;
+    this.callMillisMax = callMillisMax;
+    this.warning = warning;
+  }
+
+  /** Runs a program and returns its output, which fits into the pipe if it is a token. */
+  static String outputOf(Path program) throws Exception {
+    Process process =
+        new ProcessBuilder(program.toString())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    try (InputStream out = process.getInputStream()) {
+      process.getOutputStream().close();
+      if (process.waitFor() != 0) {
+        throw new Unusable("exited with code " + process.exitValue());
+      }
+      return new String(out.readNBytes(out.available()), ISO_8859_1);
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+  }
+
+  @Override
+  public synchronized void addUsers(int count) {
+    users += count;
+    notifyAll();
+    if (users > 0 && !isRunning) {
+      isRunning = true;
+      firstCall = new CompletableFuture<Void>().completeOnTimeout(null, SLOW_MILLIS, MILLISECONDS);
+      start(this::renewWhileUsed);
+    }
+  }
+
+  /** Waits only for the first call, and not long, because all clients share the calling threads. */
+  @Override
+  public String read() throws IOException {
+    CompletableFuture<Void> awaited;
+    synchronized (this) {
+      if (System.currentTimeMillis() < expiresAtMillis) {
+        return token;
+      }
+      awaited = isRunning ? firstCall : CompletableFuture.completedFuture(null);
+    }
+    awaited.join();
+    synchronized (this) {
+      if (System.currentTimeMillis() < expiresAtMillis) {
+        return token;
+      }
+      throw new IOException("the token supplier " + (problem.isEmpty() ? "is late" : problem));
+    }
+  }
+
+  private void renewWhileUsed() {
+    long retryMillis = PAUSE_MILLIS_MIN;
+    long pauseMillis;
+    do {
+      try {
+        pauseMillis = renew();
+        retryMillis = PAUSE_MILLIS_MIN;
+        finishCall("");
+      } catch (Unusable e) {
+        pauseMillis = retryMillis;
+        retryMillis = Math.min(RETRY_MILLIS_MAX, 2 * retryMillis);
+        if (finishCall(e.getMessage())) {
+          warning.accept("the token supplier " + e.getMessage() + "; trying again");
+        }
+      }
+    } while (isUsedAfter(pauseMillis));
+  }
+
+  /** Returns true if the outcome differs from that of the last call. */
+  private synchronized boolean finishCall(String failure) {
+    boolean isNew = !failure.equals(problem);
+    problem = failure;
+    firstCall.complete(null);
+    return isNew;
+  }
+
+  private synchronized boolean isUsedAfter(long millis) {
+    long endNanos = System.nanoTime() + MILLISECONDS.toNanos(millis);
+    try {
+      while (users > 0 && millis > 0) {
+        wait(millis);
+        millis = (endNanos - System.nanoTime()) / 1_000_000;
+      }
+    } catch (InterruptedException e) {
+      // Only the last user's leaving ends this thread.
+    }
+    isRunning = users > 0;
+    return isRunning;
+  }
+
+  /** Fetches a token, and returns the pause after which a second call still comes in time. */
+  private long renew() throws Unusable {
+    long begunMillis = System.currentTimeMillis();
+    String next = call();
+    long nowMillis = System.currentTimeMillis();
+    long expiry = expiryOf(next);
+    synchronized (this) {
+      token = next;
+      // If this host's clock is ahead, the nodes still accept the token.
+      expiresAtMillis = expiry > nowMillis ? expiry : Long.MAX_VALUE;
+    }
+    if (expiry <= nowMillis) {
+      throw new Unusable("returned a token that has expired by this host's clock");
+    }
+    long spareMillis = expiry - nowMillis - Math.max(0, nowMillis - begunMillis);
+    return Math.max(PAUSE_MILLIS_MIN, Math.min(PAUSE_MILLIS_MAX, spareMillis / 2));
+  }
+
+  private String call() throws Unusable {
+    if (!calls.tryAcquire()) {
+      throw new Unusable("hangs and ignores interrupts");
+    }
+    FutureTask<String> call = new FutureTask<>(supplier);
+    start(
+        () -> {
+          call.run();
+          calls.release();
+        });
+    try {
+      return Credentials.checked(call.get(callMillisMax, MILLISECONDS));
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof Unusable own
+          ? own
+          : new Unusable("threw " + e.getCause().getClass().getName());
+    } catch (TimeoutException | InterruptedException e) {
+      call.cancel(true);
+      throw new Unusable("did not answer within " + callMillisMax / 1000 + " s");
+    } catch (RuntimeException e) {
+      throw new Unusable("returned something other than a token");
+    }
+  }
+
+  /** Reads the {@code exp} claim of a JWT. Other tokens count as not expiring. */
+  private static long expiryOf(String token) {
+    try {
+      String[] parts = token.split("\\.", -1);
+      byte[] claims = Base64.getUrlDecoder().decode(parts.length == 3 ? parts[1] : "");
+      Matcher expiry = EXPIRY.matcher(new String(claims, ISO_8859_1));
+      return expiry.find() ? 1000 * Long.parseLong(expiry.group(1)) : Long.MAX_VALUE;
+    } catch (IllegalArgumentException notBase64) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  private static void start(Runnable task) {
+    Thread thread = new Thread(task, "phial-token");
+    thread.setDaemon(true);
+    thread.start();
+  }
+}
