@@ -1,5 +1,6 @@
 package io.phial.chaos.container;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -29,11 +30,14 @@ import org.junit.jupiter.params.provider.MethodSource;
  *   <li>{@code stop at: REGEX} runs the block until a line matches, then stops it.
  *   <li>{@code needs: a cluster} skips commands that need Kubernetes.
  * </ul>
+ *
+ * <p>The access guide runs as a reader pastes it: in one go, without root, and with no repetition.
  */
 class DocumentedCommandsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Duration LIMIT = Duration.ofMinutes(4);
   private static final String KUBERNETES = "docs/guides/kubernetes.md";
+  private static final String ACCESS = "docs/guides/access-control.md";
   private static final String ISOLATED =
       "exec unshare --map-root-user --net --pid --mount-proc --kill-child ";
   private static final Pattern BLOCK =
@@ -46,7 +50,7 @@ class DocumentedCommandsIT {
       return Stream.concat(
               Stream.of("README.md", "docs/get-started.md"),
               guides.map(guide -> ROOT.relativize(guide).toString()).sorted())
-          .filter(page -> !page.equals(KUBERNETES))
+          .filter(page -> !page.equals(KUBERNETES) && !page.equals(ACCESS))
           .filter(page -> !page.equals("docs/guides/java.md")) // It has no shell commands.
           .filter(page -> page.contains(System.getProperty("phial.docs.page", "")))
           .toList();
@@ -63,6 +67,48 @@ class DocumentedCommandsIT {
   void shouldBuildTheImageAndRenderTheCharts() throws Exception {
     Engine.assumeImage(Engine.IMAGE);
     run(KUBERNETES, "REGISTRY=guide", "BUILD_IMAGE=phial-base/build", "RUN_IMAGE=phial-base/run");
+  }
+
+  @Test
+  void shouldRunTheAccessGuideAsPasted() throws Exception {
+    List<MatchResult> blocks =
+        BLOCK
+            .matcher(Files.readString(ROOT.resolve(ACCESS)))
+            .results()
+            .filter(block -> !"needs".equals(block.group(2)))
+            .toList();
+    String end = "--- end of block ---";
+    String script =
+        blocks.stream().map(block -> block.group(1) + "echo " + end + "\n").collect(joining());
+    assumeRunnable(script);
+    Files.writeString(dir.resolve("pasted"), script);
+    Files.createDirectory(dir.resolve("home"));
+    // Like a terminal, the shell reads from its standard input. It also stops at the first failure.
+    String reader =
+        "ip link set lo up && unshare --map-user=1000 --map-group=1000 bash -e <../pasted 2>&1";
+    Tool.Result result =
+        Tool.attempt(
+            LIMIT,
+            List.of(
+                "env",
+                "-C",
+                dir.resolve("home").toString(),
+                "PATH=" + ROOT.resolve("bin") + ":" + System.getenv("PATH"),
+                "sh",
+                "-c",
+                ISOLATED + "sh -c " + quoted(reader)));
+
+    assertThat(result.exitCode()).as(result.output()).isZero();
+    String[] outputs = result.output().split(end, -1);
+    assertThat(outputs).hasSize(blocks.size() + 1);
+    for (int i = 0; i < blocks.size(); i++) {
+      if (blocks.get(i).group(3) != null) {
+        assertThat(outputs[i])
+            .as(blocks.get(i).group(1))
+            .containsPattern("(?s)" + blocks.get(i).group(3));
+      }
+    }
+    assertThat(script).as("a token in a process's arguments").doesNotContain("-H \"Authorization");
   }
 
   private void run(String page, String... environment) throws Exception {

@@ -202,14 +202,15 @@ final class Ingresses {
   Future<Void> start(List<Context> loops) {
     bus.serve(PORTS, request -> Future.succeededFuture(ports().encode()));
     List<Future<Void>> opening = new ArrayList<>();
-    opening.add(StartException.naming("tcp.port", config.tcp().port(), tcp.start()));
-    opening.add(StartException.naming("udp.port", config.udp().port(), udp.start(loops)));
+    opening.add(tcp.start());
+    if (!udp.isOff()) {
+      opening.add(StartException.naming("udp.port", config.udp().port(), udp.start(loops)));
+    }
     if (webSocket != null) {
-      opening.add(
-          StartException.naming("websocket.port", protocols.webSocket().port(), webSocket.start()));
+      opening.add(webSocket.start());
     }
     if (mqtt != null) {
-      opening.add(StartException.naming("mqtt.port", protocols.mqtt().port(), mqtt.start()));
+      opening.add(mqtt.start());
     }
     if (prober != null) {
       opening.add(prober.start());

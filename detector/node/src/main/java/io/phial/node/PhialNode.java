@@ -17,11 +17,13 @@ import io.phial.node.events.EventLogService;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ClientAuthorities;
+import io.phial.node.sockets.PemFiles;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,14 +76,7 @@ public final class PhialNode implements NodeHandle {
     events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
     clients =
         new ClientMonitor(
-            vertx,
-            config,
-            gossip,
-            cluster,
-            view.slots(),
-            events,
-            () -> "http://" + info().http(),
-            meters);
+            vertx, config, gossip, cluster, view.slots(), events, () -> info().url(), meters);
     api =
         new HttpApi(
             vertx,
@@ -125,7 +120,11 @@ public final class PhialNode implements NodeHandle {
             loaded ->
                 ClientAuthorities.of(vertx)
                     .watch(vertx, config.protocols().sockets(), metrics.registry()))
-        .compose(started -> openPorts())
+        .compose(
+            started ->
+                vertx.executeBlocking(
+                    Executors.callable(() -> new PemFiles(vertx).check(config.protocols()))))
+        .compose(usable -> openPorts())
         .compose(this::openGossip)
         // A node that cannot gossip with the others must not share their store.
         .compose(opened -> gossip.discover(clients.saved().seeds(config.node().id())))
@@ -193,7 +192,7 @@ public final class PhialNode implements NodeHandle {
   }
 
   private Future<NodeInfo> openPorts() {
-    Future<Integer> http = StartException.naming("http.port", config.http().port(), api.start());
+    Future<Integer> http = api.start();
     return Future.all(
             http,
             ingresses.start(clients.loops()),
@@ -207,11 +206,16 @@ public final class PhialNode implements NodeHandle {
         config.node().id(),
         config.node().zone(),
         new Endpoint(host, config.gossip().port()),
-        new Endpoint(host, ports().tcp()),
-        new Endpoint(host, ingresses.udpPort()),
-        new Endpoint(host, httpPort),
+        unlessOff(host, ports().tcp()),
+        unlessOff(host, ingresses.udpPort()),
+        unlessOff(host, httpPort),
+        api.tlsPort(),
         config.node().capacity(),
         formats);
+  }
+
+  private static @Nullable Endpoint unlessOff(String host, int port) {
+    return port == 0 ? null : new Endpoint(host, port);
   }
 
   private Future<Void> openGossip(NodeInfo self) {

@@ -3,6 +3,9 @@ package io.phial.core.wire;
 import static io.phial.core.Bounds.check;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and reads a {@link NodeInfo}: some 25 bytes for a node with one IPv4 address.
@@ -10,7 +13,8 @@ import java.nio.ByteBuffer;
  * <p>Layout: id, zone, capacity (2 bytes), the gossip, tcp, udp and http endpoints, the lowest and
  * highest format level (1 each), then {@link OptionalFields} after their length. A node that passes
  * a rumour or view on drops the fields that it does not know. A host is one tag byte: 0 the same as
- * the endpoint before, 4 four bytes of IPv4, otherwise 6 and a text. Stateless and thread-safe.
+ * the endpoint before, 4 four bytes of IPv4, otherwise 6 and a text. Port 0 means off. Optional
+ * field 1 is the HTTPS port. Stateless and thread-safe.
  */
 public final class NodeInfoCodec {
   /** Longest id. */
@@ -25,9 +29,19 @@ public final class NodeInfoCodec {
   /** Largest capacity. */
   public static final int CAPACITY_MAX = 1000;
 
+  private static final int HTTPS_PORT = 1;
+  private static final int OPTIONAL_BYTES_MAX = 5;
+
   /** Maximum encoded size of a {@link NodeInfo}. */
   public static final int BYTES_MAX =
-      1 + ID_CHARS_MAX + 1 + ZONE_CHARS_MAX + 2 + 4 * (1 + 1 + HOST_CHARS_MAX + 2) + 3;
+      1
+          + ID_CHARS_MAX
+          + 1
+          + ZONE_CHARS_MAX
+          + 2
+          + 4 * (1 + 1 + HOST_CHARS_MAX + 2)
+          + 3
+          + OPTIONAL_BYTES_MAX;
 
   private static final int SAME_HOST = 0;
   private static final int IPV4_HOST = 4;
@@ -50,24 +64,32 @@ public final class NodeInfoCodec {
     WirePrimitives.writeId(node.id(), out);
     WirePrimitives.writeText(node.zone(), out);
     out.putShort((short) node.capacity());
-    writeEndpoint(node.gossip(), "", out);
-    writeEndpoint(node.tcp(), node.gossip().host(), out);
-    writeEndpoint(node.udp(), node.tcp().host(), out);
-    writeEndpoint(node.http(), node.udp().host(), out);
+    String host = "";
+    for (Endpoint endpoint : endpoints(node)) {
+      if (endpoint == null) {
+        out.put((byte) SAME_HOST).putShort((short) 0);
+      } else {
+        writeEndpoint(endpoint, host, out);
+        host = endpoint.host();
+      }
+    }
     out.put((byte) node.formats().lowest()).put((byte) node.formats().highest());
-    out.put((byte) 0); // no optional fields yet
+    int lengthAt = out.position();
+    OptionalFields.write(HTTPS_PORT, node.httpsPort(), out.put((byte) 0));
+    out.put(lengthAt, (byte) (out.position() - lengthAt - 1));
+  }
+
+  private static List<@Nullable Endpoint> endpoints(NodeInfo node) {
+    return Arrays.asList(node.gossip(), node.tcp(), node.udp(), node.http());
   }
 
   /** An upper bound of the bytes that {@link #write} takes for this node. */
   static int bytesMax(NodeInfo node) {
-    return 7
-        + node.id().length()
-        + node.zone().length()
-        + 4 * 4
-        + Math.max(4, node.gossip().host().length())
-        + Math.max(4, node.tcp().host().length())
-        + Math.max(4, node.udp().host().length())
-        + Math.max(4, node.http().host().length());
+    int bytes = 7 + node.id().length() + node.zone().length();
+    for (Endpoint endpoint : endpoints(node)) {
+      bytes += 4 + (endpoint == null ? 0 : Math.max(4, endpoint.host().length()));
+    }
+    return bytes + (node.httpsPort() == 0 ? 0 : OPTIONAL_BYTES_MAX);
   }
 
   /** Reads a node; every length is checked before it is used. */
@@ -79,17 +101,25 @@ public final class NodeInfoCodec {
     if (capacity < 1 || capacity > CAPACITY_MAX) {
       throw new MalformedFrameException("bad capacity");
     }
-    Endpoint gossip = readEndpoint(in, "");
-    Endpoint tcp = readEndpoint(in, gossip.host());
-    Endpoint udp = readEndpoint(in, tcp.host());
-    Endpoint http = readEndpoint(in, udp.host());
+    @Nullable Endpoint[] at = new Endpoint[4];
+    String host = "";
+    for (int i = 0; i < at.length; i++) {
+      host = readHost(in, host);
+      WirePrimitives.need(in, 2);
+      int port = in.getShort() & 0xFFFF;
+      // Port 0 means off, which gossip cannot be.
+      if (host.isEmpty() || (port == 0 && i == 0)) {
+        throw new MalformedFrameException("bad endpoint");
+      }
+      at[i] = port == 0 ? null : new Endpoint(host, port);
+    }
     FormatLevels formats =
         new FormatLevels(WirePrimitives.readByte(in), WirePrimitives.readByte(in));
     if (formats.lowest() < 1 || formats.highest() < formats.lowest()) {
       throw new MalformedFrameException("bad format levels");
     }
-    WirePrimitives.readSlice(in); // skips the optional fields
-    return new NodeInfo(id, zone, gossip, tcp, udp, http, capacity, formats);
+    int https = (int) OptionalFields.read(WirePrimitives.readSlice(in)).number(HTTPS_PORT, 65_535);
+    return new NodeInfo(id, zone, at[0], at[1], at[2], at[3], https, capacity, formats);
   }
 
   static boolean isPrintable(String text) {
@@ -110,17 +140,6 @@ public final class NodeInfoCodec {
       WirePrimitives.writeText(host, out);
     }
     out.putShort((short) endpoint.port());
-  }
-
-  private static Endpoint readEndpoint(ByteBuffer in, String hostBefore)
-      throws MalformedFrameException {
-    String host = readHost(in, hostBefore);
-    WirePrimitives.need(in, 2);
-    int port = in.getShort() & 0xFFFF;
-    if (host.isEmpty() || port == 0) {
-      throw new MalformedFrameException("bad endpoint");
-    }
-    return new Endpoint(host, port);
   }
 
   private static String readHost(ByteBuffer in, String hostBefore) throws MalformedFrameException {

@@ -71,7 +71,7 @@ final class ViewCodecTest {
   @Test
   void shouldWriteTheExampleAndSkipUnknownFields() throws MalformedFrameException {
     Endpoint at = new Endpoint("10.0.0.1", 7946);
-    NodeInfo node = new NodeInfo("n1", "", at, at, at, at, 1, new FormatLevels(1, 3));
+    NodeInfo node = new NodeInfo("n1", "", at, at, at, at, 0, 1, new FormatLevels(1, 3));
     View view = new View(9, List.of(node), new short[Slots.COUNT], 2);
     assertThat(ViewCodec.encode(view)).isEqualTo(example("00", ""));
     assertThat(ViewCodec.decode(example("00", ""))).isEqualTo(view);

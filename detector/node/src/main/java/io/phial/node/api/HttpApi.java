@@ -7,6 +7,7 @@ import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.StartException;
 import io.phial.node.events.EventJournal;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
@@ -21,6 +22,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
@@ -61,7 +63,6 @@ public final class HttpApi {
   private final FairShares<HttpServerRequest> lists = new FairShares<>();
   private Function<Rights, Future<ExpectationsAnswer>> expected =
       rights -> Future.succeededFuture(new ExpectationsAnswer(false, List.of()));
-  private volatile int port;
   private volatile int tlsPort;
   private @Nullable Context context;
   private @Nullable Future<Buffer> document;
@@ -150,7 +151,7 @@ public final class HttpApi {
 
   /** Registers datagram clients too. Call before starting. */
   public void sessions(UdpIngress udp) {
-    routes.add("openSession", new SessionEndpoint(udp.issuer(), udp.counters(), answers)::take);
+    routes.add("openSession", new SessionEndpoint(udp, answers)::take);
   }
 
   /** Sets the socket configuration, which TLS requires. Call before starting. */
@@ -158,19 +159,29 @@ public final class HttpApi {
     sockets = value;
   }
 
-  /** Opens the ports and completes with the plain port. Call once. */
+  /** Opens the ports and completes with the plain port, or 0 if that is off. Call once. */
   public Future<Integer> start() {
     context = vertx.getOrCreateContext();
     return DedicatedEventLoop.call(context, this::open);
   }
 
+  /** Returns the TLS port, or 0 if it is not bound. Thread-safe. */
+  public int tlsPort() {
+    return tlsPort;
+  }
+
   private Future<Integer> open() {
     return routes
         .load()
-        .compose(loaded -> routes.listen(options(), http.port(), bind))
-        .onSuccess(plain -> port = plain.actualPort())
-        .onSuccess(plain -> events.start())
-        .compose(plain -> secure().map(plain.actualPort()));
+        .onSuccess(loaded -> events.start())
+        .compose(loaded -> StartException.naming("http.tls-port", http.tlsPort(), secure()))
+        .compose(secure -> StartException.naming("http.port", http.port(), plain()));
+  }
+
+  private Future<Integer> plain() {
+    return http.port() == ClientProtocolSettings.OFF
+        ? Future.succeededFuture(0)
+        : routes.listen(options(), http.port(), bind).map(HttpServer::actualPort);
   }
 
   private Future<Void> secure() {
@@ -272,7 +283,8 @@ public final class HttpApi {
         request,
         queries.summary(rights).compose(summary -> expectations.map(summary::with)),
         found ->
-            answers.json(request, 200, request.isSSL() ? found.withUrls(this::secureUrl) : found));
+            answers.json(
+                request, 200, request.isSSL() ? found.withUrls(queries::secureUrl) : found));
   }
 
   private void trace(HttpServerRequest request, Map<String, String> parameters) {
@@ -290,19 +302,10 @@ public final class HttpApi {
   }
 
   private List<String> pageOrigins() {
-    return tlsPort == 0
-        ? queries.nodeUrls()
-        : Stream.concat(queries.nodeUrls().stream(), secureNodeUrls().stream()).toList();
+    return Stream.concat(queries.nodeUrls().stream(), secureNodeUrls().stream()).toList();
   }
 
   private List<String> secureNodeUrls() {
-    return queries.nodeUrls().stream().map(this::secureUrl).toList();
-  }
-
-  /** Nodes announce only their plain port, so assume this node's offset to the TLS port. */
-  private String secureUrl(String plainUrl) {
-    int portAt = plainUrl.lastIndexOf(':') + 1;
-    int securePort = Integer.parseInt(plainUrl.substring(portAt)) + tlsPort - port;
-    return "https" + plainUrl.substring("http".length(), portAt) + securePort;
+    return queries.nodeUrls().stream().map(queries::secureUrl).toList();
   }
 }

@@ -44,8 +44,11 @@ public interface NodeQueries {
   /** Returns a client's recent beats and phi. The result is empty for an unknown client. */
   Future<Optional<TraceAnswer>> trace(String id);
 
-  /** Returns the API of each member, dead ones too, as {@code http://host:port}. */
+  /** Returns the API of each member, dead ones too, as a URL with TLS only if it must be. */
   List<String> nodeUrls();
+
+  /** Returns the URL with TLS of the member that has this URL, or the same one if there is none. */
+  String secureUrl(String url);
 
   /** Checks liveness. The check fails only when a restart would help. */
   Future<HealthReport> live();

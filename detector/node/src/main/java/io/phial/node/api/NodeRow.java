@@ -3,6 +3,8 @@ package io.phial.node.api;
 import io.phial.core.member.Member;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node as the API reports it.
@@ -34,14 +36,20 @@ public record NodeRow(
     Endpoints endpoints,
     String reason) {
 
-  /** A node's addresses, each as host:port. */
-  public record Endpoints(String gossip, String tcp, String udp, String http) {
+  /** A node's addresses, each as host:port or null if that port is off, and its API's URL. */
+  public record Endpoints(
+      String gossip,
+      @Nullable String tcp,
+      @Nullable String udp,
+      @Nullable String http,
+      String url) {
     static Endpoints of(NodeInfo node) {
       return new Endpoints(
           node.gossip().toString(),
-          node.tcp().toString(),
-          node.udp().toString(),
-          node.http().toString());
+          Objects.toString(node.tcp(), null),
+          Objects.toString(node.udp(), null),
+          Objects.toString(node.http(), null),
+          node.url());
     }
   }
 

@@ -15,6 +15,7 @@ import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.ingress.udp.SessionIssuer;
+import io.phial.node.ingress.udp.UdpIngress;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
@@ -26,18 +27,23 @@ final class SessionEndpoint {
   private static final String NEEDS_TLS =
       "session keys are sent only over TLS or to a loopback address; use http.tls-port";
 
+  private final UdpIngress udp;
   private final SessionIssuer issuer;
   private final IngressCounters counters;
   private final HttpResponses answers;
 
-  SessionEndpoint(SessionIssuer issuer, IngressCounters counters, HttpResponses answers) {
-    this.issuer = issuer;
-    this.counters = counters;
+  SessionEndpoint(UdpIngress udp, HttpResponses answers) {
+    this.udp = udp;
+    this.issuer = udp.issuer();
+    this.counters = udp.counters();
     this.answers = answers;
   }
 
   void take(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
+    if (udp.isOff()) {
+      throw new Unreadable("this node's udp.port is off; send beats over TCP or HTTP");
+    }
     Hello hello = hello(parameters);
     String tooLong = issuer.ceilingProblem(hello);
     if (tooLong != null) {

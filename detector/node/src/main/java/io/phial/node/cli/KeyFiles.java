@@ -24,6 +24,7 @@ import java.util.List;
 final class KeyFiles {
   static final String JWKS = "jwks.json";
   static final String PRIVATE = "rw-------";
+  private static final String OLD_KEY = "token-key-old.pem";
   private static final int KEY_BYTES_MAX = 65_536;
 
   private KeyFiles() {}
@@ -34,10 +35,10 @@ final class KeyFiles {
     JsonArray keys = new JsonArray();
     if (isRotation) {
       keys = readKeySet(directory);
-      int number = 2;
-      do {
-        file = directory.resolve("token-key-" + number++ + ".pem");
-      } while (Files.exists(file));
+      if (Files.exists(file)) {
+        replace(directory.resolve(OLD_KEY), Files.readString(file), PRIVATE);
+        Files.delete(file);
+      }
     } else if (Files.exists(file) || Files.exists(directory.resolve(JWKS))) {
       throw new IOException(directory + " already holds a signing key; --rotate adds another");
     }
@@ -56,6 +57,7 @@ final class KeyFiles {
       throw new IOException(directory.resolve(JWKS) + " holds no older key; use --rotate first");
     }
     writeKeySet(directory, new JsonArray().add(keys.getValue(keys.size() - 1)));
+    Files.deleteIfExists(directory.resolve(OLD_KEY));
     return keys.size() - 1;
   }
 

@@ -58,7 +58,9 @@ final class KeygenCommand implements Callable<Integer> {
       description = "Write token-key.pem for 'phial token' and jwks.json for auth.jwks.")
   private @Nullable Path tokens;
 
-  @Option(names = "--rotate", description = "With --tokens: add a signing key and keep the others.")
+  @Option(
+      names = "--rotate",
+      description = "With --tokens: replace token-key.pem, and keep the older keys in jwks.json.")
   private boolean rotate;
 
   @Option(names = "--retire", description = "With --tokens: keep only the newest key in jwks.json.")

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -162,10 +163,10 @@ final class NodeCommand implements Callable<Integer> {
         .addKeyValue("cluster", config.cluster().name())
         .addKeyValue("view", config.cluster().view().name().toLowerCase(Locale.ROOT))
         .addKeyValue("gossip", info.gossip())
-        .addKeyValue("tcp", info.tcp())
-        .addKeyValue("udp", info.udp())
-        .addKeyValue("http", info.http())
-        .addKeyValue("page", "http://" + info.http() + "/")
+        .addKeyValue("tcp", Objects.toString(info.tcp(), "off"))
+        .addKeyValue("udp", Objects.toString(info.udp(), "off"))
+        .addKeyValue("http", Objects.toString(info.http(), "off"))
+        .addKeyValue("page", info.url() + "/")
         .log("node ready");
   }
 

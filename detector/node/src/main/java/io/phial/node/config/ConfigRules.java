@@ -179,6 +179,9 @@ final class ConfigRules {
             Settings.WEBSOCKET_TLS_PORT,
             Settings.MQTT_TLS_PORT));
     distinct(List.of(gossipBindPort(), Settings.UDP_PORT));
+    if (new Ports(of(Settings.HTTP_PORT), of(Settings.HTTP_TLS_PORT)).isOff()) {
+      violated(Settings.HTTP_PORT, "a port unless http.tls-port is set");
+    }
   }
 
   private Setting<Integer> gossipBindPort() {
@@ -433,7 +436,7 @@ final class ConfigRules {
     String directory = of(Settings.NODE_DATA_DIR);
     Path saved = Path.of(directory, PrivateFiles.SAVED_SECRET);
     return !directory.isEmpty() && Files.exists(saved)
-        ? fromFile(Settings.CLIENTS_SECRET_FILE, saved.toString(), 1)
+        ? fromFile(Settings.NODE_DATA_DIR, saved.toString(), 1)
         : List.of(new Secret(random(32), true));
   }
 

@@ -131,15 +131,15 @@ public final class Settings {
               "TCP port of the event bus. Choose a fixed port if a firewall separates the nodes.");
 
   static final Setting<Integer> TCP_PORT =
-      option("tcp.port", ValueTypes.integer(0, 65535), "7070").help("Port for TCP heartbeats.");
+      option("tcp.port", ValueTypes.port(), "7070").help("Port for TCP heartbeats.");
   static final Setting<Integer> TCP_TLS_PORT =
       option("tcp.tls-port", ValueTypes.port(), "off")
           .help("Port for TCP heartbeats over TLS. Needs `tls.cert` and `tls.key`.");
   static final Setting<Integer> UDP_PORT =
-      option("udp.port", ValueTypes.integer(0, 65535), "7070").help("Port for UDP heartbeats.");
+      option("udp.port", ValueTypes.port(), "7070").help("Port for UDP heartbeats.");
 
   static final Setting<Integer> HTTP_PORT =
-      option("http.port", ValueTypes.integer(0, 65535), "8080").help("Port of the HTTP API.");
+      option("http.port", ValueTypes.port(), "8080").help("Port of the HTTP API.");
   static final Setting<Integer> HTTP_TLS_PORT =
       option("http.tls-port", ValueTypes.port(), "off")
           .help("Port of the HTTP API over TLS. Needs `tls.cert` and `tls.key`.");
@@ -202,7 +202,8 @@ public final class Settings {
       option("tls.cert", ValueTypes.path(), "")
           .help("PEM file with the certificate chain. It is reloaded every 10 s.");
   static final Setting<String> TLS_KEY =
-      option("tls.key", ValueTypes.path(), "").help("PEM file with the private key (PKCS #8).");
+      option("tls.key", ValueTypes.path(), "")
+          .help("PEM file with the certificate's RSA or EC private key, without a password.");
 
   static final Setting<String> TLS_CLIENT_CA =
       option("tls.client-ca", ValueTypes.path(), "")

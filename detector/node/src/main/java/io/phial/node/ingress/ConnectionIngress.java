@@ -9,6 +9,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
+import io.phial.node.config.StartException;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.OpenFileBudget;
@@ -65,6 +66,7 @@ public abstract class ConnectionIngress<
   private final IngressCounters counters;
   private final ConnectionGuard guard;
   private final O options;
+  private final String protocol;
   private final int tlsPortWanted;
   private final ReportSink sink;
   private final ClientProfiles profiles;
@@ -83,7 +85,7 @@ public abstract class ConnectionIngress<
   /**
    * Creates the ingress without opening its ports.
    *
-   * @param protocol its name in metrics and logs
+   * @param protocol its name in settings, metrics and logs
    * @param tlsPort like {@link Options#port}, for TLS
    */
   @SuppressWarnings("this-escape") // The timer first runs when a connection arrives.
@@ -100,6 +102,7 @@ public abstract class ConnectionIngress<
     this.vertx = vertx;
     this.options = options;
     this.sockets = sockets;
+    this.protocol = protocol;
     this.tlsPortWanted = tlsPort;
     this.sink = sink;
     this.profiles = profiles;
@@ -132,10 +135,14 @@ public abstract class ConnectionIngress<
    */
   private Future<Void> open(int wanted, int tlsWanted) {
     Future<Void> opened =
-        wanted == ClientProtocolSettings.OFF ? Future.succeededFuture() : openPlain(wanted);
+        wanted == ClientProtocolSettings.OFF
+            ? Future.succeededFuture()
+            : StartException.naming(protocol + ".port", wanted, openPlain(wanted));
     return tlsWanted == ClientProtocolSettings.OFF
         ? opened
-        : opened.compose(done -> openSecure(tlsWanted));
+        : opened.compose(
+            done ->
+                StartException.naming(protocol + ".tls-port", tlsWanted, openSecure(tlsWanted)));
   }
 
   private void onAccepted(Channel channel) {

@@ -172,7 +172,16 @@ public final class ClusterQueries implements NodeQueries {
 
   @Override
   public List<String> nodeUrls() {
-    return members.all().members().stream().map(m -> "http://" + m.node().http()).toList();
+    return members.all().members().stream().map(m -> m.node().url()).toList();
+  }
+
+  @Override
+  public String secureUrl(String url) {
+    return members.all().members().stream()
+        .filter(member -> member.node().url().equals(url))
+        .map(member -> member.node().secureUrl())
+        .findFirst()
+        .orElse(url);
   }
 
   /** Adds saved nodes that have not been seen since the cluster restarted. */

@@ -147,7 +147,7 @@ final class ClusterSummary {
         row.state(),
         row.reason(),
         row.zone(),
-        "http://" + row.endpoints().http(),
+        row.endpoints().url(),
         row.slots(),
         report != null,
         report == null ? null : (Long) report.clientsTotal(),

@@ -79,6 +79,16 @@ final class TlsFiles {
     if (next.equals(used)) {
       return Future.succeededFuture(false);
     }
+    return vertx
+        .executeBlocking(() -> new PemFiles(vertx).isPair(next.cert(), next.key()), false)
+        .compose(
+            isPair ->
+                isPair
+                    ? apply(next)
+                    : Future.failedFuture("they are not a certificate and its key"));
+  }
+
+  private Future<Boolean> apply(Contents next) {
     ServerSSLOptions renewed =
         new ServerSSLOptions()
             .setKeyCertOptions(

@@ -482,14 +482,15 @@ FormatLevels:
     highest: {type: integer, description: The last level.}
 
 Endpoints:
-  description: A node's addresses, each as `host:port`.
+  description: A node's addresses, each as `host:port`, or null if that port is off.
   type: object
-  required: [gossip, tcp, udp, http]
+  required: [gossip, tcp, udp, http, url]
   properties:
     gossip: {type: string, description: For other nodes.}
-    tcp: {type: string, description: For beats over TCP.}
-    udp: {type: string, description: For beats over UDP.}
-    http: {type: string, description: For this API.}
+    tcp: {type: [string, 'null'], description: For beats over plain TCP.}
+    udp: {type: [string, 'null'], description: For beats over UDP.}
+    http: {type: [string, 'null'], description: For this API without TLS.}
+    url: {type: string, description: The URL of this API. It has TLS if `http` is null.}
 
 View:
   description: Which node owns which slot.

@@ -79,6 +79,11 @@ final class FakeQueries implements NodeQueries {
     return nodeUrls;
   }
 
+  @Override
+  public String secureUrl(String url) {
+    return url;
+  }
+
   private static NodeRow row(String id, MemberState state) {
     NodeInfo node =
         new NodeInfo(

@@ -88,7 +88,7 @@ class HttpApiTest {
     assertThat(node.path("phi").doubleValue()).isEqualTo(2.0);
     assertThat(node.path("silenceMs").longValue()).isEqualTo(120);
     assertThat(node.path("roundTripMs").doubleValue()).isEqualTo(0.346);
-    assertThat(keys(node.path("endpoints"))).containsExactly("gossip", "tcp", "udp", "http");
+    assertThat(keys(node.path("endpoints"))).containsExactly("gossip", "tcp", "udp", "http", "url");
     assertThat(node.path("endpoints").path("http").textValue()).isEqualTo("[::1]:4");
   }
 

@@ -76,13 +76,14 @@ class CredentialCommandsTest {
     assertThat(run("keygen --secret keys/token-key.pem")).isOne();
 
     assertThat(run("keygen --tokens keys --rotate --secret keys/secret")).isZero();
-    String second = keyId("token-key-2.pem");
-    assertThat(keyId("token-key.pem")).isEqualTo(first);
+    String second = keyId("token-key.pem");
+    assertThat(keyId("token-key-old.pem")).isEqualTo(first).isNotEqualTo(second);
     assertThat(directory.resolve("secret")).content().startsWith(secret).hasLineCount(2);
     assertThat(directory.resolve("jwks.json")).content().contains(first, second);
 
     assertThat(run("keygen --tokens keys --retire")).isZero();
     assertThat(directory.resolve("jwks.json")).content().contains(second).doesNotContain(first);
+    assertThat(directory.resolve("token-key-old.pem")).doesNotExist();
   }
 
   private String keyId(String file) throws IOException {

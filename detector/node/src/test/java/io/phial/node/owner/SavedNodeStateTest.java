@@ -20,7 +20,7 @@ class SavedNodeStateTest {
   @Test
   void shouldWriteTheExampleAndSkipUnknownFields() throws IOException {
     Endpoint at = new Endpoint("10.0.0.1", 7946);
-    NodeInfo node = new NodeInfo("n1", "", at, at, at, at, 1, new FormatLevels(1, 1));
+    NodeInfo node = new NodeInfo("n1", "", at, at, at, at, 0, 1, new FormatLevels(1, 1));
     var state = new SavedNodeState(7, "era", 2, List.of(new SavedNodeState.Row(node, "DEAD", 6)));
     assertThat(state.encode()).map(HexFormat.of()::formatHex).isEqualTo(EXAMPLE);
     List<byte[]> longer =

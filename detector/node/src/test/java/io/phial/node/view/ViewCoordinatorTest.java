@@ -481,7 +481,7 @@ class ViewCoordinatorTest {
 
   private static Member reading(String id, int lowest, int highest) {
     Endpoint at = node(id).gossip();
-    NodeInfo node = new NodeInfo(id, "", at, at, at, at, 1, new FormatLevels(lowest, highest));
+    NodeInfo node = new NodeInfo(id, "", at, at, at, at, 0, 1, new FormatLevels(lowest, highest));
     return new Member(node, 1, MemberState.ALIVE, 0, 0, 0, false, "");
   }
 

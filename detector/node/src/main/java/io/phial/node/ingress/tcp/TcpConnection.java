@@ -321,7 +321,7 @@ final class TcpConnection extends ClientConnection
         && !isSsl()
         && !spec.isJob()) {
       NodeInfo owner = ingress.sink().otherOwner(spec.id());
-      if (owner != null) {
+      if (owner != null && owner.tcp() != null) {
         redirect(owner.tcp().toString());
       }
     }

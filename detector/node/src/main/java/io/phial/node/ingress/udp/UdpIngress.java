@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.wire.SignedRegistration;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.datagram.KernelDrops;
 import io.phial.node.datagram.PortOptions;
@@ -125,6 +126,11 @@ public final class UdpIngress {
   /** The bound port, 0 before the start. */
   public int port() {
     return port;
+  }
+
+  /** Whether the settings turn the port off. Such an ingress must not be started. */
+  public boolean isOff() {
+    return options.port() == ClientProtocolSettings.OFF;
   }
 
   /** Registers the clients of this ingress, also those that ask over HTTP. */
