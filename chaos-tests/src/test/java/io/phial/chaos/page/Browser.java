@@ -181,6 +181,7 @@ final class Browser implements AutoCloseable {
         emulate(width, scheme);
         screenshot(name);
         accessibilityViolations().forEach(found -> problems.add(name + ": " + found));
+        brokenWords().forEach(word -> problems.add(name + " breaks " + word));
         long excess =
             number("document.documentElement.scrollWidth - document.documentElement.clientWidth");
         if (excess > 0) {
@@ -189,6 +190,32 @@ final class Browser implements AutoCloseable {
       }
     }
     return problems;
+  }
+
+  /**
+   * Returns the words that span two lines or stick out of their table cell. Runs of more than 20
+   * letters are no words, and must break so that they do not widen the page.
+   */
+  List<String> brokenWords() {
+    String script =
+        """
+        const broken = new Set();
+        const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+        for (let text; (text = texts.nextNode()); ) {
+          if (text.parentElement.closest(".spoken")) continue;
+          const cell = text.parentElement.closest("th, td")?.getBoundingClientRect();
+          for (const { 0: word, index } of text.data.matchAll(/[\\p{L}\\p{N}]+/gu)) {
+            const range = new Range();
+            range.setStart(text, index);
+            range.setEnd(text, index + word.length);
+            const parts = [...range.getClientRects()].filter(({ width }) => width > 0);
+            const isOff = ({ top, right }) => top > parts[0].top + 4 || right > cell?.right + 1;
+            if (word.length <= 20 && parts.some(isOff)) broken.add(`"${word}" in "${text.data}"`);
+          }
+        }
+        return [...broken];
+        """;
+    return strings(run(script));
   }
 
   void screenshot(String name) throws IOException {

@@ -120,6 +120,8 @@ class PageIT {
   void shouldCountClientsAndShowADeathOnTheOverview() throws Exception {
     open("/");
     awaitCount("ALIVE", "13");
+    browser.await("[aria-label='False alarms'] tr", "Dead", "No promise");
+    assertThat(browser.texts("main").get(0)).contains("long outages").doesNotContain("million");
     browser.until("three nodes", () -> browser.texts("[data-state=ALIVE]").size() == 3);
 
     shop.tell("abandon 11 12");
@@ -344,9 +346,18 @@ class PageIT {
     DemoNode node = cluster.node("n1");
     assertThat(Poll.until(Browser.LIMIT, () -> node.api().client("shop/web-0").isPresent()))
         .isTrue();
+    send("PUT", "payments/settlement/scheduler");
     open(route);
     browser.await(content);
-    assertThat(browser.inspect(view)).isEmpty();
+    List<String> problems = new ArrayList<>(browser.inspect(view));
+    // The demo's side panel leaves less room, and so do a tablet and a small phone.
+    browser.run("document.querySelector('#extension').hidden = false");
+    for (int width : List.of(Browser.WIDE_PIXELS, 1024, 820, 360)) {
+      browser.emulate(width, "light");
+      browser.screenshot(view + "-" + width + "-panel");
+      browser.brokenWords().forEach(word -> problems.add(width + " pixels break " + word));
+    }
+    assertThat(problems).isEmpty();
     browser.until("a view without warnings", () -> browser.texts(".banner").isEmpty());
   }
 

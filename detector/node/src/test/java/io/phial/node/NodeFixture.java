@@ -104,6 +104,9 @@ public final class NodeFixture {
       await(node.start());
     }
     for (PhialNode node : started) {
+      if (node.info().http() == null) {
+        continue;
+      }
       until(
           "a view of two at " + node.info().id(),
           () -> {

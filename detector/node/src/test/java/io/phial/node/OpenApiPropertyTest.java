@@ -167,10 +167,21 @@ class OpenApiPropertyTest {
     beat("streamed");
     NodeFixture.untilLast(node, "streamed", "ALIVE");
     try (BufferedReader stream = NodeFixture.stream(node, "/v1/events?after=0")) {
-      String line =
-          stream.lines().filter(text -> text.contains("\"streamed\"")).findFirst().orElseThrow();
-      assertValid(
-          JsonSchema.of(schema("VerdictEvent")), new JsonObject(line.substring("data:".length())));
+      JsonObject message = new JsonObject();
+      for (String line = ""; !line.contains("\"streamed\""); ) {
+        line = stream.readLine();
+        String[] field = line.split(": ", 2);
+        if (field[0].matches("event|id|data")) {
+          message.put(field[0], field[0].equals("data") ? new JsonObject(field[1]) : field[1]);
+        }
+      }
+      assertValid(JsonSchema.of(schema("StreamMessage")), message);
+      assertThat(
+              NodeFixture.json(node, "/openapi.json")
+                  .at(
+                      "/paths/~1v1~1events/get/responses/200/content/text~1event-stream/schema/$ref")
+                  .asText())
+          .endsWith("/StreamMessage");
     }
   }
 

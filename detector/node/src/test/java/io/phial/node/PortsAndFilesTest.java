@@ -158,10 +158,7 @@ class PortsAndFilesTest {
       Files.write(cert, Files.readAllBytes(other.resolve("cert.pem")));
       until(
           "a problem",
-          () ->
-              NodeFixture.get(node, "/v1/summary")
-                  .body()
-                  .contains("not a certificate and its key"));
+          () -> NodeFixture.get(node, "/v1/summary").body().contains("tls.key cannot be reloaded"));
       try (Phial phial =
           Phial.builder()
               .id("a")

@@ -13,7 +13,7 @@ import static io.phial.core.Bounds.check;
  * @param observers maximum observers per node, 2 to 16, typically 4 to 8. Higher values tolerate
  *     more impaired observers but cost more
  * @param suspectPhi the phi at which an observer accuses. Lower values accuse sooner but make more
- *     mistakes: about one per 10^phi beats
+ *     mistakes: about one per 10^phi beats, as measured up to phi 4
  * @param unreachablePhi the fused phi at which a node becomes UNREACHABLE; about twice {@code
  *     suspectPhi}
  * @param stabilityNanos how long a node must be UNREACHABLE before it is DEAD. A shorter pause

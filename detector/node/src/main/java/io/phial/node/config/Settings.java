@@ -314,7 +314,7 @@ public final class Settings {
   static final Setting<Double> CLIENTS_SUSPECT_PHI =
       option("clients.suspect-phi", ValueTypes.decimal(1, 16), "4")
           .help(
-              "Threshold of SUSPECT. About one heartbeat in 10^phi causes a false alarm. "
+              "Threshold of SUSPECT. Up to 4, about one heartbeat in 10^phi causes a false alarm. "
                   + "Higher: fewer false alarms. Lower: faster detection.");
   static final Setting<Double> CLIENTS_DEAD_PHI =
       option("clients.dead-phi", ValueTypes.decimal(1, 1000), "8")

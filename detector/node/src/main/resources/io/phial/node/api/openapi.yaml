@@ -15,6 +15,9 @@ info:
     HEAD. Unknown and repeated query parameters are refused. Errors are problem documents
     (RFC 9457). Later versions may add fields to any response. The ping URLs of jobs, under /ping/,
     follow the convention of healthchecks.io and are not described here.
+  license: {name: Apache 2.0, identifier: Apache-2.0}
+servers:
+  - {url: /, description: The node that serves this document.}
 tags:
   - {name: clients, description: The verdicts about monitored programs and devices.}
   - {name: beats, description: Heartbeats as HTTP requests.}
@@ -562,10 +565,10 @@ paths:
       responses:
         '200':
           description: >-
-            An endless stream. The data of a `verdict` event is a VerdictEvent, and that of a
-            `missed` event is a MissedEvents. A node with too many readers sends a `: refused:`
+            An endless stream. The schema describes one event, whose data is JSON. Skip events of
+            other types. A node with too many readers sends a `: refused:`
             comment and ends the stream.
-          content: {text/event-stream: {schema: {type: string}}}
+          content: {text/event-stream: {schema: {$ref: 'schemas.yaml#/StreamMessage'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

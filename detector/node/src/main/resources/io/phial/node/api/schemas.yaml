@@ -368,7 +368,7 @@ Mistakes:
     ceiling: {type: integer, format: int64, description: Silences of living clients that the ceiling judged instead of phi.}
 
 MistakeCounts:
-  description: Promised against observed mistakes.
+  description: Promised against observed mistakes. The promise was measured only up to phi 4, so DEAD exceeds it.
   type: object
   required: [promised, observed]
   properties:
@@ -508,6 +508,30 @@ View:
       items: {type: integer}
       description: An index into `nodes` for each of the 4,096 slots. Empty before the first view.
 
+StreamMessage:
+  description: One server-sent event.
+  oneOf: [{$ref: '#/VerdictMessage'}, {$ref: '#/MissedMessage'}]
+  discriminator:
+    propertyName: event
+    mapping: {verdict: '#/VerdictMessage', missed: '#/MissedMessage'}
+
+VerdictMessage:
+  description: The server-sent event for a verdict change.
+  type: object
+  required: [event, id, data]
+  properties:
+    event: {type: string, enum: [verdict], description: The event's type.}
+    id: {type: string, description: Pass it as `Last-Event-ID` to resume.}
+    data: {$ref: '#/VerdictEvent', description: The change.}
+
+MissedMessage:
+  description: The server-sent event for a gap.
+  type: object
+  required: [event, data]
+  properties:
+    event: {type: string, enum: [missed], description: The event's type.}
+    data: {$ref: '#/MissedEvents', description: The size of the gap.}
+
 VerdictEvent:
   description: A verdict change. Use `judge`, `life` and `number` together to skip duplicates.
   type: object
@@ -616,5 +640,8 @@ Configuration:
   properties:
     settings:
       type: array
-      items: {type: object, required: [name, value, source], additionalProperties: {type: string}}
+      items:
+        type: object
+        required: [name, value, source]
+        properties: {name: {type: string}, value: {type: string}, source: {type: string}}
       description: Each setting, its value and where that came from.

@@ -181,9 +181,9 @@ class ConfigLoaderTest {
           gossip.port|70000|gossip.port must be 1 to 65535, was 70000
           gossip.port|0|gossip.port must be 1 to 65535, was 0
           hazelcast.port|0|hazelcast.port must be 1 to 65535, was 0
-          tcp.port|-1|tcp.port must be 0 to 65535, was -1
-          udp.port|65536|udp.port must be 0 to 65535, was 65536
-          http.port|x|http.port must be 0 to 65535, was x
+          tcp.port|-1|tcp.port must be 0 to 65535 or off, was -1
+          udp.port|65536|udp.port must be 0 to 65535 or off, was 65536
+          http.port|x|http.port must be 0 to 65535 or off, was x
           node.capacity|0|node.capacity must be 1 to 1000, was 0
           node.capacity|1001|node.capacity must be 1 to 1000, was 1001
           node.id|a b|node.id must be 1 to 64 characters of A-Z a-z 0-9 . _ -, was a b

@@ -164,31 +164,28 @@ function nodesCard({ nodes }) {
 function mistakesCard(mistakes) {
   if (!mistakes) return card({ title: "False alarms" }, empty(`This ${NEEDS_READ_ALL}.`));
   const { beats, suspect, dead, ceiling } = mistakes;
-  const row = (state, { promised, observed }) => ({
-    cells: [
-      verdict(state),
-      promised > 0 && promised < 0.01 ? "< 0.01" : number(promised),
-      h("b", number(observed)),
-    ],
-  });
+  const { promised, observed } = suspect;
   // Chance alone rarely puts a count three standard deviations above its mean.
-  const isAbove = [suspect, dead].some(
-    ({ promised, observed }) => observed > promised + 3 * Math.sqrt(promised),
-  );
-  const conclusion = isAbove
-    ? "More than promised. Clients that were frozen or cut off and came back count too."
-    : [suspect, dead].some(({ promised, observed }) => observed > promised)
-      ? "Above the average, but chance can explain that much."
-      : "No more than promised.";
+  const conclusion =
+    observed > promised + 3 * Math.sqrt(promised)
+      ? "More than promised."
+      : observed > promised
+        ? "Above the average, but chance can explain that much."
+        : "No more than promised.";
+  const row = (state, promise, count) => ({ cells: [verdict(state), promise, h("b", number(count))] });
   return card(
     {
       title: "False alarms",
-      about: "How often a client that Phial called suspect or dead was still running.",
+      about: "How often a client that Phial called suspect or dead was still running, even if frozen or cut off.",
     },
     table(
       "False alarms",
       ["Verdict", "Promised on average.number", "Observed.number"],
-      [row("SUSPECT", suspect), row("DEAD", dead)],
+      [
+        row("SUSPECT", promised > 0 && promised < 0.01 ? "< 0.01" : number(promised), observed),
+        // Outages decide how often a live client reaches the threshold of DEAD.
+        row("DEAD", "No promise", dead.observed),
+      ],
     ),
     h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),
     ceiling > 0 && h("p.footnote", `The ceiling on silence caused ${count(ceiling, "false alarm")}, counted apart.`),

@@ -5,13 +5,15 @@ import { count, moment, nodeReason, withQuery, word } from "./format.js";
 import { token } from "./token.js";
 
 export const PHI_EXPLAINED =
-  "Phi measures how unusual a silence is. A healthy sender reaches phi 4 once in 10,000 beats, " +
-  "and phi 8 once in 100 million.";
+  "Phi measures how unusual a silence is. On recorded networks, live senders reached phi 4 up to " +
+  "4 times in 10,000 beats. They also reached phi 8, during long outages.";
 
 export const verdict = (state, label = word(state)) =>
   h("span.verdict", { "data-verdict": state }, label);
+/** Lets a long id wrap after its separators, and not within a word. */
+const wrappable = (id) => id.split(/(?<=[/._:])/).flatMap((part, i) => (i ? [h("wbr"), part] : part));
 export const clientLink = (id, label = id) =>
-  h("a.id", { href: `#/clients/${encodeURIComponent(id)}` }, label);
+  h("a.id", { href: `#/clients/${encodeURIComponent(id)}` }, ...wrappable(label));
 export const nodeLink = (node) => h("a.id", { href: withQuery("#/nodes", { node }) }, node);
 export const empty = (text) => h("p.empty", text);
 export const warning = (text) => text && h("p.banner", text);
