@@ -77,6 +77,7 @@ final class ClientMonitor {
   private final ExpectationCounts expectationCounts;
   private final AlertService alerts;
   private volatile @Nullable ArrivalRecorder recorder;
+  private volatile Supplier<List<String>> ingressProblems = List::of;
 
   /** Creates the monitor without starting it. */
   ClientMonitor(
@@ -140,6 +141,11 @@ final class ClientMonitor {
     return routing;
   }
 
+  /** Shows the problems of the protocols with the others of this node. */
+  void ingressProblems(Supplier<List<String>> problems) {
+    ingressProblems = problems;
+  }
+
   private List<String> problems() {
     List<String> problems = new ArrayList<>(gossip.problems());
     problems.addAll(Reloader.problems(vertx));
@@ -147,6 +153,7 @@ final class ClientMonitor {
     problems.addAll(events.problems());
     problems.addAll(delivery.problems());
     problems.addAll(warm.problems());
+    problems.addAll(ingressProblems.get());
     problems.addAll(expectations.problems());
     problems.addAll(expectationCounts.problems());
     if (System.currentTimeMillis() - store.lossEpochMillis() < TimeUnit.DAYS.toMillis(1)) {

@@ -225,6 +225,10 @@ final class Ingresses {
     }
   }
 
+  List<String> problems() {
+    return broker == null ? List.of() : broker.problems();
+  }
+
   /** Closes the connection to the MQTT broker for good, if this node holds one. */
   Future<Void> leaveBroker() {
     return broker == null ? Future.succeededFuture() : broker.stop();

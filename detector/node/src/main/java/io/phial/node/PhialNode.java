@@ -101,6 +101,7 @@ public final class PhialNode implements NodeHandle {
             cluster.bus(),
             authenticator,
             meters);
+    clients.ingressProblems(ingresses::problems);
     ingresses.attachTo(api, clients.expectationsApi());
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.alerts()::test);
     api.admin(admin);

@@ -3,6 +3,7 @@ package io.phial.node;
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.config;
 import static io.phial.node.NodeFixture.freePort;
+import static io.phial.node.NodeFixture.get;
 import static io.phial.node.NodeFixture.json;
 import static io.phial.node.NodeFixture.metric;
 import static io.phial.node.NodeFixture.told;
@@ -71,8 +72,8 @@ class BrokerConnectorTest {
   private PhialNode node(Map<String, String> more) throws Exception {
     Map<String, String> settings = new HashMap<>(more);
     settings.putIfAbsent("mqtt.broker.url", "mqtt://127.0.0.1:" + port);
-    settings.put("mqtt.broker.topics", "tele/{id}/# interval=1m, +/{id}/+/#");
-    settings.put("mqtt.broker.will-topics", "tele/{id}/LWT");
+    settings.putIfAbsent("mqtt.broker.topics", "tele/{id}/# interval=1m, +/{id}/+/#");
+    settings.putIfAbsent("mqtt.broker.will-topics", "tele/{id}/LWT");
     PhialNode node = new PhialNode(config("n" + nodes.size(), settings), "test");
     nodes.add(node);
     await(node.start());
@@ -148,6 +149,103 @@ class BrokerConnectorTest {
     untilLast(node, "plug", "ALIVE");
     assertThat(told(node, "plug"))
         .containsExactly("UNKNOWN ALIVE", "ALIVE UNKNOWN", "UNKNOWN ALIVE");
+  }
+
+  /** Starts a node with the settings of the guide. */
+  private PhialNode zigbeeNode() throws Exception {
+    Map<String, String> settings =
+        Map.of(
+            "mqtt.broker.topics",
+            "zigbee2mqtt/{id...} interval=1h",
+            "mqtt.broker.will-topics",
+            "zigbee2mqtt/{id...}/availability payload={\"state\":\"offline\"} online={\"state\":\"online\"}",
+            "mqtt.broker.ignore-topics",
+            "zigbee2mqtt/bridge/#, zigbee2mqtt/.../set/#, zigbee2mqtt/.../get/#, zigbee2mqtt/.../action");
+    assertThat(Files.readString(Path.of("../../docs/guides/mqtt.md"))).contains(settings.values());
+    PhialNode node = node(settings);
+    untilConnected(node);
+    return node;
+  }
+
+  private void availability(String id, String state) throws Exception {
+    publish("zigbee2mqtt/" + id + "/availability -r -m '{\"state\":\"" + state + "\"}'");
+  }
+
+  private static void untilLeftOut(PhialNode node, String reason, int count) throws Exception {
+    String name = "phial_broker_left_out_total{reason=\"" + reason + "\"}";
+    until(name, () -> metric(node, name) == count);
+  }
+
+  @Test
+  void shouldWatchIdsOfSeveralLevelsAndLeaveOutSharedTopics() throws Exception {
+    broker("allow_anonymous true");
+    PhialNode node = zigbeeNode();
+    for (String topic : List.of("bridge/state", "door/set", "hall/lamp/set/state", "door/get")) {
+      publish("zigbee2mqtt/" + topic + " -m 1");
+    }
+    availability("kitchen/light", "online");
+    publish("zigbee2mqtt/kitchen/light -m 1");
+    availability("kitchen/light", "offline");
+    untilLast(node, "kitchen/light", "DEAD");
+    assertThat(json(node, "/v1/clients").findValuesAsText("id")).containsExactly("kitchen/light");
+    untilLeftOut(node, "ignored", 4);
+  }
+
+  @Test
+  void shouldNotCountRepeatedStateWhileTheGatewayCallsADeviceOffline() throws Exception {
+    broker("allow_anonymous true");
+    availability("old", "offline");
+    PhialNode node = zigbeeNode();
+    publish("zigbee2mqtt/door -m 1");
+    availability("door", "offline");
+    publish("zigbee2mqtt/door -m 1");
+    untilLast(node, "door", "DEAD");
+    publish("zigbee2mqtt/door -r -m 1");
+    publish("zigbee2mqtt/old -m 1");
+    untilLeftOut(node, "offline", 3);
+    availability("door", "online");
+    untilLast(node, "door", "ALIVE");
+    assertThat(told(node, "door"))
+        .containsExactly("UNKNOWN ALIVE", "ALIVE SUSPECT", "SUSPECT DEAD", "DEAD ALIVE");
+    assertThat(told(node, "old")).isEmpty();
+  }
+
+  @Test
+  void shouldKeepToItsPrefixesAndShowWhatItRefuses() throws Exception {
+    broker("allow_anonymous true");
+    String targets = "db tcp://127.0.0.1:1, home/db tcp://127.0.0.1:1, shop/db tcp://127.0.0.1:1";
+    PhialNode node =
+        node(
+            Map.of(
+                "mqtt.broker.prefix", "home/",
+                "mqtt.broker.publish", "home/,shop/",
+                "probe.targets", targets.replace(":1", ":1 interval=200ms timeout=100ms")));
+    Program watcher = device("watcher");
+    untilLast(node, "db", "DEAD");
+    untilLast(node, "home/db", "DEAD");
+    publish("tele/db/STATE -m 1");
+    publish("tele/plug/STATE -m 1");
+    untilPrinted(watcher, "{\"id\":\"home/plug\",\"verdict\":\"ALIVE\"");
+    untilPrinted(watcher, "{\"id\":\"shop/db\",\"verdict\":\"DEAD\"");
+    until("the problem", () -> get(node, "/v1/nodes").body().contains("something else watches"));
+    assertThat(told(node, "home/db")).noneMatch(change -> change.endsWith("ALIVE"));
+    assertThat(watcher.output()).doesNotContain("\"id\":\"db\"");
+    publish("phial/clients/db/status -r -m stale");
+    untilPrinted(watcher, "phial/clients/db/status (null)");
+  }
+
+  @Test
+  void shouldLeaveRoomForOtherCallers() throws Exception {
+    broker("allow_anonymous true");
+    PhialNode node = node(Map.of("clients.max", "20", "node.event-loops", "1"));
+    untilConnected(node);
+    for (int i = 0; i < 20; i++) {
+      publish("tele/plug-" + i + " -m 1");
+    }
+    until("the problem", () -> get(node, "/v1/nodes").body().contains("quota of this subject"));
+    try (Phial direct = NodeFixture.connect("web", Transport.TCP, Duration.ofMinutes(1), node)) {
+      until("the registration", () -> direct.awaitRegistered(Duration.ofSeconds(1)));
+    }
   }
 
   @Test

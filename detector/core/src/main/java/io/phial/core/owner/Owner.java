@@ -687,6 +687,10 @@ public final class Owner {
    */
   void restore(ClientRecord record, @Nullable Verdict published, long spreadNanos, long nowNanos) {
     ClientSpec spec = record.spec();
+    if (record.isOfOtherSender() && reports.isViaBroker(shard.rowOf(spec.id()))) {
+      // The broker took the id before the node with this record on its disk had started.
+      shard.drop(shard.rowOf(spec.id()));
+    }
     boolean wasListed = shard.rowOf(spec.id()) != Shard.NONE;
     long epochMillis = actions.epochMillisAt(nowNanos);
     if (slots[Slots.slotOf(spec.id())] == SlotState.FOREIGN) {

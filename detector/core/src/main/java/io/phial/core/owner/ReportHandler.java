@@ -650,6 +650,7 @@ final class ReportHandler {
         spec.graceNanos() == known.graceNanos() || (!spec.isJob() && spec.intervalNanos() == 0);
     return shard.verdict(row) != Verdict.LEFT
         && !shard.hasNeverCome(row)
+        && !known.terms().viaBroker()
         && (holder(row) != null || known.transport() == Transport.UDP)
         && sameGrace
         && sameInterval
@@ -661,6 +662,9 @@ final class ReportHandler {
       Report.ProbeFailed probe, int row, boolean mayBeKnown, long nowNanos) {
     ClientSpec spec = probe.spec();
     Runnable list = () -> shard.onProbeFailed(spec, probe.check(), nowNanos);
+    if (isViaBroker(row)) {
+      changed.add(spec.id());
+    }
     if (probe.check().state() == FailedCheck.State.PROBED) {
       if (row != Shard.NONE && probe.check().cause().endsWith(FailedCheck.REFUSED)) {
         actions.onPortClosed(spec.id(), shard.snapshot(row, nowNanos).beats(), nowNanos);
@@ -685,36 +689,54 @@ final class ReportHandler {
     return full != null ? full : Reply.APPLIED;
   }
 
+  boolean isViaBroker(int row) {
+    return row != Shard.NONE && shard.spec(row).terms().viaBroker();
+  }
+
+  /**
+   * Whether the broker may speak for a client: one that it has listed, or one that nothing watches.
+   * Phial cannot tell who published a message, so any other sender takes an id from the broker, and
+   * the broker takes none.
+   */
+  private boolean isOpenToBroker(String id, int row) {
+    return !shard.runs().isExpected(id)
+        && (row == Shard.NONE
+            || isViaBroker(row)
+            || (shard.hasNeverCome(row) && !shard.hasNeverAnswered(row)));
+  }
+
   private Reply onBrokerMessage(
       Report.BrokerMessage message, int row, boolean mayBeKnown, long nowNanos) {
-    if (message.mayRegister() && (row == Shard.NONE || needsRegistration(row, message.spec()))) {
-      Reply.Refused full = register(message.spec(), Caller.UNKNOWN, mayBeKnown, nowNanos);
+    ClientSpec spec = message.spec();
+    if (!isOpenToBroker(spec.id(), row)) {
+      return Status.REPLACED;
+    } else if (row == Shard.NONE && mayBeKnown) {
+      // The unread record may be another sender's. It gives a device time for its next message,
+      // but keeps the deadline of a job.
+      return spec.isJob() ? Status.NOT_NOW : Status.OUTDATED;
+    } else if (message.mayRegister() && (!isViaBroker(row) || needsRegistration(row, spec))) {
+      Reply.Refused full = register(spec, Caller.BROKER, false, nowNanos);
       return full != null ? full : Reply.APPLIED;
-    }
-    if (row != Shard.NONE && shard.spec(row).terms().viaBroker()) {
+    } else if (isViaBroker(row)) {
       shard.broker().onMessage(row, nowNanos);
     }
     return Reply.APPLIED;
   }
 
+  /** The longest interval of a client's patterns wins. Changed settings apply after a restart. */
   private boolean needsRegistration(int row, ClientSpec spec) {
-    ClientSpec known = shard.spec(row);
-    boolean alive = shard.verdict(row) == Verdict.ALIVE;
-    if (!known.terms().viaBroker()) {
-      // A client that also sends its own beats is judged by those.
-      return !alive && holder(row) == null;
-    }
-    // The longest interval of a client's patterns wins. Changed settings apply after a restart.
     return spec.intervalNanos() > 0
-        && (!alive
+        && (shard.verdict(row) != Verdict.ALIVE
             || !shard.broker().isDeclared(row)
-            || spec.intervalNanos() > known.intervalNanos());
+            || spec.intervalNanos() > shard.spec(row).intervalNanos());
   }
 
   private Reply onWill(Report.Will will, int row, long nowNanos) {
-    if (shard.spec(row).terms().viaBroker() && will.isRetained()) {
+    if (!isOpenToBroker(shard.id(row), row)) {
+      return Status.REPLACED;
+    } else if (isViaBroker(row) && will.isRetained()) {
       shard.broker().onRetainedWill(row);
-    } else if (shard.spec(row).terms().viaBroker()) {
+    } else if (isViaBroker(row)) {
       shard.broker().onWill(row, nowNanos);
     }
     return Reply.APPLIED;

@@ -262,7 +262,11 @@ final class ClientJudge {
   }
 
   boolean hasExpectedSchedule(int row) {
-    return !schedules.isEmpty() && isJob(row) && schedules.containsKey(clients.id(row));
+    return !schedules.isEmpty() && isJob(row) && hasExpectedSchedule(clients.id(row));
+  }
+
+  boolean hasExpectedSchedule(String id) {
+    return schedules.containsKey(id);
   }
 
   /** An operator's schedule replaces the one that a client declares. */

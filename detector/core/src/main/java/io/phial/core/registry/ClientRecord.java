@@ -98,8 +98,14 @@ public record ClientRecord(
     return Math.max(decided, Math.max(lastSeenEpochMillis, statedEpochMillis));
   }
 
-  /** Returns whether this record of a job has a later beat than the other, or the job's end. */
+  /**
+   * Returns whether this record of a job has a later beat than the other, or the job's end. The
+   * broker's record of a client yields to that of any other sender.
+   */
   public boolean supersedes(ClientRecord other) {
+    if (spec.terms().viaBroker() != other.spec.terms().viaBroker()) {
+      return spec.terms().viaBroker() ? !other.isOfOtherSender() : isOfOtherSender();
+    }
     // Two records of the same beat differ by rounding and by the clocks of their nodes.
     long laterSeconds = (lastSeenEpochMillis - other.lastSeenEpochMillis) / 1000;
     if (awaitsFirstRun()) {
@@ -109,6 +115,11 @@ public record ClientRecord(
       return spec.isJob();
     }
     return spec.isJob() && (laterSeconds > 0 || (laterSeconds == 0 && isOver() && !other.isOver()));
+  }
+
+  /** Returns whether something other than the MQTT broker has reported on the client. */
+  public boolean isOfOtherSender() {
+    return !spec.terms().viaBroker() && (lastSeenEpochMillis != 0 || neverAnswered);
   }
 
   private boolean awaitsFirstRun() {

@@ -35,6 +35,11 @@ public final class JobRuns {
     return judge.hasExpectedSchedule(row);
   }
 
+  /** Returns whether an operator has given this id a schedule, even if it is not listed yet. */
+  public boolean isExpected(String id) {
+    return judge.hasExpectedSchedule(id);
+  }
+
   /**
    * Returns whether a program that connects with this spec is one run of the job. It must promise
    * frequent beats, and the operator must have described runs. A mere interval may be a service's.

@@ -95,6 +95,12 @@ final class RegistrationHandler {
       declareAgain(row, spec);
       clients.set(row, RowFlags.CLOSED, false);
       clients.set(row, RowFlags.UNHEARD, false);
+    } else if (clients.isViaBroker(row)) {
+      // From now on, only the checks count.
+      declareAgain(row, spec);
+      if (!judge.verdict(row).isOver()) {
+        judge.arm(row);
+      }
     }
     if (known == NONE || isNextRun) {
       start(row, spec);
@@ -155,7 +161,9 @@ final class RegistrationHandler {
   void reschedule(int row, Schedule schedule) {
     ClientSpec known = clients.spec(row, clients.jobs().intervalNanos(row));
     boolean hasLeft = judge.verdict(row) == Verdict.LEFT;
-    if (schedule.isOf(known) && !hasLeft) {
+    if (known.terms().viaBroker()) {
+      known = known.withTerms(IntervalPreferences.NONE);
+    } else if (schedule.isOf(known) && !hasLeft) {
       return;
     }
     declareJob(known.withSchedule(schedule));

@@ -12,6 +12,9 @@ public record Caller(String address, long subjectHash) {
   /** A caller without an address or a subject. */
   public static final Caller UNKNOWN = new Caller("", 0);
 
+  /** The connector to the MQTT broker. It has the quota of one subject. */
+  public static final Caller BROKER = of("the MQTT broker", "phial:mqtt.broker");
+
   /** Creates a caller. Either part may be empty. */
   public static Caller of(String address, String subject) {
     return new Caller(address, subject.isEmpty() ? 0 : Xxh64.hash(subject, 0));

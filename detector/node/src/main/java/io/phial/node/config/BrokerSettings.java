@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param caFile PEM file of trusted certificates; empty for those of the JVM
  * @param topics topics whose messages are beats
  * @param willTopics topics of last wills
+ * @param ignoredTopics topics that say nothing about a client
+ * @param prefix put before each id from the broker; empty only on an open node
+ * @param published prefixes of the ids whose verdicts go to the broker
  * @param discovery whether to announce clients to Home Assistant
  */
 public record BrokerSettings(
@@ -25,6 +28,9 @@ public record BrokerSettings(
     String caFile,
     List<TopicPattern> topics,
     List<TopicPattern> willTopics,
+    List<TopicPattern> ignoredTopics,
+    String prefix,
+    List<String> published,
     boolean discovery) {
   private static final String TLS = "mqtts://";
 
@@ -72,7 +78,20 @@ public record BrokerSettings(
     } else if (!caFile.isEmpty() && !Files.isReadable(Path.of(caFile))) {
       rules.violated(Settings.BROKER_CA_FILE, "a readable PEM file");
     }
-    return new BrokerSettings(url, username, password, caFile, topics, wills, discovery);
+    String prefix = rules.of(Settings.BROKER_PREFIX);
+    prefix = prefix.isEmpty() && AuthSettings.read(rules).isEnabled() ? "mqtt/" : prefix;
+    List<String> published = rules.of(Settings.BROKER_PUBLISH);
+    return new BrokerSettings(
+        url,
+        username,
+        password,
+        caFile,
+        topics,
+        wills,
+        rules.of(Settings.BROKER_IGNORE_TOPICS),
+        prefix,
+        published.isEmpty() ? List.of(prefix + "*") : published,
+        discovery);
   }
 
   private static Secret readPassword(ConfigRules rules) {

@@ -189,14 +189,25 @@ public final class Settings {
       option("mqtt.broker.ca-file", ValueTypes.path(), "")
           .help("PEM file with the certificates to trust for `mqtts`. Empty: those of the JVM.");
   static final Setting<List<TopicPattern>> BROKER_TOPICS =
-      option("mqtt.broker.topics", ValueTypes.topics(false), "")
+      option("mqtt.broker.topics", ValueTypes.topics(TopicPattern.Kind.BEATS), "")
           .help("Topics whose messages are heartbeats. Example: `tele/{id}/# interval=5m`.");
   static final Setting<List<TopicPattern>> BROKER_WILL_TOPICS =
-      option("mqtt.broker.will-topics", ValueTypes.topics(true), "")
-          .help("Topics of last wills. Example: `tele/{id}/LWT payload=Offline`.");
+      option("mqtt.broker.will-topics", ValueTypes.topics(TopicPattern.Kind.WILLS), "")
+          .help("Topics of last wills. Example: `tele/{id}/LWT payload=Offline online=Online`.");
+  static final Setting<List<TopicPattern>> BROKER_IGNORE_TOPICS =
+      option("mqtt.broker.ignore-topics", ValueTypes.topics(TopicPattern.Kind.IGNORED), "")
+          .help("Topics to leave out, such as commands. Example: `zigbee2mqtt/.../set/#`.");
+  static final Setting<String> BROKER_PREFIX =
+      option("mqtt.broker.prefix", ValueTypes.tenantPrefix(), "")
+          .help(
+              "Put before each id from the broker. Empty: `mqtt/` under access control, else none.");
+  static final Setting<List<String>> BROKER_PUBLISH =
+      option("mqtt.broker.publish", ValueTypes.prefixes(64), "")
+          .help(
+              "Prefixes of the ids whose verdicts go to the broker. Empty: `mqtt.broker.prefix`.");
   static final Setting<Boolean> BROKER_DISCOVERY =
       option("mqtt.broker.discovery", ValueTypes.truth(), "false")
-          .help("Announce each client to Home Assistant as a connectivity sensor.");
+          .help("Announce each published client to Home Assistant as a connectivity sensor.");
 
   static final Setting<String> TLS_CERT =
       option("tls.cert", ValueTypes.path(), "")

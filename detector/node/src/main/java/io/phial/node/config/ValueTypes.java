@@ -129,17 +129,19 @@ final class ValueTypes {
     return new ValueType<>(text.bound(), text.reader().andThen(Secret::of), true);
   }
 
-  /** Topic patterns of beats or of last wills. */
-  static ValueType<List<TopicPattern>> topics(boolean wills) {
-    String options =
-        wills
-            ? "[payload=offline]"
-            : "[interval=10s [grace=1h]] of 100ms to 24h (31d with a grace)";
+  static ValueType<List<TopicPattern>> topics(TopicPattern.Kind kind) {
     return list(
         64,
-        "topic filters with one level {id}, each with " + options + ", separated by commas",
-        text -> each(words(text, 64), word -> TopicPattern.parse(word, wills)),
+        "topic filters with " + kind.rule + ", separated by commas",
+        text -> each(words(text, 64), word -> TopicPattern.parse(word, kind)),
         all -> true);
+  }
+
+  /** The start of ids. It holds their whole tenant, so that the rest cannot choose one. */
+  static ValueType<String> tenantPrefix() {
+    return text(
+        "the start of an id up to a slash, such as mqtt/",
+        text -> text.isEmpty() || (text.matches("[^/*]+/([^*]*/)?") && ClientIds.isValid(text)));
   }
 
   /** Reads each item of a list. A failure names the item. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,10 +16,38 @@ class BrokerSettingsTest {
     "tele/{id}/#,tele/a,a",
     "z/{id},z/a/set,",
     "h/+/{id}/state,h/x/Living Room/state,Living Room",
-    "h/+/{id}/state,h/x/a/config,"
+    "h/+/{id}/state,h/x/a/config,",
+    "z/{id...},z/kitchen/light,kitchen/light",
+    "z/{id...},z,",
+    "z/{id...}/state,z/a/b/state,a/b",
+    "z/{id...}/state,z/a/b/states,",
+    "z/.../{id},z/a/b/c,c",
+    "a.b/{id},axb/c,"
   })
   void shouldFindTheIdInATopic(String pattern, String topic, String id) {
-    assertThat(TopicPattern.parse(pattern, false).idIn(topic.split("/", -1))).isEqualTo(id);
+    assertThat(TopicPattern.parse(pattern, TopicPattern.Kind.BEATS).idIn(topic)).isEqualTo(id);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"t/{id}/#,t/+/#", "z/{id...}/state,z/#", "{id}/.../x,+/#", "a.../{id},a.../+"})
+  void shouldSubscribeToAllTopicsThatMayMatch(String pattern, String filter) {
+    assertThat(TopicPattern.parse(pattern, TopicPattern.Kind.BEATS).filter()).isEqualTo(filter);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'','','',*",
+    "'',home/,home/,home/*",
+    "k.json,'',mqtt/,mqtt/*",
+    "k.json,a/b/,a/b/,a/b/*"
+  })
+  void shouldKeepToItsOwnPrefixByDefault(String jwks, String given, String prefix, String published)
+      throws ConfigException {
+    var flags =
+        Map.of("mqtt.broker.url", "mqtt://b", "auth.jwks", jwks, "mqtt.broker.prefix", given);
+    assertThat(ConfigLoader.load(null, Map.of(), flags).config().protocols().broker())
+        .extracting(BrokerSettings::prefix, BrokerSettings::published)
+        .containsExactly(prefix, List.of(published));
   }
 
   @ParameterizedTest
@@ -33,6 +62,13 @@ class BrokerSettingsTest {
     "topics,{id} grace=1h",
     "topics,{id} interval=2d",
     "topics,{id} payload=x",
+    "topics,.../{id...}",
+    "topics,{id}/{id}",
+    "topics,{id} online=x",
+    "ignore-topics,z/{id}",
+    "prefix,mqtt",
+    "prefix,/",
+    "prefix,tcp:a/",
     "will-topics,{id}/LWT",
     "password-file,/missing",
     "ca-file,/missing"

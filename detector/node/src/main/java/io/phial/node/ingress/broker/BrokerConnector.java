@@ -1,5 +1,6 @@
 package io.phial.node.ingress.broker;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ClientSpec;
@@ -10,6 +11,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
+import io.phial.node.auth.Rights;
 import io.phial.node.config.BrokerSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.TopicPattern;
@@ -24,6 +26,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,7 +34,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +45,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Connects the cluster to an MQTT broker. The owner of {@link #HOLDER_SLOT} holds the connection.
  * It reports messages and last wills to the owners of the clients, and publishes their verdicts.
- * Thread-safe; the work runs on an event loop of its own.
+ * Whoever can publish there acts with the connector's rights. Thread-safe; the work runs on an
+ * event loop of its own.
  */
 public final class BrokerConnector {
   /** The slot whose owner holds the connection. */
@@ -54,11 +60,17 @@ public final class BrokerConnector {
   private static final int WARN_TICKS = 240;
   private static final int WILLS_MAX = 50_000;
 
+  /** A quarter of the router's queue, so that a flood at the broker leaves room for others. */
+  private static final int REQUESTS_MAX = 1 << 14;
+
+  /** A refusal stays a problem for longer than most devices pause. */
+  private static final long PROBLEM_NANOS = Duration.ofHours(2).toNanos();
+
   /** The reasons of the refusals that mean that the owner may have missed a report. */
-  private static final Set<String> MISSED = Set.of("busy", "owner not reached");
+  private static final Set<String> MISSED = Set.of("busy", "owner not reached", "starting");
 
   /** A last will, and the number of pings that were sent before it arrived. */
-  private record HeldWill(Report.Will report, long pings) {}
+  private record HeldWill(Match device, boolean isRetained, long pings) {}
 
   private final Vertx vertx;
   private final Context loop;
@@ -69,6 +81,14 @@ public final class BrokerConnector {
   private final ReportSink sink;
   private final ClientProfiles profiles;
   private final RetainedStatuses statuses;
+  private final MeterRegistry meters;
+  private final AtomicInteger requests = new AtomicInteger();
+
+  /** When a device was last refused, by the reason. */
+  private final Map<String, Long> refusedNanos = new ConcurrentHashMap<>();
+
+  /** The ids whose last will holds until they are called online. Retained wills restore it. */
+  private final Set<String> offline = new HashSet<>();
 
   /** A broker that shuts down sends all wills. They count only if it answers a later ping. */
   private final Map<String, HeldWill> wills = new LinkedHashMap<>();
@@ -101,8 +121,13 @@ public final class BrokerConnector {
     this.counters = new IngressCounters(meters, "broker");
     this.sink = sink;
     this.profiles = profiles;
+    this.meters = meters;
+    List.of("ignored", "unmatched", "retained", "offline").forEach(this::leftOut);
+    // It needs no right to beat, because it puts its prefix before each id.
+    var rights = new Rights("", List.of(), settings.published(), false, Long.MAX_VALUE);
     this.statuses =
-        new RetainedStatuses(loop, feed, slots::isConfirmed, settings.discovery(), counters.unsent);
+        new RetainedStatuses(
+            loop, feed, rights, slots::isConfirmed, settings.discovery(), counters.unsent);
     Gauge.builder("phial.broker.connected", () -> connected ? 1 : 0).register(meters);
   }
 
@@ -122,6 +147,15 @@ public final class BrokerConnector {
         });
   }
 
+  /** Says why devices were refused lately. Every reader sees this, so it names none. */
+  public List<String> problems() {
+    refusedNanos.values().removeIf(nanos -> System.nanoTime() - nanos > PROBLEM_NANOS);
+    String why = String.join("; ", refusedNanos.keySet());
+    return why.isEmpty()
+        ? List.of()
+        : List.of("this node refused devices of the MQTT broker, and its log names them: " + why);
+  }
+
   private void tick() {
     if (stopped) {
       return;
@@ -137,6 +171,7 @@ public final class BrokerConnector {
       connection.tick();
     } else if (ticks >= retryTick) {
       wills.clear();
+      offline.clear();
       generation.incrementAndGet();
       statuses.restart();
       connection = new BrokerConnection(vertx, settings, clientId, new Events());
@@ -153,7 +188,6 @@ public final class BrokerConnector {
   }
 
   private void release() {
-
     if (connection != null) {
       LOG.info("this node no longer holds the connection to the MQTT broker {}", settings.url());
       connection.close();
@@ -167,32 +201,86 @@ public final class BrokerConnector {
     connected = false;
   }
 
-  /** Returns what a message says about a client, or null. Will topics take precedence. */
-  private @Nullable Report interpret(String[] topic, Buffer payload, boolean retained) {
-    String online = null;
-    for (TopicPattern pattern : settings.willTopics()) {
-      String id = pattern.idIn(topic);
-      if (id != null && payload.toString().strip().equalsIgnoreCase(pattern.payload())) {
-        return new Report.Will(new Sender.Named(id), retained);
-      } else if (id != null) {
-        online = id;
-      }
-    }
-    // An empty message on a will topic only deletes the retained will.
-    if (retained || (online != null && payload.length() == 0)) {
-      return null;
-    }
-    for (TopicPattern pattern : settings.topics()) {
+  /** A topic, the first pattern of a list that it matches, and the client that it names. */
+  private record Match(String topic, TopicPattern pattern, String id) {}
+
+  private @Nullable Match match(List<TopicPattern> patterns, String topic) {
+    for (TopicPattern pattern : patterns) {
       String id = pattern.idIn(topic);
       if (id != null) {
-        return new Report.BrokerMessage(
-            spec(id, pattern.interval(), pattern.grace()), /* mayRegister= */ true);
+        return new Match(topic, pattern, settings.prefix() + id);
       }
     }
-    return online == null
-        ? null
-        : new Report.BrokerMessage(
-            spec(online, Duration.ZERO, Duration.ZERO), /* mayRegister= */ false);
+    return null;
+  }
+
+  /** Reports what a message says about a client. Will topics take precedence. */
+  private void interpret(String topic, Buffer payload, boolean retained) {
+    Match will = match(settings.willTopics(), topic);
+    Match beat = match(settings.topics(), topic);
+    Match named = will != null ? will : beat;
+    if (named == null || match(settings.ignoredTopics(), topic) != null) {
+      leaveOut(topic, named == null ? "unmatched" : "ignored");
+      return;
+    }
+    String id = named.id();
+    String problem = ClientIds.problem(id);
+    if (problem != null) {
+      counters.malformed.increment();
+      refuse(named, "the id is not valid", "id " + problem);
+    } else if (will != null && takeWill(will, payload.toString().strip(), retained)) {
+      return;
+    } else if (retained || offline.contains(id)) {
+      leaveOut(topic, retained ? "retained" : "offline");
+    } else if (requests.get() >= REQUESTS_MAX) {
+      onMissed();
+    } else {
+      // A pattern of beats may take the last level of a will topic for a part of the id.
+      boolean mayRegister = beat != null && beat.id().equals(id);
+      TopicPattern times = (beat != null && mayRegister ? beat : named).pattern();
+      counters.beats.increment();
+      wills.remove(id);
+      request(
+          named, new Report.BrokerMessage(spec(id, times.interval(), times.grace()), mayRegister));
+    }
+  }
+
+  /** Handles a message on a will topic, and returns false if it may be a beat. */
+  private boolean takeWill(Match will, String text, boolean retained) {
+    String online = will.pattern().online();
+    if (!text.equalsIgnoreCase(will.pattern().payload())) {
+      // An empty message only deletes the retained will.
+      if (text.isEmpty() || text.equalsIgnoreCase(online)) {
+        offline.remove(will.id());
+      }
+      return text.isEmpty();
+    }
+    if (!online.isEmpty() && offline.size() < WILLS_MAX) {
+      offline.add(will.id());
+    }
+    if (wills.size() < WILLS_MAX) {
+      wills.put(
+          will.id(), new HeldWill(will, retained, Objects.requireNonNull(connection).pings()));
+    } else {
+      counters.dropped.increment();
+    }
+    return true;
+  }
+
+  private Counter leftOut(String reason) {
+    return meters.counter("phial.broker.left.out", "reason", reason);
+  }
+
+  private void leaveOut(String topic, String reason) {
+    leftOut(reason).increment();
+    if (LOG.isDebugEnabled()) {
+      LOG.debug("left out a message reason={} topic={}", reason, ClientIds.printable(topic));
+    }
+  }
+
+  private void refuse(Match device, String problem, String reason) {
+    refusedNanos.put(problem, System.nanoTime());
+    counters.logRefused(device.id(), "topic " + ClientIds.printable(device.topic()), reason);
   }
 
   private ClientSpec spec(String id, Duration interval, Duration grace) {
@@ -203,17 +291,30 @@ public final class BrokerConnector {
         .withGrace(grace.toNanos());
   }
 
-  private void request(Report report) {
+  private void request(Match device, Report report) {
+    requests.incrementAndGet();
     sink.request(report)
-        .onSuccess(
-            reply -> {
-              if (reply instanceof Reply.Refused refused && MISSED.contains(refused.reason())) {
+        .onComplete(
+            (reply, failure) -> {
+              requests.decrementAndGet();
+              String reason =
+                  reply == Reply.Status.REPLACED
+                      ? "something else watches the id (see mqtt.broker.prefix and mqtt.broker.ignore-topics)"
+                      : reply instanceof Reply.Refused refused ? refused.reason() : "";
+              if (MISSED.contains(reason)) {
+                onMissed();
+              } else if (reply == Reply.Status.OUTDATED) {
                 counters.dropped.increment();
-                generation.incrementAndGet();
-              } else if (reply instanceof Reply.Refused) {
+              } else if (!reason.isEmpty()) {
                 counters.refused.increment();
+                refuse(device, reason, reason);
               }
             });
+  }
+
+  private void onMissed() {
+    counters.dropped.increment();
+    generation.incrementAndGet();
   }
 
   private void broadcastState() {
@@ -234,24 +335,8 @@ public final class BrokerConnector {
     @Override
     public void onMessage(String topic, Buffer payload, boolean retained) {
       echoed |= !retained && topic.equals(RetainedStatuses.AVAILABILITY);
-      Report report =
-          statuses.take(topic, payload) ? null : interpret(topic.split("/", -1), payload, retained);
-      if (report == null) {
-        return;
-      }
-      String id = ((Sender.Named) report.from()).id();
-      String problem = ClientIds.problem(id);
-      if (problem != null) {
-        counters.logRefused(id, "topic " + ClientIds.printable(topic), "id " + problem);
-        counters.malformed.increment();
-      } else if (!(report instanceof Report.Will will)) {
-        counters.beats.increment();
-        wills.remove(id);
-        request(report);
-      } else if (wills.size() < WILLS_MAX) {
-        wills.put(id, new HeldWill(will, Objects.requireNonNull(connection).pings()));
-      } else {
-        counters.dropped.increment();
+      if (!statuses.take(topic, payload)) {
+        interpret(topic, payload, retained);
       }
     }
 
@@ -267,9 +352,11 @@ public final class BrokerConnector {
       warnTick = 0;
       for (Iterator<HeldWill> held = wills.values().iterator(); held.hasNext(); ) {
         HeldWill will = held.next();
-        if (will.pings() < pongs) {
+        if (will.pings() < pongs && requests.get() < REQUESTS_MAX) {
           held.remove();
-          request(will.report());
+          request(
+              will.device(),
+              new Report.Will(new Sender.Named(will.device().id()), will.isRetained()));
         }
       }
       broadcastState();

@@ -2,6 +2,7 @@ package io.phial.node.ingress.broker;
 
 import io.micrometer.core.instrument.Counter;
 import io.phial.core.wire.ClientIds;
+import io.phial.node.auth.Rights;
 import io.phial.node.events.StatusFeed;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the broker's retained status topics equal to the verdicts of the cluster.
+ * Keeps the broker's retained status topics equal to the verdicts that the connector may read.
  *
  * <p>Events give most changes at once. Takeovers and forgotten clients cause no event, so a
  * repeated sweep compares the list of clients with what the broker holds. A subscription to the
@@ -58,6 +59,7 @@ final class RetainedStatuses {
 
   private final Context loop;
   private final StatusFeed feed;
+  private final Rights rights;
   private final BooleanSupplier viewConfirmed;
   private final boolean discovery;
   private final Counter dropped;
@@ -78,11 +80,13 @@ final class RetainedStatuses {
   RetainedStatuses(
       Context loop,
       StatusFeed feed,
+      Rights rights,
       BooleanSupplier viewConfirmed,
       boolean discovery,
       Counter dropped) {
     this.loop = loop;
     this.feed = feed;
+    this.rights = rights;
     this.viewConfirmed = viewConfirmed;
     this.discovery = discovery;
     this.dropped = dropped;
@@ -161,7 +165,8 @@ final class RetainedStatuses {
   private void update(StatusFeed.Status status, boolean isEvent) {
     String key =
         status.id().replace("%", "%25").replace("/", "%2F").replace("+", "%2B").replace("#", "%23");
-    Topic topic = status.id().startsWith(ClientIds.ANONYMOUS_PREFIX) ? null : track(key);
+    boolean isNamed = !status.id().startsWith(ClientIds.ANONYMOUS_PREFIX);
+    Topic topic = isNamed && rights.mayRead(status.id()) ? track(key) : null;
     // A page may be older than an event that arrived during the sweep.
     if (topic == null || (!isEvent && topic.eventInSweep == sweep)) {
       return;

@@ -3,6 +3,7 @@ package io.phial.node.ingress.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.node.auth.Rights;
 import io.phial.node.ingress.FakeFeed;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
@@ -25,7 +26,12 @@ class RetainedStatusesTest {
   private boolean confirmed;
   private final RetainedStatuses statuses =
       new RetainedStatuses(
-          idleLoop, feed, () -> confirmed, true, new SimpleMeterRegistry().counter("dropped"));
+          idleLoop,
+          feed,
+          Rights.ALL,
+          () -> confirmed,
+          true,
+          new SimpleMeterRegistry().counter("dropped"));
 
   private List<String> topicsWrittenFor(String verdict) {
     List<String> topics = new ArrayList<>();

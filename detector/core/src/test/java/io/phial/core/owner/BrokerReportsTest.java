@@ -1,0 +1,137 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.owner.ClusterFixture.goodbye;
+import static io.phial.core.owner.ClusterFixture.http;
+import static io.phial.core.owner.ClusterFixture.job;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.owner.ClusterFixture.udp;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static io.phial.core.registry.Verdict.LEFT;
+import static io.phial.core.report.Reply.APPLIED;
+import static io.phial.core.report.Reply.Status.REPLACED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.owner.ClusterFixture.Store;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalPreferences;
+import io.phial.core.registry.Schedule;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests that the MQTT broker speaks only for clients that nothing else watches. */
+class BrokerReportsTest {
+  private static final ClientSpec DEVICE = udp(0).withTerms(IntervalPreferences.BROKER);
+  private static final Report MESSAGE = new Report.BrokerMessage(DEVICE, true);
+  private static final Report WILL = new Report.Will(new Sender.Named(ID), false);
+
+  private final ClusterFixture f = new ClusterFixture();
+
+  enum Watcher {
+    TCP,
+    HTTP,
+    UDP,
+    JOB,
+    PROBE,
+    EXPECTED_JOB
+  }
+
+  private void start(Watcher watcher) {
+    switch (watcher) {
+      case TCP -> f.n3.connect(tcp(1)).close();
+      case HTTP -> f.n3.request(http(udp(0)));
+      case UDP -> f.n3.register(udp(1));
+      case JOB -> f.n3.request(http(job(udp(0))));
+      case PROBE -> f.n3.send(new Report.ProbeFailed(udp(0), "timeout"));
+      case EXPECTED_JOB -> {
+        var schedules = Map.of(ID, new Schedule("", "", 20 * SECOND, 10 * SECOND, 0));
+        f.n1.owner.expect(Set.of(ID), schedules, SECOND, f.now);
+      }
+    }
+    f.pass(10);
+  }
+
+  private void assertRefused() {
+    Verdict before = f.verdict();
+    assertThat(f.n3.request(MESSAGE)).containsExactly(REPLACED);
+    assertThat(f.n3.request(WILL)).containsExactly(REPLACED);
+    assertThat(f.verdict()).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldNotTouchAClientThatSomethingElseWatches(Watcher watcher) {
+    start(watcher);
+    assertRefused();
+    f.pass(40_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertRefused();
+    f.kill(f.n1);
+    f.pass(1_000);
+    assertRefused();
+    f.n3.request(Report.Goodbye.retire(ID));
+    assertThat(f.verdict()).isEqualTo(LEFT);
+    assertRefused();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldLoseAClientToAnyOtherWatcher(Watcher watcher) {
+    assertThat(f.n3.request(MESSAGE)).containsExactly(APPLIED);
+    f.pass(500);
+    start(watcher);
+    assertRefused();
+    f.kill(f.n1);
+    f.pass(1_000);
+    assertRefused();
+    f.pass(60_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotTakeAnIdWhoseRecordIsUnread() {
+    start(Watcher.TCP);
+    f.pass(10_000);
+    f.store = Store.AWAY;
+    f.kill(f.n1);
+    f.everySecond(20, () -> f.n3.request(MESSAGE));
+    f.store = Store.UP;
+    f.pass(5_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.verdicts()).last().isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldYieldToARecordFromTheDiskOfANodeThatStartsLater() {
+    f.n3.request(MESSAGE);
+    var saved = new ClientRecord(tcp(1), "n2", DEAD, f.n1.epochMillisAt(f.now) - 1, new byte[0]);
+    assertThat(List.copyOf(f.records.values())).singleElement().matches(saved::supersedes);
+    f.n1.owner.restore(saved, null, 0, f.now);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertRefused();
+  }
+
+  @Test
+  void shouldListAnExpectedDeviceAndBringItBack() {
+    f.everySecond(6, () -> f.n1.owner.expect(Set.of(ID), Map.of(), SECOND, f.now));
+    f.kill(f.n1);
+    f.pass(1_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.n3.request(MESSAGE);
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    f.pass(500);
+    f.n3.request(goodbye());
+    f.n3.request(MESSAGE);
+    assertThat(f.verdicts()).containsExactly(DEAD, ALIVE, LEFT, ALIVE);
+  }
+}
