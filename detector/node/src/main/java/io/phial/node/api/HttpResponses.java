@@ -123,6 +123,9 @@ final class HttpResponses {
   }
 
   private String sentence(Throwable cause) {
+    if (cause instanceof NodeQueries.UndecidedException) {
+      return String.valueOf(cause.getMessage());
+    }
     return cause instanceof TimeoutException
         ? "no answer within " + DurationText.exact(timeout) + ", try again"
         : "the node cannot answer now, try again";

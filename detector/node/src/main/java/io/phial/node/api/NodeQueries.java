@@ -10,6 +10,16 @@ import java.util.Optional;
  * complete on any thread. If it fails or exceeds {@code http.query-timeout}, the API returns 503.
  */
 public interface NodeQueries {
+  /** No node has listed a client, but it may exist. The API shows the message. */
+  final class UndecidedException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    /** Creates the exception for this client. */
+    public UndecidedException(String id) {
+      super("cannot tell whether " + id + " exists while a node or the store is loading or away, try again");
+    }
+  }
+
   /** The nodes as this one sees them. */
   Future<NodesAnswer> nodes();
 
@@ -23,7 +33,8 @@ public interface NodeQueries {
   Future<ClientsAnswer> clients(ClientsQuery query);
 
   /**
-   * Looks up a client anywhere in the cluster. The result is empty for an unknown client.
+   * Looks up a client anywhere in the cluster. The result is empty only if all slots are known
+   * to lack it, and otherwise fails with an {@link UndecidedException}.
    *
    * @param local true to query only this node
    */

@@ -309,7 +309,12 @@ public final class ClusterQueries implements NodeQueries {
 
   @Override
   public Future<Optional<ClientRow>> client(String id, boolean local) {
-    return (local ? localClient(id) : find(id)).map(found -> Optional.ofNullable(found.row()));
+    return (local ? localClient(id) : find(id))
+        .compose(
+            found ->
+                found.row() == null && !found.isWhole()
+                    ? Future.failedFuture(new UndecidedException(id))
+                    : Future.succeededFuture(Optional.ofNullable(found.row())));
   }
 
   /**
@@ -329,7 +334,14 @@ public final class ClusterQueries implements NodeQueries {
             here ->
                 here.row() != null && !isOver(here.row())
                     ? Future.succeededFuture(here)
-                    : askPeers(id, here));
+                    : askPeers(id, here).compose(this::confirmAbsence));
+  }
+
+  // No node knows a client whose slot is between two owners. An empty page shows such a gap.
+  private Future<Found> confirmAbsence(Found found) {
+    return found.row() != null || !found.isWhole()
+        ? Future.succeededFuture(found)
+        : clients(new ClientsQuery(null, 0, "", false)).map(all -> new Found(null, !all.partial()));
   }
 
   // After a partition, another node may have heard a client that is DEAD or LEFT here.

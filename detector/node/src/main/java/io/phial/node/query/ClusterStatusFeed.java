@@ -67,14 +67,7 @@ public final class ClusterStatusFeed implements StatusFeed {
 
   @Override
   public Future<Present> one(String id) {
-    // No node knows a client whose slot is between two owners. An empty page shows such a gap.
-    return queries
-        .find(id)
-        .compose(
-            found ->
-                found.row() == null && found.isWhole()
-                    ? page("", 0)
-                    : Future.succeededFuture(new Present(statuses(found.row()), found.isWhole())));
+    return queries.find(id).map(found -> new Present(statuses(found.row()), found.isWhole()));
   }
 
   private static List<Status> statuses(@Nullable ClientRow row) {

@@ -1,5 +1,7 @@
 package io.phial.node.query;
 
+import java.util.Optional;
+import io.phial.node.api.NodeQueries.UndecidedException;
 import static io.phial.node.owner.ShardsFixture.idOf;
 import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -90,6 +92,10 @@ class WholeAnswersTest {
       assertThat(present.isWhole()).isEqualTo(isWhole);
     }
     assertThat(answer(status.page("", 0)).isWhole()).isEqualTo(isWhole);
+    for (Future<?> absent : List.of(queries.client("nobody", false), queries.trace("nobody"))) {
+      assertThat(answer(absent)).isEqualTo(isWhole ? Optional.empty() : null);
+      assertThat(absent.cause() instanceof UndecidedException).isEqualTo(!isWhole);
+    }
   }
 
   @Test
@@ -175,6 +181,7 @@ class WholeAnswersTest {
     store.holding = true;
     first.adopt(view);
     assertThat(answer(queries.clients(own)).partial()).isTrue();
+    assertThat(answer(queries.client("nobody", true))).as("fails").isNull();
     store.answer();
     first.turn();
     assertThat(answer(queries.clients(own)).partial()).isFalse();
