@@ -131,6 +131,7 @@ record AgentConfig(
         i += equals < 0 ? 1 : 0;
       } else if (option.isEmpty()) {
         problems.add("unknown flag " + name + "; --help lists them all");
+        i += equals < 0 && i + 1 < flags.size() && !flags.get(i + 1).startsWith("-") ? 1 : 0;
       } else if (equals < 0 && i + 1 == flags.size()) {
         problems.add(name + " needs a value");
       } else {

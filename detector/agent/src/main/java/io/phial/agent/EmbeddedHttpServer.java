@@ -30,7 +30,11 @@ final class EmbeddedHttpServer implements AutoCloseable {
   /** Binds the port; requests are answered after {@link #start}. */
   EmbeddedHttpServer(String threadName, InetAddress bind, int port, int backlog)
       throws IOException {
-    server = HttpServer.create(new InetSocketAddress(bind, port), backlog);
+    try {
+      server = HttpServer.create(new InetSocketAddress(bind, port), backlog);
+    } catch (IOException e) {
+      throw new IOException(bind.getHostAddress() + ":" + port + ": " + e.getMessage(), e);
+    }
     threads =
         new ThreadPoolExecutor(
             THREADS_MAX,

@@ -54,7 +54,10 @@ public final class Main {
       try {
         agent = new Agent(config, Path.of("/proc"), new Log(err));
       } catch (IOException e) {
-        String problem = "cannot open a port: " + e.getMessage();
+        String problem =
+            "cannot open a port: "
+                + e.getMessage()
+                + "; choose another with --port or --health-port";
         if (!inPod) {
           err.println(problem);
           return FAILED;

@@ -94,12 +94,14 @@ class AgentConfigTest {
             "--http=x",
             "--profile=A b",
             "--refused=maybe",
-            "--prot=1",
+            "--prot",
+            "1",
             "--tcp=0",
             "--name");
     assertThatThrownBy(() -> AgentConfig.load(flags, Map.of("HOSTNAME", "a b")))
         .isInstanceOf(AgentConfig.Refused.class)
         .hasMessageContaining("unknown flag --prot")
+        .hasMessageNotContaining("unknown flag 1")
         .hasMessageContaining("--name needs a value")
         .hasMessageContaining("--nodes must be a list of HOST[:TCP-PORT[:HTTP-PORT]], was empty")
         .hasMessageContaining("--interval must be a duration of 100ms to 1h, was 1ms")

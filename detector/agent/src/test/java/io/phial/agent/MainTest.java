@@ -88,6 +88,7 @@ class MainTest {
       runInPod(
           List.of("--nodes=127.0.0.1", "--name=a", "--port=" + taken.getLocalPort()), freePort());
     }
-    assertThat(told.toString(StandardCharsets.UTF_8)).contains("cannot open a port");
+    assertThat(told.toString(StandardCharsets.UTF_8))
+        .contains("cannot open a port: 127.0.0.1:", "--port");
   }
 }

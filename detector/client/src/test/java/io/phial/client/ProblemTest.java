@@ -43,7 +43,8 @@ class ProblemTest {
       port = free.getLocalPort();
     }
     try (Phial phial = connect(Transport.TCP, "127.0.0.1", port)) {
-      assertThat(problem(phial, "refused")).isEqualTo("127.0.0.1:" + port + ": Connection refused");
+      assertThat(problem(phial, "refused"))
+          .isEqualTo("127.0.0.1:" + port + ": cannot connect: Connection refused");
     }
     try (Phial phial = connect(Transport.UDP, "127.0.0.1", port)) {
       assertThat(problem(phial, "answer")).isEqualTo("127.0.0.1:" + port + ": no answer");

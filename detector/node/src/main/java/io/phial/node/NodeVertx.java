@@ -1,6 +1,7 @@
 package io.phial.node;
 
 import io.netty.channel.epoll.Epoll;
+import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.sockets.BudgetedTransport;
 import io.phial.node.sockets.OpenFileBudget;
@@ -11,6 +12,7 @@ import io.vertx.core.file.FileSystemOptions;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Creates a node's Vert.x instance, with an event loop for each latency-sensitive component. */
 final class NodeVertx {
@@ -52,9 +54,11 @@ final class NodeVertx {
 
   static Vertx open(NodeConfig config) {
     Vertx opened = BudgetedTransport.open(options(config));
+    // A node on loopback has few clients. It still warns when it has to refuse one.
+    Level level = OriginPolicy.isLoopback(config.node().bind()) ? Level.INFO : Level.WARN;
     OpenFileBudget.of(opened)
         .fitToProcess(
-            config.clients().connectionsMax(), config.protocols().probes().concurrencyMax());
+            config.clients().connectionsMax(), config.protocols().probes().concurrencyMax(), level);
     if (config.node().nativeTransport() && !opened.isNativeTransportEnabled()) {
       LOG.info(
           "native transport is unavailable, falling back to the JDK transport: {}",

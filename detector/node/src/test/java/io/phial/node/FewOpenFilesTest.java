@@ -50,7 +50,9 @@ class FewOpenFilesTest {
       while (node.isAlive() && !Files.readString(log).contains("node ready")) {
         Thread.sleep(50);
       }
-      assertThat(Files.readString(log)).contains(FILES + " open files leave room for");
+      assertThat(Files.readString(log))
+          .contains(FILES + " open files leave room for")
+          .doesNotContain("WARN");
       for (int i = 0; i < FILES; i++) {
         clients.add(new Socket(InetAddress.getLoopbackAddress(), tcp));
       }

@@ -7,6 +7,7 @@ import static io.phial.node.NodeFixture.metric;
 import static io.phial.node.NodeFixture.told;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests every TLS port with Python and OpenSSL clients, including certificate renewal. */
 @Timeout(120)
@@ -218,6 +221,29 @@ class TlsTest {
     try (Program openssl = Program.start(command)) {
       openssl.exit();
       return openssl.output();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"http", "tcp"})
+  void shouldNameTheTlsPortThatIsInUse(String protocol) throws Exception {
+    String setting = protocol + ".tls-port";
+    Map<String, String> options =
+        Map.of(
+            setting,
+            PORTS.get(setting).toString(),
+            "tls.cert",
+            directory.resolve("cert.pem").toString(),
+            "tls.key",
+            directory.resolve("key.pem").toString());
+    PhialNode second = new PhialNode(config("n2", options), "test");
+    try {
+      assertThatThrownBy(() -> await(second.start()))
+          .cause()
+          .hasMessageStartingWith(setting)
+          .hasMessageContaining("--" + protocol + "-tls-port");
+    } finally {
+      await(second.stop());
     }
   }
 }

@@ -4,8 +4,12 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
 /** Describes refusals and TLS failures in one line, with the same words for every protocol. */
@@ -13,6 +17,10 @@ public final class AccessProblems {
   private static final String UNAUTHORIZED = "unauthorized: ";
   private static final String FORBIDDEN = "forbidden: ";
   private static final String UNTRUSTED = "untrusted certificate: ";
+  private static final String NO_TLS = "TLS failed (is this a TLS port?): ";
+  private static final Pattern UNREACHED =
+      Pattern.compile(
+          "cannot connect: |unknown host|no answer|closed the connection|not a Phial node");
   private static final int BODY_BYTES_MAX = 4_096;
 
   private AccessProblems() {}
@@ -29,7 +37,12 @@ public final class AccessProblems {
     if (isCertificate) {
       return UNTRUSTED + printable(text.replaceFirst("\\.$", ""));
     }
-    return failure instanceof SSLException ? "TLS failed (is this a TLS port?): " + text : text;
+    if (failure instanceof ConnectException || failure instanceof NoRouteToHostException) {
+      return "cannot connect: " + text;
+    }
+    return failure instanceof SSLException
+        ? NO_TLS + text
+        : failure instanceof UnknownHostException ? "unknown host" : text;
   }
 
   /** Describes an HTTP response that is not a success. */
@@ -57,7 +70,7 @@ public final class AccessProblems {
   }
 
   private static String printable(String text) {
-    return text.replaceAll("[^ -~]", "?");
+    return text.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?");
   }
 
   /** True if the problem is a missing or refused token, or a missing right. */
@@ -73,8 +86,16 @@ public final class AccessProblems {
     if (problem.contains(UNAUTHORIZED)) {
       return problem + "; pass a valid token with --token-file ('phial token' makes one)";
     }
-    return problem.contains(FORBIDDEN)
-        ? problem + "; check the token's rights ('phial token --beat PREFIX --read PREFIX')"
+    if (problem.contains(FORBIDDEN)) {
+      return problem
+          + "; pass a token with that right ('phial token' takes --beat, --read, --expect and --admin)";
+    }
+    if (problem.contains(NO_TLS)) {
+      return problem + "; use the node's TLS port, or leave out tls:// or https://";
+    }
+    return UNREACHED.matcher(problem).find()
+        ? problem
+            + "; start a node with 'phial node', or set --nodes to the port for heartbeats of one (7070 by default; a TLS port needs tls://)"
         : problem;
   }
 }

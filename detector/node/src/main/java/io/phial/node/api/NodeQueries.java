@@ -16,7 +16,10 @@ public interface NodeQueries {
 
     /** Creates the exception for this client. */
     public UndecidedException(String id) {
-      super("cannot tell whether " + id + " exists while a node or the store is loading or away, try again");
+      super(
+          "cannot tell whether "
+              + id
+              + " exists while a node or the store is loading or away, try again");
     }
   }
 
@@ -33,8 +36,8 @@ public interface NodeQueries {
   Future<ClientsAnswer> clients(ClientsQuery query);
 
   /**
-   * Looks up a client anywhere in the cluster. The result is empty only if all slots are known
-   * to lack it, and otherwise fails with an {@link UndecidedException}.
+   * Looks up a client anywhere in the cluster. The result is empty only if all slots are known to
+   * lack it, and otherwise fails with an {@link UndecidedException}.
    *
    * @param local true to query only this node
    */

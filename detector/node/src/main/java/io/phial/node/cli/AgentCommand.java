@@ -1,7 +1,6 @@
 package io.phial.node.cli;
 
 import io.phial.node.config.Settings;
-import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -22,7 +21,7 @@ import picocli.CommandLine.Parameters;
     name = "agent",
     description = {
       "Monitor a program, send heartbeats for it, and tell it which peers are alive.",
-      "All arguments go to the agent: 'phial agent -- --help' lists them."
+      "'phial agent --help' lists its options."
     })
 final class AgentCommand implements Callable<Integer> {
   private static final String JAR = "phial-agent.jar";
@@ -30,20 +29,13 @@ final class AgentCommand implements Callable<Integer> {
       List.of("-XX:+UseSerialGC", "-Xmx24m", "-Xss256k", "-XX:TieredStopAtLevel=1");
   private static final long STOP_SECONDS = 10;
 
-  @Parameters(
-      arity = "0..*",
-      paramLabel = "ARGUMENT",
-      description = "Arguments to pass to the agent.")
+  @Parameters(paramLabel = "OPTION", description = "The agent's options.")
   private List<String> arguments = new ArrayList<>();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
-    command.add(
-        ProcessHandle.current()
-            .info()
-            .command()
-            .orElse(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM);
     command.addAll(List.of("-jar", jar().toString()));
     command.addAll(arguments);
@@ -82,13 +74,9 @@ final class AgentCommand implements Callable<Integer> {
     try {
       Path own =
           Path.of(AgentCommand.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-      for (Path candidate :
-          List.of(
-              own.resolveSibling(JAR),
-              own.resolveSibling(
-                  String.join(File.separator, "..", "..", "agent", "target", JAR)))) {
-        if (Files.isRegularFile(candidate)) {
-          return candidate.normalize();
+      for (String place : List.of(JAR, "../../agent/target/" + JAR)) {
+        if (Files.isRegularFile(own.resolveSibling(place))) {
+          return own.resolveSibling(place).normalize();
         }
       }
       throw new IOException(JAR + " must be beside " + own);

@@ -4,18 +4,13 @@ import io.phial.core.DurationText;
 import io.phial.core.Nanos;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Lists the open alerts. */
 @Command(name = "alerts", description = "List what is wrong now, newest first.")
-final class AlertsCommand implements Callable<Integer> {
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
+final class AlertsCommand extends QueryCommand {
 
   @Parameters(
       arity = "0..1",
@@ -27,10 +22,6 @@ final class AlertsCommand implements Callable<Integer> {
   /** In lower case, as users type it. */
   enum Action {
     test
-  }
-
-  AlertsCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
   }
 
   @Override

@@ -5,13 +5,13 @@ import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.node.config.Url;
+import io.phial.node.ingress.Problem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
@@ -29,6 +29,9 @@ final class ApiOptions {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String VARIABLE = "PHIAL_NODE";
   private static final String DEFAULT = "http://127.0.0.1:8080";
+
+  private static final String ADVICE =
+      "; start a node with 'phial node', or set --node or PHIAL_NODE to the http.port of one (8080 by default), or to https://HOST:PORT for its http.tls-port";
 
   private static final int CONNECT_MILLIS = 5000;
 
@@ -68,21 +71,25 @@ final class ApiOptions {
   }
 
   Fields client(String id) throws IOException {
-    return get("/v1/clients/" + encoded(id));
+    return call("GET", "/v1/clients/" + encoded(id));
   }
 
   Fields groups(String prefix, int limit) throws IOException {
-    String filter = prefix.isEmpty() ? "" : "&prefix=" + encoded(prefix);
-    return list("/v1/groups?limit=" + limit + filter, "groups");
+    return list("/v1/groups?limit=" + limit + parameter("prefix", prefix), "groups");
   }
 
   /** Gets an answer that must have a list with this name. */
   Fields list(String path, String name) throws IOException {
-    Fields answer = get(path);
+    Fields answer = call("GET", path);
     if (!answer.has(name)) {
-      throw new IOException(api + " must be the HTTP API of a Phial node: it sent no " + name);
+      throw new IOException(api + " sent no " + name + ADVICE);
     }
     return answer;
+  }
+
+  /** Returns {@code &name=value}, or nothing for an absent or empty value. */
+  static String parameter(String name, @Nullable Object value) {
+    return value == null || value.equals("") ? "" : "&" + name + "=" + encoded(value.toString());
   }
 
   static String encoded(String text) {
@@ -90,22 +97,17 @@ final class ApiOptions {
   }
 
   /**
-   * Sends a GET request and parses the JSON response.
+   * Sends a request and parses the JSON response.
    *
    * @throws IOException with a user-facing message if the request fails
    */
-  private Fields get(String path) throws IOException {
-    return call("GET", path);
-  }
-
-  /** Like {@link #get}, with any method. */
   Fields call(String method, String path) throws IOException {
     HttpURLConnection request = request(path, "application/json", TIMEOUT);
     request.setRequestMethod(method);
     try (InputStream body = send(request)) {
       return Fields.parse(body.readAllBytes());
     } catch (JsonProcessingException e) {
-      throw new IOException(api + " must be the HTTP API of a Phial node: it sent no JSON", e);
+      throw new IOException(api + " sent no JSON" + ADVICE, e);
     }
   }
 
@@ -150,7 +152,8 @@ final class ApiOptions {
     try {
       // An address copied from the live page ends in a fragment.
       String bare = api.replaceFirst("/*(#.*)?$", "");
-      String url = bare.matches("[^/]+:[0-9]+") ? "http://" + bare : bare;
+      String url =
+          bare.contains("://") ? bare : "http://" + bare.replaceFirst("^[\\w.-]+$", "$0:8080");
       if (Url.parse(url).isHttp() && !url.contains("?")) {
         return url;
       }
@@ -170,44 +173,21 @@ final class ApiOptions {
     } catch (SSLException e) {
       throw new IOException(api + ": " + AccessProblems.withAdvice(AccessProblems.describe(e)), e);
     } catch (IOException e) {
-      throw new IOException("no answer from " + api + ": " + cause(e), e);
+      throw new IOException(api + ": " + AccessProblems.describe(e) + ADVICE, e);
     }
     if (status < 0) {
-      throw new IOException(
-          api + " does not speak HTTP: use the node's http.port, 8080 by default");
+      throw new IOException(api + " does not speak HTTP" + ADVICE);
     }
     if (status == 200) {
       return request.getInputStream();
     }
+    String problem = AccessProblems.describe(request);
     if (status == 401 || status == 403) {
-      throw new IOException(
-          api + ": " + AccessProblems.withAdvice(AccessProblems.describe(request)));
+      throw new IOException(api + ": " + AccessProblems.withAdvice(problem));
     }
-    try (InputStream body = request.getErrorStream()) {
-      String message =
-          error(
-              status,
-              body == null ? "" : new String(body.readNBytes(4096), StandardCharsets.UTF_8));
-      throw status == 404 ? new NotFoundException(message) : new IOException(message);
+    if (!Problem.CONTENT_TYPE.equals(request.getContentType())) {
+      problem = api + ": " + problem + ADVICE;
     }
-  }
-
-  private static String cause(IOException e) {
-    if (e instanceof UnknownHostException) {
-      return "no such host";
-    }
-    return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
-  }
-
-  private String error(int status, String body) {
-    try {
-      String detail = Fields.parse(body).text("detail");
-      if (!detail.isEmpty()) {
-        return Terminal.escape(detail);
-      }
-    } catch (IOException e) {
-      // The body is not a Phial error, so report only the status.
-    }
-    return api + " answered with status " + status;
+    throw status == 404 ? new NotFoundException(problem) : new IOException(problem);
   }
 }

@@ -10,7 +10,6 @@ import io.phial.core.wire.Endpoint;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +39,7 @@ final class BeatCommand implements Callable<Integer> {
       paramLabel = "udp|tcp",
       description =
           "Transport for heartbeats (default: udp, or tcp with --once, --fail, TLS or a token).")
-  private @Nullable String transport;
+  private @Nullable Transport transport;
 
   @Option(
       names = "--session-urls",
@@ -136,12 +135,7 @@ final class BeatCommand implements Callable<Integer> {
         text -> builder.sessionUrls(sessionUrls));
     boolean isSingle = isOnce || failure != null;
     if (transport != null) {
-      builder.transport(
-          options.read(
-              "--transport",
-              "udp or tcp",
-              transport,
-              text -> Transport.valueOf(text.toUpperCase(Locale.ROOT))));
+      builder.transport(transport);
     } else if (isSingle && sessionUrls.isEmpty()) {
       builder.transport(Transport.TCP);
     }
@@ -169,35 +163,42 @@ final class BeatCommand implements Callable<Integer> {
   /** Prints connection status changes to stderr. */
   private final class Notes implements ConnectionStatusListener {
     private final PrintWriter err = spec.commandLine().getErr();
+    private String last = "";
+
+    /** A client tries several times a second, mostly with the same result. */
+    private void note(String text) {
+      if (!text.equals(last)) {
+        err.println(text);
+      }
+      last = text;
+    }
 
     @Override
     public void onRegistered(Endpoint node, Duration interval) {
-      err.println("registered at " + node + ", beats every " + DurationText.exact(interval));
+      note("registered at " + node + ", beats every " + DurationText.exact(interval));
     }
 
     @Override
     public void onSilent(Endpoint node, int unacknowledged) {
       Phial client = running;
-      if (client == null || client.status().registered()) {
-        err.println(node + " left " + unacknowledged + " beats unanswered");
+      if (client == null) {
+        return; // The next attempt tells why.
+      }
+      if (client.status().registered()) {
+        note(node + " left " + unacknowledged + " beats unanswered");
       } else if (!AccessProblems.isRefusal(client.status().problem())) {
-        err.println(ClientOptions.problem(client.status()));
+        note(ClientOptions.problem(client.status()));
       }
     }
 
     @Override
     public void onRedirected(Endpoint from, Endpoint to) {
-      err.println("beats go to " + to + " instead of " + from);
+      note("beats go to " + to + " instead of " + from);
     }
 
     @Override
     public void onRefused(Endpoint node, String reason, Duration retryAfter) {
-      err.println(
-          node
-              + " refused: "
-              + Terminal.escape(AccessProblems.withAdvice(reason))
-              + "; retrying in "
-              + DurationText.rounded(retryAfter.toNanos()));
+      note(node + " refused: " + Terminal.escape(AccessProblems.withAdvice(reason)) + "; retrying");
     }
   }
 }

@@ -2,16 +2,11 @@ package io.phial.node.cli;
 
 import io.phial.node.config.Expectation;
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Turns a verdict into an exit code. */
 @Command(
@@ -20,17 +15,15 @@ import picocli.CommandLine.Spec;
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
       "0:ALIVE, or a group with enough live members",
-      "1:Could not ask: the node did not answer, or answered with an error",
+      "1:Could not ask: the node did not answer, answered with an error, or cannot tell yet",
       "2:Invalid usage",
       "3:SUSPECT, or an UNREACHABLE node",
       "4:DEAD, or a group with too few live members",
       "5:LEFT",
-      "6:UNKNOWN, or no reachable node knows the id, or too few members in an incomplete count"
+      "6:UNKNOWN, or the id does not exist, or too few members in an incomplete count"
     })
-final class CheckCommand implements Callable<Integer> {
+final class CheckCommand extends QueryCommand {
   @Mixin private SubjectOptions wanted = new SubjectOptions();
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
 
   @Option(
       names = {"-q", "--quiet"},
@@ -45,18 +38,12 @@ final class CheckCommand implements Callable<Integer> {
               + " (default for an expected group: its minimum).")
   private @Nullable Integer min;
 
-  @Spec private CommandSpec spec;
-
-  CheckCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
-
   @Override
   public Integer call() throws IOException {
     if (min != null) {
       return checkGroup(min);
     }
-    if (!spec.commandLine().getParseResult().hasMatchedOption("--kind")) {
+    if (!wanted.hasKind()) {
       for (Fields row : ExpectCommand.read(api).objects("expectations")) {
         if (row.number("min") > 0 && row.text("id").equals(Expectation.groupOf(wanted.id()))) {
           return checkGroup((int) row.number("min"));
@@ -83,13 +70,10 @@ final class CheckCommand implements Callable<Integer> {
   }
 
   private int checkGroup(int needed) throws IOException {
-    if (needed < 1) {
-      throw new ParameterException(spec.commandLine(), "--min must be 1 or more, was " + needed);
-    }
+    require(needed >= 1, "--min must be 1 or more, was " + needed);
     // An unset variable in a script must not count the whole cluster.
-    if (wanted.id().isEmpty() || spec.commandLine().getParseResult().hasMatchedOption("--kind")) {
-      throw new ParameterException(spec.commandLine(), "--min needs a group as ID, and no --kind");
-    }
+    require(
+        !wanted.id().isEmpty() && !wanted.hasKind(), "--min needs a group as ID, and no --kind");
     Fields answer = api.groups(Expectation.groupOf(wanted.id()), 0);
     long live = (long) answer.object("total").number("live");
     boolean isPartial = answer.is("partial");

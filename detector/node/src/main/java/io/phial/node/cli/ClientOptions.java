@@ -102,8 +102,8 @@ final class ClientOptions {
   }
 
   static String problem(ConnectionStatus status) {
-    return status.problem().isEmpty()
-        ? "no answer from " + status.node()
-        : Terminal.escape(AccessProblems.withAdvice(status.problem()));
+    String problem =
+        status.problem().isEmpty() ? "no answer from " + status.node() : status.problem();
+    return Terminal.escape(AccessProblems.withAdvice(problem));
   }
 }

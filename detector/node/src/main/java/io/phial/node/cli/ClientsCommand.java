@@ -4,35 +4,36 @@ import io.phial.core.registry.Verdict;
 import io.phial.node.api.ClientsQuery;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Lists clients, or shows the fields of one. */
 @Command(name = "clients", description = "List the cluster's clients, or show the details of one.")
-final class ClientsCommand implements Callable<Integer> {
+final class ClientsCommand extends QueryCommand {
   private static final int LIMIT_MAX = 1_000_000;
 
-  @Parameters(arity = "0..1", paramLabel = "ID", description = "Show the details of this client.")
-  private @Nullable String id;
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "ID",
+      description =
+          "Show the details of this client. If it ends in / or *, list the ids that start with it.")
+  private String id = "";
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "List only this group, such as shop/web.")
+  private String prefix = "";
 
   @Option(
       names = "--verdict",
       paramLabel = "VERDICT",
-      completionCandidates = Verdicts.class,
       description = "List only clients with this verdict: UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT.")
-  private @Nullable String verdict;
+  private @Nullable Verdict verdict;
 
   @Option(
       names = "--limit",
@@ -43,31 +44,20 @@ final class ClientsCommand implements Callable<Integer> {
   @Option(names = "--local", description = "List only clients that the queried node monitors.")
   private boolean isLocal;
 
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-  @Spec private CommandSpec spec;
-
-  ClientsCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
-
   @Override
   public Integer call() throws IOException {
-    if (limit < 1 || limit > LIMIT_MAX) {
-      throw new ParameterException(
-          spec.commandLine(), "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
+    require(
+        limit >= 1 && limit <= LIMIT_MAX, "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
+    require(id.isEmpty() || prefix.isEmpty(), "give either ID or --prefix, not both");
+    boolean isList = id.matches("|.*[/*]") || verdict != null;
+    try {
+      Fields answer = isList ? list() : api.client(id);
+      output.print(
+          answer, terminal -> isList ? table(answer, terminal) : details(answer, terminal));
+    } catch (ApiOptions.NotFoundException e) {
+      String advice = "; for a group, use 'phial clients --prefix " + Terminal.escape(id) + "'";
+      throw new IOException(e.getMessage() + (isList ? "" : advice), e);
     }
-    if (verdict != null
-        && Arrays.stream(Verdict.values())
-            .map(Verdict::name)
-            .noneMatch(verdict::equalsIgnoreCase)) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "--verdict must be one of " + String.join(", ", new Verdicts()) + ", was " + verdict);
-    }
-    Fields answer = id == null ? list() : api.client(id);
-    output.print(
-        answer, terminal -> id == null ? table(answer, terminal) : details(answer, terminal));
     return Main.OK;
   }
 
@@ -87,15 +77,15 @@ final class ClientsCommand implements Callable<Integer> {
   }
 
   private Fields page(String after, int wanted) throws IOException {
-    StringBuilder path = new StringBuilder("/v1/clients?limit=");
-    path.append(Math.min(wanted, ClientsQuery.LIMIT_MAX)).append("&local=").append(isLocal);
-    if (!after.isEmpty()) {
-      path.append("&after=").append(ApiOptions.encoded(after));
-    }
-    if (verdict != null) {
-      path.append("&verdict=").append(ApiOptions.encoded(verdict));
-    }
-    return api.list(path.toString(), "clients");
+    String path =
+        "/v1/clients?limit="
+            + Math.min(wanted, ClientsQuery.LIMIT_MAX)
+            + "&local="
+            + isLocal
+            + ApiOptions.parameter("prefix", id + prefix)
+            + ApiOptions.parameter("after", after)
+            + ApiOptions.parameter("verdict", verdict);
+    return api.list(path, "clients");
   }
 
   private static String table(Fields answer, Terminal terminal) {
@@ -152,13 +142,5 @@ final class ClientsCommand implements Callable<Integer> {
           past.text("reason"));
     }
     return client.list("history").isEmpty() ? "" : "\n" + table.render(terminal);
-  }
-
-  /** The values that shells offer for {@code --verdict}. */
-  static final class Verdicts implements Iterable<String> {
-    @Override
-    public Iterator<String> iterator() {
-      return Arrays.stream(Verdict.values()).map(Verdict::name).iterator();
-    }
   }
 }

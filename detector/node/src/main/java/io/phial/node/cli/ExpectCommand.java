@@ -4,25 +4,17 @@ import java.io.IOException;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.StringJoiner;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Declares or lists expectations. */
 @Command(
     name = "expect",
     description = "Declare that a client, a job or a group must exist, or list what is expected.")
-final class ExpectCommand implements Callable<Integer> {
+final class ExpectCommand extends QueryCommand {
 
   static final String PATH = "/v1/expectations";
 
@@ -76,21 +68,11 @@ final class ExpectCommand implements Callable<Integer> {
   @Option(names = "--new-url", description = "Print a new ping URL. The old one stops working.")
   private boolean isNewUrl;
 
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-  @Spec private CommandSpec spec;
-
-  ExpectCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
-
   @Override
   public Integer call() throws IOException {
-    if (min != null && (id.isEmpty() || min < 1)) {
-      throw new ParameterException(spec.commandLine(), "--min needs an ID and must be 1 or more");
-    } else if (id.isEmpty() && !query().isEmpty()) {
-      throw new ParameterException(spec.commandLine(), "a job needs an ID");
-    } else if (id.isEmpty()) {
+    require(min == null || (min >= 1 && !id.isEmpty()), "--min needs an ID and must be 1 or more");
+    require(!id.isEmpty() || query().isEmpty(), "a job needs an ID");
+    if (id.isEmpty()) {
       Fields answer = api.list(PATH, "expectations");
       output.print(answer, terminal -> table(answer, terminal));
     } else {
@@ -101,22 +83,16 @@ final class ExpectCommand implements Callable<Integer> {
   }
 
   private String query() {
-    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
-    Map.of(
-            "min", Objects.toString(min, ""),
-            "cron", cron,
-            "tz", zone.isEmpty() && !cron.isEmpty() ? ZoneId.systemDefault().getId() : zone,
-            "interval", interval,
-            "grace", grace,
-            "max-run", runMax,
-            "new-url", isNewUrl ? "true" : "")
-        .forEach(
-            (name, value) -> {
-              if (!value.isEmpty()) {
-                query.add(name + "=" + ApiOptions.encoded(value));
-              }
-            });
-    return query.toString();
+    String tz = zone.isEmpty() && !cron.isEmpty() ? ZoneId.systemDefault().getId() : zone;
+    String query =
+        ApiOptions.parameter("min", min)
+            + ApiOptions.parameter("cron", cron)
+            + ApiOptions.parameter("tz", tz)
+            + ApiOptions.parameter("interval", interval)
+            + ApiOptions.parameter("grace", grace)
+            + ApiOptions.parameter("max-run", runMax)
+            + (isNewUrl ? "&new-url=true" : "");
+    return query.replaceFirst("&", "?");
   }
 
   private String confirmation(Fields answer) {

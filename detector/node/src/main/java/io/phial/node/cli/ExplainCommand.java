@@ -2,7 +2,6 @@ package io.phial.node.cli;
 
 import java.io.IOException;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -11,27 +10,15 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "explain",
     description = "Explain the verdict of a client or node, and what happens next.")
-final class ExplainCommand implements Callable<Integer> {
+final class ExplainCommand extends QueryCommand {
   private static final int LABEL_WIDTH = 10;
 
   @Mixin private SubjectOptions wanted = new SubjectOptions();
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  ExplainCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
 
   @Override
   public Integer call() throws IOException {
     Subject subject =
-        wanted
-            .find(api)
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        wanted.missing().text("reason")
-                            + "; 'phial clients' and 'phial members' list the ids"));
+        wanted.find(api).orElseThrow(() -> new IOException(wanted.missing().text("reason")));
     Map<String, String> paragraphs = Explanation.of(subject);
     output.print(
         subject.summary().with("explanation", paragraphs).with("details", subject.row().values()),

@@ -1,34 +1,27 @@
 package io.phial.node.cli;
 
 import java.io.IOException;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Removes an expectation and retires a DEAD client. */
 @Command(
     name = "forget",
     description = "Stop expecting a client or a group, and retire a DEAD client and its alert.")
-final class ForgetCommand implements Callable<Integer> {
+final class ForgetCommand extends QueryCommand {
 
   @Parameters(paramLabel = "ID", description = "A client's id or a group's prefix.")
   private String id = "";
-
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  ForgetCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
 
   @Override
   public Integer call() throws IOException {
     Fields answer = api.call("DELETE", ExpectCommand.PATH + "/" + ApiOptions.encoded(id));
     String name = Terminal.escape(id);
     if (!answer.is("removed") && !answer.is("retired") && !answer.is("alerted")) {
-      throw new IOException("nothing to forget: " + name + " is neither expected nor DEAD");
+      throw new IOException(
+          "nothing to forget: "
+              + name
+              + " is neither expected nor DEAD; see 'phial expect' and 'phial alerts'");
     }
     output.print(
         answer,

@@ -1,28 +1,19 @@
 package io.phial.node.cli;
 
 import java.io.IOException;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Shows or raises the cluster's format level. */
 @Command(name = "format-level", description = "Show or raise the cluster's format level.")
-final class FormatLevelCommand implements Callable<Integer> {
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
+final class FormatLevelCommand extends QueryCommand {
 
   @Option(
       names = "--raise",
       paramLabel = "LEVEL",
       description = "Raise the level. You cannot undo this. Needs the admin right.")
   private @Nullable Integer level;
-
-  FormatLevelCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
 
   @Override
   public Integer call() throws IOException {

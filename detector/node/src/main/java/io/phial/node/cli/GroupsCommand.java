@@ -2,16 +2,13 @@ package io.phial.node.cli;
 
 import io.phial.node.api.GroupsAnswer;
 import java.io.IOException;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Shows one level of the tree of client ids. */
 @Command(name = "groups", description = "Count the clients in each group of ids, worst first.")
-final class GroupsCommand implements Callable<Integer> {
+final class GroupsCommand extends QueryCommand {
   private static final String[] TITLES = {
     "GROUP", "LIVE", "ALIVE", "SUSPECT", "DEAD", "LEFT", "UNKNOWN"
   };
@@ -21,13 +18,6 @@ final class GroupsCommand implements Callable<Integer> {
       paramLabel = "PREFIX",
       description = "Show the groups below this one, such as shop/web (default: the top level).")
   private String prefix = "";
-
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  GroupsCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
 
   @Override
   public Integer call() throws IOException {

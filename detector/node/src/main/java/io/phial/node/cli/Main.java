@@ -9,7 +9,9 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
@@ -76,17 +78,25 @@ public final class Main {
       Map<String, String> environment,
       Function<NodeConfig, NodeHandle> factory) {
     Map<String, Supplier<Object>> commands = commands(environment, factory);
-    // Building every subcommand would load the settings and the logging for a short query.
-    if (args.length > 0 && commands.containsKey(args[0])) {
-      commands = Map.of(args[0], commands.get(args[0]));
+    List<String> words = PhialCommand.canonical(args);
+    String first = words.get(0);
+    if (commands.containsKey(first)) {
+      // Building every subcommand would load the settings and the logging for a short query.
+      commands = Map.of(first, commands.get(first));
+    } else if (!first.startsWith("-")) {
+      err.println(Secret.quote(PhialCommand.unknown(words, commands.keySet())));
+      return MISUSED;
     }
-    return assemble(commands).setOut(out).setErr(err).execute(args);
+    return assemble(commands, environment)
+        .setOut(out)
+        .setErr(err)
+        .execute(words.toArray(String[]::new));
   }
 
   /** Builds the command with all its subcommands. */
   static CommandLine commandLine(
       Map<String, String> environment, Function<NodeConfig, NodeHandle> factory) {
-    return assemble(commands(environment, factory));
+    return assemble(commands(environment, factory), environment);
   }
 
   private static Map<String, Supplier<Object>> commands(
@@ -94,17 +104,17 @@ public final class Main {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     commands.put("node", () -> new NodeCommand(environment, factory, StopSignals.ofProcess()));
     commands.put("agent", AgentCommand::new);
-    commands.put("alerts", () -> new AlertsCommand(environment));
-    commands.put("members", () -> new MembersCommand(environment));
-    commands.put("format-level", () -> new FormatLevelCommand(environment));
-    commands.put("clients", () -> new ClientsCommand(environment));
-    commands.put("groups", () -> new GroupsCommand(environment));
-    commands.put("explain", () -> new ExplainCommand(environment));
-    commands.put("check", () -> new CheckCommand(environment));
-    commands.put("expect", () -> new ExpectCommand(environment));
-    commands.put("forget", () -> new ForgetCommand(environment));
-    commands.put("mute", () -> new MuteCommand(environment));
-    commands.put("watch", () -> new WatchCommand(environment));
+    commands.put("alerts", AlertsCommand::new);
+    commands.put("members", MembersCommand::new);
+    commands.put("format-level", FormatLevelCommand::new);
+    commands.put("clients", ClientsCommand::new);
+    commands.put("groups", GroupsCommand::new);
+    commands.put("explain", ExplainCommand::new);
+    commands.put("check", CheckCommand::new);
+    commands.put("expect", ExpectCommand::new);
+    commands.put("forget", ForgetCommand::new);
+    commands.put("mute", MuteCommand::new);
+    commands.put("watch", WatchCommand::new);
     commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
     commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));
     commands.put("config", () -> new ConfigCommand(environment));
@@ -116,11 +126,19 @@ public final class Main {
     return commands;
   }
 
-  private static CommandLine assemble(Map<String, Supplier<Object>> commands) {
+  private static CommandLine assemble(
+      Map<String, Supplier<Object>> commands, Map<String, String> environment) {
     CommandLine line = new CommandLine(new PhialCommand());
-    commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
+    for (Map.Entry<String, Supplier<Object>> entry : commands.entrySet()) {
+      Object command = entry.getValue().get();
+      if (command instanceof QueryCommand query) {
+        query.use(environment);
+      }
+      line.addSubcommand(entry.getKey(), command);
+    }
     // An argument such as @body.json belongs to the command that "run" starts.
     line.setExpandAtFiles(false)
+        .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(80)
         .setExecutionExceptionHandler(Main::failed)
         .setParameterExceptionHandler(Main::misused);
@@ -130,6 +148,11 @@ public final class Main {
   }
 
   private static void describe(CommandLine command) {
+    if (command.getCommand() instanceof AgentCommand) {
+      // The agent reads its own options, also --help.
+      command.setUnmatchedOptionsArePositionalParams(true);
+      return;
+    }
     String version = "phial " + Version.text() + " (Java " + Runtime.version().feature() + ")";
     command.getCommandSpec().mixinStandardHelpOptions(true).version(version);
   }
@@ -139,8 +162,12 @@ public final class Main {
       refused.problems().forEach(line.getErr()::println);
       return MISUSED;
     }
-    line.getErr()
-        .println(Secret.hideIn(cause.getMessage() == null ? cause.toString() : cause.getMessage()));
+    String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+    if (cause instanceof FileSystemException) {
+      // Its message is often only the path.
+      message = "cannot use " + message + "; check that its directory exists, and the permissions";
+    }
+    line.getErr().println(Secret.hideIn(message));
     return FAILED;
   }
 

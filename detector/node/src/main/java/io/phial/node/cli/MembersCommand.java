@@ -3,20 +3,11 @@ package io.phial.node.cli;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** Lists the nodes. */
 @Command(name = "members", description = "List the nodes as a running node sees them.")
-final class MembersCommand implements Callable<Integer> {
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  MembersCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
+final class MembersCommand extends QueryCommand {
 
   @Override
   public Integer call() throws IOException {

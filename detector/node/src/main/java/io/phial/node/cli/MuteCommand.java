@@ -2,22 +2,16 @@ package io.phial.node.cli;
 
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Starts, ends or lists mutes. */
 @Command(
     name = "mute",
     description = "Send no alerts about some clients for a while, or list the mutes.")
-final class MuteCommand implements Callable<Integer> {
+final class MuteCommand extends QueryCommand {
 
   @Parameters(
       paramLabel = "PREFIX",
@@ -34,31 +28,21 @@ final class MuteCommand implements Callable<Integer> {
   @Option(names = "--end", description = "End the mute of this prefix now.")
   private boolean isEnd;
 
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-  @Spec private CommandSpec spec;
-
-  MuteCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
-
   @Override
   public Integer call() throws IOException {
-    String query =
-        (duration == null ? "" : "&for=" + ApiOptions.encoded(duration))
-            + (reason.isEmpty() ? "" : "&reason=" + ApiOptions.encoded(reason));
+    String query = ApiOptions.parameter("for", duration) + ApiOptions.parameter("reason", reason);
     String path = "/v1/mutes/" + ApiOptions.encoded(id) + query.replaceFirst("&", "?");
     String name = Terminal.escape(id);
-    if (id.isEmpty() ? isEnd || !query.isEmpty() : isEnd && !query.isEmpty()) {
-      throw new ParameterException(
-          spec.commandLine(), "give a PREFIX, and then either --end or --for and --reason");
-    } else if (id.isEmpty()) {
+    require(
+        id.isEmpty() ? !isEnd && query.isEmpty() : !isEnd || query.isEmpty(),
+        "give a PREFIX, and then either --end or --for and --reason");
+    if (id.isEmpty()) {
       Fields answer = api.list("/v1/mutes", "mutes");
       output.print(answer, terminal -> table(answer, terminal));
     } else if (isEnd) {
       Fields answer = api.call("DELETE", path);
       if (!answer.is("ended")) {
-        throw new IOException("no mute has the prefix " + name + "; `phial mute` lists them");
+        throw new IOException("no mute has the prefix " + name + "; 'phial mute' lists them");
       }
       output.print(answer, terminal -> "Ended the mute of " + name + "\n");
     } else {

@@ -1,24 +1,53 @@
 package io.phial.node.cli;
 
+import io.phial.node.config.EditDistance;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
-/** The top-level command. It requires a subcommand. */
+/**
+ * The top-level command, and the other ways to write a command line that git and kubectl accept.
+ */
 @Command(
     name = "phial",
     description = "Detect failed processes, devices and nodes from their heartbeats.",
     synopsisSubcommandLabel = "COMMAND",
-    footer = {"", "Exit codes: 0 ok, 1 run-time failure, 2 bad usage or configuration."})
-final class PhialCommand implements Runnable {
+    footer = {
+      "",
+      "'phial help COMMAND' lists its options, and 'phial version' prints the version.",
+      "Exit codes: 0 ok, 1 run-time failure, 2 bad usage or configuration."
+    })
+final class PhialCommand {
+  private static final String SHARED_OPTION = "(--node|--token-file|--ca-file|--output|-o)(=.*)?";
 
-  @Spec private CommandSpec spec;
+  /** Returns the arguments as picocli takes them, with the command or an option first. */
+  static List<String> canonical(String[] args) {
+    List<String> words = new ArrayList<>(List.of(args));
+    int at = 0;
+    while (at < args.length && args[at].matches(SHARED_OPTION)) {
+      at += args[at].contains("=") ? 1 : 2;
+    }
+    if (at >= args.length || args[at].equals("help")) {
+      boolean hasTopic = at + 1 < args.length && !args[at + 1].matches("help|version|-.*");
+      return hasTopic ? List.of(args[at + 1], "--help") : List.of("--help");
+    }
+    Collections.rotate(words.subList(0, at + 1), 1);
+    return args[at].equals("version") ? List.of("--version") : words;
+  }
 
-  @Override
-  public void run() {
-    throw new ParameterException(
-        spec.commandLine(),
-        "COMMAND must be one of " + String.join(", ", spec.subcommands().keySet()) + ", was empty");
+  /** Says that the first word is no command, and names one that resembles any word. */
+  static String unknown(List<String> words, Set<String> commands) {
+    String advice =
+        commands.stream()
+            .filter(
+                name ->
+                    words.stream()
+                        .anyMatch(word -> EditDistance.distance(name, word) <= word.length() / 3))
+            .map(name -> "did you mean 'phial " + name + "'?")
+            .findFirst()
+            .orElse("'phial help' lists them");
+    return "unknown command '" + Terminal.escape(words.get(0)) + "'; " + advice;
   }
 }

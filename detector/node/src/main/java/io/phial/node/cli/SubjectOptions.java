@@ -8,6 +8,9 @@ import picocli.CommandLine.Parameters;
 
 /** The arguments that name a client or a node. */
 final class SubjectOptions {
+  private static final String ADVICE =
+      "; 'phial clients' and 'phial members' list the ids that you may read";
+
   @Parameters(paramLabel = "ID", description = "The id of a client or a node.")
   private String id = "";
 
@@ -19,6 +22,10 @@ final class SubjectOptions {
 
   String id() {
     return id;
+  }
+
+  boolean hasKind() {
+    return kind != null;
   }
 
   Optional<Subject> find(ApiOptions api) throws IOException {
@@ -46,6 +53,10 @@ final class SubjectOptions {
         .with("verdict", "UNKNOWN")
         .with(
             "reason",
-            "no " + (kind == null ? "client or node" : kind.name()) + " " + Terminal.escape(id));
+            "no "
+                + (kind == null ? "client or node" : kind.name())
+                + " "
+                + Terminal.escape(id)
+                + ADVICE);
   }
 }

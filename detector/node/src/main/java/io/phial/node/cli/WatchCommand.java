@@ -2,24 +2,28 @@ package io.phial.node.cli;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
+import picocli.CommandLine.Parameters;
 
 /** Prints verdicts as they change, until interrupted. */
 @Command(name = "watch", description = "Print verdict changes as they happen, until Ctrl-C.")
-final class WatchCommand implements Callable<Integer> {
+final class WatchCommand extends QueryCommand {
   private static final long RETRY_SECONDS = 2;
+
+  @Parameters(
+      paramLabel = "PREFIX",
+      description =
+          "Print only the clients with these ids or in these groups, such as shop/web (default: all clients and nodes).")
+  private List<String> prefixes = new ArrayList<>();
 
   @Option(
       names = "--count",
@@ -27,9 +31,8 @@ final class WatchCommand implements Callable<Integer> {
       description = "Stop after N changes; 0 for no limit (default: ${DEFAULT-VALUE}).")
   private long count;
 
-  @Mixin private ApiOptions api;
-  @Mixin private OutputOptions output = new OutputOptions();
-  @Spec private CommandSpec spec;
+  @Option(names = "--prefix", paramLabel = "PREFIX", description = "The same as PREFIX.")
+  private List<String> morePrefixes = List.of();
 
   private long printed;
   private boolean hasConnected;
@@ -38,15 +41,10 @@ final class WatchCommand implements Callable<Integer> {
   /** Keeps a reconnect from replaying events from before the start, or counting them as missed. */
   private String since = "";
 
-  WatchCommand(Map<String, String> environment) {
-    api = new ApiOptions(environment);
-  }
-
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (count < 0) {
-      throw new ParameterException(spec.commandLine(), "--count must be 0 or more, was " + count);
-    }
+    require(count >= 0, "--count must be 0 or more, was " + count);
+    prefixes.addAll(morePrefixes);
     while (!isDone()) {
       try {
         read();
@@ -68,10 +66,12 @@ final class WatchCommand implements Callable<Integer> {
   }
 
   private void read() throws IOException {
-    try (BufferedReader lines =
-        new BufferedReader(
-            new InputStreamReader(
-                api.stream("/v1/events" + since, lastEventId), StandardCharsets.UTF_8))) {
+    String query =
+        prefixes.stream()
+            .map(each -> "&prefix=" + ApiOptions.encoded(each))
+            .reduce(since, String::concat);
+    InputStream body = api.stream("/v1/events" + query.replaceFirst("&", "?"), lastEventId);
+    try (var lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8))) {
       if (hasConnected) {
         note("reconnected");
       }
@@ -84,7 +84,7 @@ final class WatchCommand implements Callable<Integer> {
         } else if (line.startsWith(": refused: ")) {
           note(line.substring(2));
         } else if (since.isEmpty() && line.matches(": now [0-9]{1,18}")) {
-          since = "?since=" + line.substring(6);
+          since = "&since=" + line.substring(6);
         } else if (line.startsWith("id: ")) {
           lastEventId = line.substring(4);
         } else if (line.startsWith("data: ")) {
@@ -98,13 +98,15 @@ final class WatchCommand implements Callable<Integer> {
     if (event.equals("missed")) {
       String missed = Fields.parse(data).text("missed");
       note(
-          missed.isEmpty()
+          missed.isEmpty() || !prefixes.isEmpty()
               ? "changes may have been missed: the node cannot resume where the stream ended"
               : missed + " changes were missed: the node no longer has them");
     } else if (event.equals("verdict")) {
       Fields change = Fields.parse(data);
-      output.printNext(change, terminal -> text(change, terminal));
-      printed++;
+      if (prefixes.isEmpty() || change.text("kind").equals("client")) {
+        output.printNext(change, terminal -> text(change, terminal));
+        printed++;
+      }
     }
   }
 

@@ -128,6 +128,13 @@ final class ConfigRules {
     return join().stream().anyMatch(node -> !node.equals(self));
   }
 
+  /** Skips the warning for a single node on loopback, where it needs no action. */
+  private void warnUnlessAlone(String warning) {
+    if (expectsOthers() || !ValueTypes.isLoopback(of(Settings.NODE_BIND))) {
+      warnings.add(warning);
+    }
+  }
+
   private List<Endpoint> join() {
     int port = of(Settings.GOSSIP_PORT);
     return of(Settings.JOIN).stream().map(host -> ValueTypes.endpoint(host, port)).toList();
@@ -330,7 +337,7 @@ final class ConfigRules {
 
   /** Generates a temporary key for a standalone node, which keeps other nodes out. */
   private KeyRing ownKey() {
-    warnings.add(
+    warnUnlessAlone(
         "no gossip.keys are configured: this node generated a temporary key, so no"
             + " other node can join it; run 'phial keygen' to create a shared key");
     return KeyRing.of(1, random(32)).withCluster(random(KeyRing.CLUSTER_BYTES));
@@ -421,7 +428,7 @@ final class ConfigRules {
       return fromFile(Settings.CLIENTS_SECRET_FILE, file, PrivateFiles.CLIENT_SECRETS_MAX);
     }
     String clusterId = keys != null && hasKeys() ? keys.clusterId() : "";
-    warnings.add(
+    warnUnlessAlone(
         "no clients.secret is configured: "
             + (clusterId.isEmpty()
                 ? "this node generated its own, which other nodes do not accept and only"

@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
 /** Computes the edit distance between two names. */
-final class EditDistance {
+public final class EditDistance {
   private static final int CHARACTERS_MAX = 100;
 
   private EditDistance() {}
@@ -10,7 +10,7 @@ final class EditDistance {
    * Insertions, deletions and replacements between two names (Levenshtein 1966). Only the first
    * {@value #CHARACTERS_MAX} characters count, which bounds the time.
    */
-  static int distance(String left, String right) {
+  public static int distance(String left, String right) {
     String a = left.substring(0, Math.min(left.length(), CHARACTERS_MAX));
     String b = right.substring(0, Math.min(right.length(), CHARACTERS_MAX));
     int[] above = new int[b.length() + 1];

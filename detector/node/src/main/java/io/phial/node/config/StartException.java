@@ -19,6 +19,11 @@ public final class StartException extends IllegalStateException {
   /** Adds the setting's name and the port to the error if opening the port fails. */
   public static <T> Future<T> naming(String setting, int port, Future<T> opened) {
     String what = setting + " " + port + " cannot be opened: ";
-    return opened.recover(e -> Future.failedFuture(new StartException(what + e.getMessage(), e)));
+    String advice =
+        "; stop the program that uses it, choose another with --"
+            + setting.replace('.', '-')
+            + ", or check node.bind";
+    return opened.recover(
+        e -> Future.failedFuture(new StartException(what + e.getMessage() + advice, e)));
   }
 }

@@ -58,6 +58,8 @@ public final class Logging implements AutoCloseable {
       context.getLogger(HAZELCAST).setLevel(Level.ERROR);
       // Vert.x logs malformed input as an error if it arrives before a handler is set.
       context.getLogger(CONNECTIONS).setLevel(Level.OFF);
+      // Without a network card, Netty names its channels with random bytes, which does no harm.
+      context.getLogger("io.netty.util.internal.MacAddressUtil").setLevel(Level.ERROR);
       // The broker connector reports failed attempts itself, at a bounded rate.
       context.getLogger("io.vertx.mqtt").setLevel(Level.OFF);
     }

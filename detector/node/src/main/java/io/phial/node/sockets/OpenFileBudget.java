@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Keeps accepted connections from using up the process's open files. As files run short, the client
@@ -56,24 +57,26 @@ public final class OpenFileBudget implements Shareable {
   }
 
   /**
-   * Sets the budget to the files that the process can still open, and warns if they are too few.
+   * Sets the budget to the files that the process can still open, and says if they are too few.
    *
    * @param connectionsMax the configured limit on client connections
    * @param probesMax the limit on concurrent probes
+   * @param level of that message
    */
-  public void fitToProcess(int connectionsMax, int probesMax) {
+  public void fitToProcess(int connectionsMax, int probesMax, Level level) {
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
         && system.getMaxFileDescriptorCount() > 0) {
       long limit = system.getMaxFileDescriptorCount();
       fit(limit - system.getOpenFileDescriptorCount(), probesMax);
       if (clientsMax() < connectionsMax) {
-        LOG.warn(
-            "{} open files leave room for {} client connections, but clients.connections-max"
-                + " allows {}: lower it or {}",
-            limit,
-            clientsMax(),
-            connectionsMax,
-            ADVICE);
+        LOG.atLevel(level)
+            .log(
+                "{} open files leave room for {} client connections, but clients.connections-max"
+                    + " allows {}: lower it or {}",
+                limit,
+                clientsMax(),
+                connectionsMax,
+                ADVICE);
       }
     }
   }

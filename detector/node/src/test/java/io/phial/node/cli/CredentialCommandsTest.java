@@ -45,8 +45,8 @@ class CredentialCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "config --bind 127.0.0.2,0,WARN",
-    "config --bind ::1 --auth-jwks http://[::1]:1/k,0,WARN",
+    "config --bind 127.0.0.2,0,''",
+    "config --bind ::1 --auth-jwks http://[::1]:1/k,0,''",
     "config --bind 10.0.0.1 --auth-open --gossip-seal plain,0,anyone who reaches",
     "config --bind 10.0.0.1 --auth-jwks k --gossip-seal mixed,2,gossip.seal must be sealed",
     "config --bind 10.0.0.1 --auth-open,0,anyone who reaches",

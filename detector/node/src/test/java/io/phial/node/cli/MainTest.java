@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.phial.node.PhialNode;
 import io.phial.node.config.Settings;
 import io.phial.node.config.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,8 +62,11 @@ class MainTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "|COMMAND must be one of node, agent, alerts, members, format-level, clients, groups, explain, check, expect, forget, mute, watch, beat, run, config, keygen, token, plan, completion, was empty",
-        "nod|'nod'",
+        "nod|unknown command 'nod'; did you mean 'phial node'?",
+        "get clients|did you mean 'phial clients'?",
+        "help delete|unknown command 'delete'; 'phial help' lists them",
+        "--node x node|--node",
+        "clients a --prefix b|either ID or --prefix",
         "node --nope|--nope",
         "node --alerts-to=https://chat/hush|--alerts-to=******'",
         "node --alert-to http://chat/ password=hush|password=******'",
@@ -83,13 +88,13 @@ class MainTest {
         "check|ID",
         "beat|--id",
         "beat --id a --interval 5|--interval must be a duration such as 500ms, was 5",
-        "beat --id a --transport smoke|--transport must be udp or tcp, was smoke",
+        "beat --id a --transport smoke|[UDP, TCP]",
         "beat --id a --nodes nowhere|--nodes must be host:port, was nowhere",
         "beat --id a --count -1|--count must be 0 or more, was -1",
         "beat --id ' '|id must be"
       })
   void shouldRefuseMisuseWithExitCodeTwo(String line, String message) {
-    String[] args = line == null ? new String[0] : line.replace("' '", "\u00a0").split(" ");
+    String[] args = line.replace("' '", "\u00a0").split(" ");
 
     assertThat(phial.run(args)).isEqualTo(Main.MISUSED);
     assertThat(phial.err.toString()).contains(message).doesNotContain("\tat ");
@@ -99,7 +104,9 @@ class MainTest {
   @Test
   void shouldFailWithExitCodeOneWhenNobodyAnswers() {
     assertThat(phial.run("members", "--node", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
-    assertThat(phial.err.toString()).startsWith("no answer from http://127.0.0.1:1");
+    assertThat(phial.err.toString())
+        .startsWith("http://127.0.0.1:1: cannot connect")
+        .contains("'phial node'", "--node", "PHIAL_NODE");
     assertThat(phial.run("watch", "--node", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
   }
 
@@ -149,7 +156,10 @@ class MainTest {
     assertThat(json).hasSize(Settings.all().size());
     assertThat(json.path("node.zone").path("value").textValue()).isEqualTo("z1");
     assertThat(json.path("node.zone").path("source").textValue()).isEqualTo("flag");
-    assertThat(phial.err.toString()).contains("WARN no clients.secret is configured");
+    assertThat(phial.errors()).as("a single node on loopback").isEmpty();
+    assertThat(phial.run("config", "--bind=0.0.0.0", "--advertise=10.0.0.1", "--auth-open=true"))
+        .isZero();
+    assertThat(phial.errors()).contains("WARN no clients.secret", "WARN no gossip.keys");
   }
 
   @Test
@@ -216,5 +226,43 @@ class MainTest {
         System.setProperty(property, before);
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', --help",
+    "help, --help",
+    "help help, --help",
+    "help check, check --help",
+    "version, --version"
+  })
+  void shouldTakeHelpAndVersionAsCommands(String line, String same) {
+    CommandLineFixture other = new CommandLineFixture();
+    assertThat(phial.run(line.isEmpty() ? new String[0] : line.split(" "))).isZero();
+    other.run(same.split(" "));
+    assertThat(phial.output()).isNotEmpty().isEqualTo(other.output());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--help", "--nodes a --http=9000/ -V", "-- --nodes a"})
+  void shouldLeaveAllOptionsToTheAgent(String options) {
+    var parsed =
+        Main.commandLine(Map.of(), config -> new PhialNode(config, "test"))
+            .parseArgs(("agent " + options).split(" "));
+
+    assertThat(parsed.subcommand().<List<String>>matchedPositionalValue(0, List.of()))
+        .containsExactly(options.replace("-- ", "").split(" "));
+  }
+
+  @Test
+  void shouldSayWhatToDoWhenAKeyFileCannotBeWritten() {
+    assertThat(phial.run("keygen", "--file", folder.resolve("missing/keys").toString())).isOne();
+    assertThat(phial.errors()).contains("missing", "check that its directory exists");
+  }
+
+  @Test
+  void shouldNameTheOptionWhenNoNodeTakesBeats() {
+    assertThat(phial.run("beat", "--id=a", "--once", "--nodes=127.0.0.1:1")).isOne();
+    assertThat(phial.errors()).contains("cannot connect", "--nodes");
   }
 }

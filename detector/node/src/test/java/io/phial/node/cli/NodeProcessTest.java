@@ -93,7 +93,7 @@ class NodeProcessTest {
       assertThat(errors())
           .contains("\"message\":\"node ready\"", "\"http\":\"127.0.0.1:4\"")
           .contains("\"page\":\"http://127.0.0.1:4/\"")
-          .contains("no clients.secret is configured");
+          .doesNotContain("WARN");
       signal(process, name);
       assertThat(code(process)).isZero();
       assertThat(out.readLine()).isNull();

@@ -114,7 +114,7 @@ class QueryCommandsTest {
       send(exchange, 200, summary);
     } else if (path.equals("/v1/clients/job")) {
       send(exchange, 200, JOB);
-    } else if (path.contains("verdict=left")) {
+    } else if (path.contains("verdict=LEFT")) {
       send(exchange, 200, "{\"clients\":[" + JOB + "]}");
     } else if (path.equals("/v1/clients/a%2F1")) {
       send(exchange, 200, CLIENT.formatted("a/1"));
@@ -152,6 +152,9 @@ class QueryCommandsTest {
 
   private static void send(HttpExchange exchange, int status, String text) throws IOException {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    if (text.contains("\"detail\"")) {
+      exchange.getResponseHeaders().add("content-type", "application/problem+json");
+    }
     exchange.sendResponseHeaders(status, bytes.length);
     try (OutputStream body = exchange.getResponseBody()) {
       body.write(bytes);
@@ -266,8 +269,8 @@ class QueryCommandsTest {
     assertThat(answer.path("partial").booleanValue()).isTrue();
     assertThat(asked)
         .containsExactly(
-            "/v1/clients?limit=10000&local=false&verdict=alive",
-            "/v1/clients?limit=10000&local=false&after=c9999&verdict=alive");
+            "/v1/clients?limit=10000&local=false&verdict=ALIVE",
+            "/v1/clients?limit=10000&local=false&after=c9999&verdict=ALIVE");
   }
 
   @Test
@@ -293,7 +296,7 @@ class QueryCommandsTest {
   @Test
   void shouldSuggestTheCommandThatWasMeant() {
     assertThat(phial.run("member")).isEqualTo(Main.MISUSED);
-    assertThat(phial.err.toString()).contains("Did you mean: phial members");
+    assertThat(phial.err.toString()).contains("did you mean 'phial members'?");
   }
 
   @Test
@@ -309,7 +312,7 @@ class QueryCommandsTest {
   @Test
   void shouldRejectAnUnknownVerdictWithoutAskingTheNode() {
     assertThat(phial.run("clients", api(), "--verdict", "x")).isEqualTo(Main.MISUSED);
-    assertThat(phial.err.toString()).contains("--verdict must be one of", "ALIVE", "was x");
+    assertThat(phial.err.toString()).contains("--verdict", "ALIVE", "was 'x'");
     assertThat(asked).isEmpty();
   }
 
@@ -327,7 +330,8 @@ class QueryCommandsTest {
     assertThat(phial.run("clients", api(), "a/1")).isZero();
     assertThat(phial.out.toString()).contains("verdict    ALIVE\n", "reason     beat 12 ms ago\n");
     assertThat(phial.run("clients", api(), "nobody")).isEqualTo(Main.FAILED);
-    assertThat(phial.err).hasToString("no client nobody\n");
+    assertThat(phial.err)
+        .hasToString("no client nobody; for a group, use 'phial clients --prefix nobody'\n");
   }
 
   @Test
@@ -472,7 +476,8 @@ class QueryCommandsTest {
   void shouldAcceptHttpsAndNameAWrongCharacter() {
     assertThat(phial.run("members", "--node=https://127.0.0.1:1")).isEqualTo(Main.FAILED);
     assertThat(phial.run("members", "--node=http://a_b;c")).isEqualTo(Main.MISUSED);
-    assertThat(phial.err.toString()).contains("no answer from https:", "character ';'");
+    assertThat(phial.err.toString())
+        .contains("https://127.0.0.1:1: cannot connect", "character ';'");
   }
 
   @Test
@@ -508,5 +513,18 @@ class QueryCommandsTest {
 
     assertThat(phial.run("members", api())).isZero();
     assertThat(phial.output()).contains("! these clients keep restarting: a, b\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"shop/, shop%2F", "dev-*, dev-*", "--prefix=shop, shop"})
+  void shouldListAGroup(String argument, String prefix) {
+    assertThat(phial.run(api(), "-o", "json", "clients", argument)).isZero();
+    assertThat(asked).containsExactly("/v1/clients?limit=1000&local=false&prefix=" + prefix);
+  }
+
+  @Test
+  void shouldKeepItsPrefixesWhenAWatchReconnects() {
+    assertThat(phial.run("watch", api(), "a/1", "--prefix", "b", "--count=2")).isZero();
+    assertThat(asked).hasSize(2).containsOnly("/v1/events?prefix=a%2F1&prefix=b");
   }
 }

@@ -114,7 +114,9 @@ class ConfigLoaderTest {
   void shouldWarnOfPlainTextAndOfAKeyThatNobodyElseHas() throws ConfigException {
     assertThat(ConfigLoader.load(null, Map.of(), Map.of("gossip.seal", "plain")).warnings())
         .anyMatch(warning -> warning.startsWith("gossip.seal is plain: anyone who can reach"));
-    assertThat(ConfigLoader.load(null, Map.of(), Map.of()).warnings())
+    assertThat(ConfigLoader.load(null, Map.of(), Map.of()).warnings()).isEmpty();
+    var reachable = Map.of("node.bind", "10.0.0.1", "auth.open", "true");
+    assertThat(ConfigLoader.load(null, Map.of(), reachable).warnings())
         .anyMatch(warning -> warning.startsWith("no gossip.keys are configured"));
   }
 

@@ -39,7 +39,9 @@ class SecretTest {
 
     assertThat(first.config().clients().secret()).isNotEqualTo(again.config().clients().secret());
     assertThat(first.config().clients().secret().bytes()).hasSize(32);
-    assertThat(first.warnings())
+    assertThat(
+            ConfigLoader.load(null, Map.of(), Map.of("node.bind", "10.0.0.1", "auth.open", "true"))
+                .warnings())
         .filteredOn(warning -> warning.startsWith("no clients.secret is configured"))
         .hasSize(1);
   }

@@ -1,7 +1,5 @@
 package io.phial.node.query;
 
-import java.util.Optional;
-import io.phial.node.api.NodeQueries.UndecidedException;
 import static io.phial.node.owner.ShardsFixture.idOf;
 import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +9,7 @@ import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.NodeQueries.UndecidedException;
 import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventOrigin;
@@ -28,6 +27,7 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

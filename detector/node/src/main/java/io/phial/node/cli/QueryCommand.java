@@ -1,0 +1,27 @@
+package io.phial.node.cli;
+
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** A command that asks a running node over its HTTP API. */
+abstract class QueryCommand implements Callable<Integer> {
+  @Mixin ApiOptions api;
+  @Mixin OutputOptions output = new OutputOptions();
+  @Spec CommandSpec spec;
+
+  /** Takes the node and the credentials from these variables. Call before picocli reads it. */
+  final void use(Map<String, String> environment) {
+    api = new ApiOptions(environment);
+  }
+
+  /** Ends the command as misused unless the condition holds. */
+  final void require(boolean condition, String message) {
+    if (!condition) {
+      throw new ParameterException(spec.commandLine(), message);
+    }
+  }
+}
