@@ -62,10 +62,9 @@ final class SuppliedToken implements Credentials.TokenSource {
 
   /** Runs a program and returns its output, which fits into the pipe if it is a token. */
   static String outputOf(Path program) throws Exception {
-    Process process =
-        new ProcessBuilder(program.toString())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+    ProcessBuilder builder = new ProcessBuilder(program.toString());
+    builder.environment().keySet().removeIf(name -> name.matches("PHIAL_(AGENT_)?TOKEN"));
+    Process process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
     try (InputStream out = process.getInputStream()) {
       process.getOutputStream().close();
       if (process.waitFor() != 0) {

@@ -47,7 +47,7 @@ final class AgentCommand implements Callable<Integer> {
   }
 
   /** Gives the agent the token and CA file of the other commands, unless it has its own. */
-  private static void passCredentials(Map<String, String> environment) {
+  static void passCredentials(Map<String, String> environment) {
     boolean hasToken = environment.containsKey("PHIAL_AGENT_TOKEN");
     for (String name : hasToken ? List.of("CA_FILE") : List.of("CA_FILE", "TOKEN", "TOKEN_FILE")) {
       environment.putIfAbsent("PHIAL_AGENT_" + name, environment.getOrDefault("PHIAL_" + name, ""));

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +27,15 @@ class CredentialCommandsTest {
         Stream.of(line.split(" ", -1))
             .map(word -> word.startsWith("keys") ? directory + word.substring(4) : word)
             .toArray(String[]::new));
+  }
+
+  @Test
+  void shouldGiveTheAgentNoSecretButItsToken() {
+    var environment = new HashMap<>(Map.of("PHIAL_TOKEN", "token", "PHIAL_GOSSIP_KEYS", "keys"));
+    AgentCommand.passCredentials(environment);
+    assertThat(environment)
+        .containsEntry("PHIAL_AGENT_TOKEN", "token")
+        .doesNotContainKeys("PHIAL_TOKEN", "PHIAL_GOSSIP_KEYS");
   }
 
   @Test

@@ -72,8 +72,9 @@ export function searchBox(id, label, value, onInput) {
 }
 
 export function firstClientHelp(url) {
-  const header = token ? ' -H "Authorization: Bearer $PHIAL_TOKEN"' : "";
-  const command = `curl -X PUT${header} '${url}/v1/clients/web-1/beat?interval=5s'`;
+  // Other users of a machine can read curl's arguments, so the token goes through a pipe.
+  const curl = token ? 'echo "Authorization: Bearer $PHIAL_TOKEN" | curl -H @-' : "curl";
+  const command = `${curl} -X PUT '${url}/v1/clients/web-1/beat?interval=5s'`;
   const about = "A client is any service, device or job that sends heartbeats. Send your first:";
   return card(
     { title: "No clients yet", about },
