@@ -95,13 +95,14 @@ public final class Main {
   static String help() {
     StringBuilder text = new StringBuilder();
     text.append("Usage: phial agent --nodes HOST[:TCP-PORT[:HTTP-PORT]][,...] [OPTIONS]\n");
-    text.append("Watches a local program, sends beats on its behalf, and tells it which");
-    text.append(" peers are alive.\nWithout --http, --tcp or --process, the program pushes its");
-    text.append(" own beats with PUT /v1/beat.\n\n");
+    text.append("Watches a local program, sends beats on its behalf, and tells it which peers\n");
+    text.append(
+        "are alive. Without --http, --tcp or --process, the program pushes its own beats\n");
+    text.append("with PUT /v1/beat.\n\n");
     for (AgentOption option : AgentOption.values()) {
       text.append("  ").append(option.flag()).append("  (").append(option.environmentName());
       text.append(option.defaultText().isEmpty() ? "" : ", default " + option.defaultText());
-      text.append(")\n      ").append(option.meaning()).append('\n');
+      text.append(")\n").append(option.meaning().replaceAll("(.{1,74})(?: |$)", "      $1\n"));
     }
     return text.toString();
   }

@@ -185,7 +185,12 @@ final class ApiOptions {
     if (status == 401 || status == 403) {
       throw new IOException(api + ": " + AccessProblems.withAdvice(problem));
     }
-    if (!Problem.CONTENT_TYPE.equals(request.getContentType())) {
+    // The node names its parameter, but the user typed an option.
+    String option = "--" + problem.replaceFirst("^interval ", "every ");
+    if (status == 400 && spec.findOption(option.split(" ", 2)[0]) != null) {
+      throw new ParameterException(spec.commandLine(), option);
+    }
+    if (!Problem.CONTENT_TYPE.equals(request.getContentType()) || problem.equals("no such path")) {
       problem = api + ": " + problem + ADVICE;
     }
     throw status == 404 ? new NotFoundException(problem) : new IOException(problem);

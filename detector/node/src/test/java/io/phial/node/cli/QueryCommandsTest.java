@@ -527,4 +527,13 @@ class QueryCommandsTest {
     assertThat(phial.run("watch", api(), "a/1", "--prefix", "b", "--count=2")).isZero();
     assertThat(asked).hasSize(2).containsOnly("/v1/events?prefix=a%2F1&prefix=b");
   }
+
+  @Test
+  void shouldNameTheOptionWhoseValueTheNodeRefuses() {
+    String problem = "{\"detail\":\"interval must be a duration, was 1x\"}";
+    server.createContext("/v1/expectations/j", exchange -> send(exchange, 400, problem));
+
+    assertThat(phial.run("expect", "j", "--every", "1x", api())).isEqualTo(Main.MISUSED);
+    assertThat(phial.errors()).startsWith("--every must be a duration, was 1x");
+  }
 }
