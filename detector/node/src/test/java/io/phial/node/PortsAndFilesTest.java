@@ -137,6 +137,11 @@ class PortsAndFilesTest {
   }
 
   @Test
+  void shouldNameADataDirectoryThatIsAFile() {
+    assertBlamed("node.data-dir", other.resolve("cert.pem").toString());
+  }
+
+  @Test
   void shouldRefuseTheKeyOfAnotherCertificate() {
     assertBlamed("tls.key", other.resolve("key.pem").toString());
   }

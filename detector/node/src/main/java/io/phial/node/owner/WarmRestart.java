@@ -8,6 +8,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.PrivateFiles;
+import io.phial.node.config.StartException;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.store.ClusterStore;
 import io.phial.node.store.SharedValueDecoder;
@@ -157,7 +158,12 @@ public final class WarmRestart {
     }
     return vertx.executeBlocking(
         () -> {
-          PrivateFiles.createDirectories(nodesFile.path().toAbsolutePath().getParent());
+          try {
+            PrivateFiles.createDirectories(nodesFile.path().toAbsolutePath().getParent());
+          } catch (IOException e) {
+            throw new StartException(
+                "node.data-dir must be a directory that this user can create: " + e, e);
+          }
           memory = readNodes();
           formatLevel = memory.formatLevel();
           read(
