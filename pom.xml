@@ -45,6 +45,7 @@
     <netty.version>4.2.21.Final</netty.version>
     <jna.version>5.19.1</jna.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <jctools.version>4.0.7</jctools.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
@@ -218,6 +219,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.bitbucket.b_c</groupId>
+        <artifactId>jose4j</artifactId>
+        <version>${jose4j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jctools</groupId>

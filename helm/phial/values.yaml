@@ -37,7 +37,7 @@ node:
 auth:
   # Turns access control off: anyone who can reach the nodes can read and change every verdict.
   open: false
-  # Key sets of OIDC providers to accept, besides secrets.jwks.
+  # URLs of key sets to accept, besides secrets.jwks. For an OIDC provider, set auth.issuers in node.config instead.
   jwksUrls: []
   # A service-account token with the audience "phial" may beat and read under "<its namespace>/".
   kubernetes:

@@ -51,6 +51,7 @@ class DocumentedCommandsIT {
               Stream.of("README.md", "docs/get-started.md"),
               guides.map(guide -> ROOT.relativize(guide).toString()).sorted())
           .filter(page -> !page.equals(KUBERNETES) && !page.equals(ACCESS))
+          .filter(page -> !page.equals(KeycloakGuideIT.PAGE))
           .filter(page -> !page.equals("docs/guides/java.md")) // It has no shell commands.
           .filter(page -> page.contains(System.getProperty("phial.docs.page", "")))
           .toList();
@@ -112,6 +113,12 @@ class DocumentedCommandsIT {
   }
 
   private void run(String page, String... environment) throws Exception {
+    run(page, dir, LIMIT, "", environment);
+  }
+
+  /** Runs a page in a directory, and then the given checks in the same shell. */
+  static void run(String page, Path dir, Duration limit, String checks, String... environment)
+      throws Exception {
     List<String> steps =
         BLOCK
             .matcher(Files.readString(ROOT.resolve(page)))
@@ -119,7 +126,7 @@ class DocumentedCommandsIT {
             .map(DocumentedCommandsIT::step)
             .toList();
     assertThat(steps).as("commands in " + page).isNotEmpty();
-    String script = String.join("\n", steps);
+    String script = String.join("\n", steps) + "\n" + checks;
     assumeRunnable(script);
     Files.writeString(
         dir.resolve("page.sh"),
@@ -128,7 +135,7 @@ class DocumentedCommandsIT {
     command.add("PATH=" + ROOT.resolve("bin") + ":" + System.getenv("PATH"));
     command.addAll(List.of(environment));
     command.addAll(List.of("sh", "-c", ISOLATED + "bash page.sh"));
-    Tool.Result result = Tool.attempt(LIMIT, command);
+    Tool.Result result = Tool.attempt(limit, command);
     Path lastOutput = dir.resolve("output");
     assertThat(result.exitCode())
         .as(
@@ -137,7 +144,7 @@ class DocumentedCommandsIT {
         .isZero();
   }
 
-  private void assumeRunnable(String script) throws Exception {
+  private static void assumeRunnable(String script) throws Exception {
     assumeTrue(
         System.getProperty("os.name").equals("Linux") && succeeds(ISOLATED + "ip link set lo up"),
         "needs Linux namespaces and iproute2");

@@ -64,6 +64,7 @@ final class ClientMonitor {
   private final GossipService gossip;
   private final MeterRegistry meters;
   private final EventLogService events;
+  private final Supplier<List<String>> keyProblems;
   private final ClientSecrets secrets;
   private final Shards shards;
   private final Routing routing;
@@ -88,6 +89,7 @@ final class ClientMonitor {
       SlotOwners slots,
       EventLogService events,
       Supplier<String> ownPage,
+      Supplier<List<String>> keyProblems,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
@@ -95,6 +97,7 @@ final class ClientMonitor {
     this.store = cluster.store();
     this.gossip = gossip;
     this.events = events;
+    this.keyProblems = keyProblems;
     this.meters = meters;
     delivery = new Delivery(vertx, config, ownPage, meters);
     secrets = new ClientSecrets(config.clients());
@@ -149,6 +152,7 @@ final class ClientMonitor {
   private List<String> problems() {
     List<String> problems = new ArrayList<>(gossip.problems());
     problems.addAll(Reloader.problems(vertx));
+    problems.addAll(keyProblems.get());
     problems.addAll(routing.problems());
     problems.addAll(events.problems());
     problems.addAll(delivery.problems());

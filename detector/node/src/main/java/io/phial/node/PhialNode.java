@@ -76,7 +76,15 @@ public final class PhialNode implements NodeHandle {
     events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
     clients =
         new ClientMonitor(
-            vertx, config, gossip, cluster, view.slots(), events, () -> info().url(), meters);
+            vertx,
+            config,
+            gossip,
+            cluster,
+            view.slots(),
+            events,
+            () -> info().url(),
+            authenticator::problems,
+            meters);
     api =
         new HttpApi(
             vertx,

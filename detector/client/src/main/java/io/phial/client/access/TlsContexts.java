@@ -14,7 +14,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 
 /** Creates TLS contexts. Clients that trust the same certificates share one. Thread-safe. */
-final class TlsContexts {
+public final class TlsContexts {
   private static final int SHARED_MAX = 8;
   private static final Map<String, SSLContext> SHARED = new HashMap<>();
 
@@ -29,7 +29,7 @@ final class TlsContexts {
   }
 
   /** Returns a context that trusts only these certificates. */
-  static synchronized SSLContext trusting(String pem) {
+  public static synchronized SSLContext trusting(String pem) {
     if (SHARED.size() > SHARED_MAX) {
       SHARED.clear();
     }

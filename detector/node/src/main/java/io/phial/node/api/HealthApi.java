@@ -31,7 +31,6 @@ public final class HealthApi {
   static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
   private static final int LINE_BYTES_MAX = 1024;
-  private static final int HEADER_BYTES_MAX = 4096;
   private static final int CONNECTIONS_MAX = 64;
   private static final long SCRAPE_PAUSE_MILLIS = 100;
 
@@ -107,7 +106,8 @@ public final class HealthApi {
       return Future.succeededFuture();
     }
     HttpServerOptions options =
-        HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, NodeConfig.Http.IDLE_TIMEOUT);
+        HttpRoutes.options(
+            LINE_BYTES_MAX, Authenticator.HEADER_BYTES_MAX, NodeConfig.Http.IDLE_TIMEOUT);
     apiLoop = vertx.getOrCreateContext();
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(

@@ -44,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpApi {
   private static final int LINE_BYTES_MAX = 4096;
-  private static final int HEADER_BYTES_MAX = 8192;
 
   /** Larger results are encoded on a worker thread, to keep the event loop free. */
   private static final int ROWS_ON_LOOP_MAX = 128;
@@ -209,7 +208,7 @@ public final class HttpApi {
   }
 
   private HttpServerOptions options() {
-    return HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, http.idleTimeout());
+    return HttpRoutes.options(LINE_BYTES_MAX, Authenticator.HEADER_BYTES_MAX, http.idleTimeout());
   }
 
   private void document(HttpServerRequest request) {

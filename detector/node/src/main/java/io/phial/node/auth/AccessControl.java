@@ -8,7 +8,6 @@ import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.ClientAuthorities;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
@@ -19,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class AccessControl implements Authenticator {
   private final Vertx vertx;
   private final ClientAuthorities authorities;
+  private final List<KeySource> sources;
   private final TokenVerifier tokens;
   private final Counter invalid;
   private final Counter deferred;
@@ -27,20 +27,7 @@ public final class AccessControl implements Authenticator {
   public AccessControl(Vertx vertx, AuthSettings settings, MeterRegistry meters) {
     this.vertx = vertx;
     authorities = ClientAuthorities.of(vertx);
-    List<KeySource> sources = new ArrayList<>();
-    if (!settings.kubernetesJwks().isEmpty()) {
-      KeyLocation location = KeyLocation.inKubernetes(settings.kubernetesJwks());
-      sources.add(
-          new KeySource("auth.kubernetes-jwks", location, TokenClaims::ofServiceAccount, meters));
-    }
-    for (String name : settings.jwks()) {
-      sources.add(
-          new KeySource(
-              "auth.jwks",
-              new KeyLocation(name, null),
-              claims -> TokenClaims.declared(claims, settings.issuers()),
-              meters));
-    }
+    sources = KeySource.all(settings, meters);
     tokens = new TokenVerifier(sources, AdmissionBacklog.of(vertx), meters);
     invalid = meters.counter("phial.auth.failures", "reason", "invalid");
     deferred = meters.counter("phial.auth.failures", "reason", "retry");
@@ -54,6 +41,11 @@ public final class AccessControl implements Authenticator {
   public Future<Void> start() {
     return Future.fromCompletionStage(tokens.start(), vertx.getOrCreateContext())
         .recover(e -> Future.failedFuture(e instanceof CompletionException ? e.getCause() : e));
+  }
+
+  @Override
+  public List<String> problems() {
+    return sources.stream().flatMap(source -> source.problem().stream()).toList();
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.phial.node.auth;
 
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Authenticator {
   /** The longest token, in characters: {@value}. */
-  int TOKEN_CHARS_MAX = 4_096;
+  int TOKEN_CHARS_MAX = 16_384;
+
+  /** The most bytes of HTTP headers or of an MQTT CONNECT, which must have room for a token. */
+  int HEADER_BYTES_MAX = TOKEN_CHARS_MAX + 4_096;
 
   /** Gives every caller all rights, and ignores tokens. */
   Authenticator OPEN = (token, tls, host) -> Future.succeededFuture(Rights.ALL);
@@ -57,6 +61,11 @@ public interface Authenticator {
   /** Loads the keys. Fails if a key file is unusable. */
   default Future<Void> start() {
     return Future.succeededFuture();
+  }
+
+  /** Returns one sentence for each file or provider whose keys cannot be loaded. */
+  default List<String> problems() {
+    return List.of();
   }
 
   /** Ends its threads. */

@@ -64,7 +64,7 @@ final class CertificateRights {
         certificate.getNotAfter().toInstant().toEpochMilli());
   }
 
-  private static List<String> prefixes(List<String> grants, String right) {
+  static List<String> prefixes(List<String> grants, String right) {
     return grants.stream()
         .filter(grant -> grant.startsWith(right))
         .map(grant -> grant.substring(right.length()))

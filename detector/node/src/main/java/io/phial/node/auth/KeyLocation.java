@@ -1,8 +1,12 @@
 package io.phial.node.auth;
 
+import static io.phial.node.config.AuthSettings.DISCOVERY_PATH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.client.access.TlsContexts;
 import io.phial.node.config.Url;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,14 +14,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,12 +41,39 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
   }
 
   /** True for a file that was deleted or emptied. Blocks. */
-  boolean isGone() throws IOException, GeneralSecurityException {
+  boolean isGone() throws IOException {
     return !isUrl() && (Files.notExists(Path.of(name)) || read().isBlank());
   }
 
+  /** Leaves out the path and query of a URL, which may hold a secret. */
+  @Override
+  public String toString() {
+    return name.replaceFirst("(://[^/?#]*).*", "$1");
+  }
+
+  /** Asks this issuer where its keys are (OpenID Connect Discovery 1.0, section 4). Blocks. */
+  KeyLocation discover() throws IOException {
+    String text = new KeyLocation(name.replaceFirst("/$", "") + DISCOVERY_PATH, null).read();
+    JsonObject document;
+    try {
+      document = new JsonObject(text);
+    } catch (DecodeException e) {
+      throw new IOException("it must be a JSON object", e);
+    }
+    String issuer = TokenClaims.text(document, "issuer");
+    if (!issuer.equals(name)) {
+      throw new IOException("it must name the same issuer, but names '" + issuer + "'");
+    }
+    String keys = TokenClaims.text(document, "jwks_uri");
+    // Only an issuer on loopback can have an http URL.
+    if (!keys.startsWith("https://") && !keys.startsWith(this + "/")) {
+      throw new IOException("its jwks_uri must be an https URL");
+    }
+    return new KeyLocation(keys, null);
+  }
+
   /** Returns the content. Blocks. */
-  String read() throws IOException, GeneralSecurityException {
+  String read() throws IOException {
     if (!isUrl()) {
       return readAndClose(Files.newInputStream(Path.of(name)));
     }
@@ -60,7 +84,8 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
       connection.setInstanceFollowRedirects(false);
       connection.setRequestProperty("Accept", "application/jwk-set+json, application/json, */*");
       if (serviceAccount != null && connection instanceof HttpsURLConnection secure) {
-        secure.setSSLSocketFactory(trusting(serviceAccount.resolve("ca.crt")));
+        String ca = Files.readString(serviceAccount.resolve("ca.crt"));
+        secure.setSSLSocketFactory(TlsContexts.trusting(ca).getSocketFactory());
         String token = Files.readString(serviceAccount.resolve("token")).replaceAll("\\s", "");
         secure.setRequestProperty("Authorization", "Bearer " + token);
       }
@@ -87,20 +112,5 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
       }
       return all.toString(UTF_8);
     }
-  }
-
-  private static SSLSocketFactory trusting(Path file) throws IOException, GeneralSecurityException {
-    KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-    trusted.load(null, null);
-    try (InputStream in = Files.newInputStream(file)) {
-      for (Certificate ca : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-        trusted.setCertificateEntry("ca" + trusted.size(), ca);
-      }
-    }
-    var managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    managers.init(trusted);
-    SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, managers.getTrustManagers(), null);
-    return context.getSocketFactory();
   }
 }

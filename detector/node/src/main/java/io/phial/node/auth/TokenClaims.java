@@ -1,6 +1,7 @@
 package io.phial.node.auth;
 
 import io.phial.core.wire.ClientIds;
+import io.phial.node.config.AuthSettings;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -14,7 +15,8 @@ import java.util.stream.Stream;
  * forger.
  */
 final class TokenClaims {
-  static final String AUDIENCE = "phial";
+  /** The issuer and audience of {@code phial token}, and the audience of service accounts. */
+  static final String PHIAL = "phial";
 
   /** How far an issuer's clock may be ahead. Expiry has no leeway. */
   private static final long LEEWAY_MILLIS = 60_000;
@@ -24,37 +26,53 @@ final class TokenClaims {
 
   private TokenClaims() {}
 
-  /** Reads the rights from the claims. An empty list of issuers accepts any. */
-  static Rights declared(JsonObject claims, List<String> issuers) {
-    long expiresAtMillis = validUntilMillis(claims);
-    require(
-        issuers.isEmpty() || issuers.contains(text(claims, "iss")),
-        "the token's issuer is not in auth.issuers");
+  /** Adds up the claims that are named after a right and the entries of the configured claims. */
+  static Rights declared(JsonObject claims, AuthSettings settings) {
+    boolean isOwn = text(claims, "iss").equals(PHIAL);
+    long expiresAtMillis = validUntilMillis(claims, isOwn ? List.of(PHIAL) : settings.audience());
+    List<String> entries =
+        settings.rightsClaims().stream().flatMap(name -> entries(claims, name)).toList();
     String subject = text(claims, "sub");
     return new Rights(
         subject.isEmpty() ? "token" : ClientIds.printable(subject),
-        prefixes(claims, "beat"),
-        prefixes(claims, "read"),
-        prefixes(claims, "expect"),
-        Boolean.TRUE.equals(claims.getValue("admin")),
+        prefixes(claims, entries, "beat"),
+        prefixes(claims, entries, "read"),
+        prefixes(claims, entries, "expect"),
+        // A plain "admin" is too common a role to be meant for us.
+        Boolean.TRUE.equals(claims.getValue("admin")) || entries.contains("phial:admin"),
         expiresAtMillis);
+  }
+
+  /** Reads a list, or a text with spaces. A dot leads into a nested claim, or is part of a name. */
+  private static Stream<String> entries(JsonObject claims, String path) {
+    for (int dot = path.indexOf('.'); dot >= 0; dot = path.indexOf('.', dot + 1)) {
+      if (claims.getValue(path.substring(0, dot)) instanceof JsonObject nested) {
+        return entries(nested, path.substring(dot + 1));
+      }
+    }
+    return claims.getValue(path) instanceof String words
+        ? Stream.of(words.split(" ", -1))
+        : values(claims, path).stream().filter(String.class::isInstance).map(String.class::cast);
   }
 
   /** Gives a Kubernetes service account its namespace, whatever else the token claims. */
   static Rights ofServiceAccount(JsonObject claims) {
-    long expiresAtMillis = validUntilMillis(claims);
+    long expiresAtMillis = validUntilMillis(claims, List.of(PHIAL));
     Matcher subject = SERVICE_ACCOUNT.matcher(text(claims, "sub"));
     require(subject.matches(), "the token's subject must be a Kubernetes service account");
     List<String> namespace = List.of(subject.group(1) + "/");
     return new Rights(subject.group(), namespace, namespace, false, expiresAtMillis);
   }
 
-  private static long validUntilMillis(JsonObject claims) {
+  private static long validUntilMillis(JsonObject claims, List<String> audiences) {
     long nowMillis = System.currentTimeMillis();
-    require(values(claims, "aud").contains(AUDIENCE), "the token's audience must be " + AUDIENCE);
+    List<?> named = values(claims, "aud");
+    require(
+        audiences.stream().anyMatch(named::contains),
+        "the token's audience must be " + String.join(" or ", audiences) + ", was " + named);
     require(
         !claims.containsKey("nbf") || millis(claims, "nbf") <= nowMillis + LEEWAY_MILLIS,
-        "the token is not valid yet");
+        "the token is not valid yet; compare the clocks of its issuer and this node");
     return millis(claims, "exp");
   }
 
@@ -65,13 +83,18 @@ final class TokenClaims {
   }
 
   // An empty prefix would match every id, and an unset variable easily produces one.
-  private static List<String> prefixes(JsonObject claims, String name) {
+  private static List<String> prefixes(JsonObject claims, List<String> entries, String name) {
     List<?> all = values(claims, name);
     require(
         all.stream()
             .allMatch(one -> one instanceof String prefix && ClientIds.textProblem(prefix) == null),
         "the token's claim " + name + " must list id prefixes of 1 to 128 bytes");
-    return all.stream().map(String.class::cast).toList();
+    return Stream.of(
+            all.stream().map(String.class::cast).toList(),
+            CertificateRights.prefixes(entries, name + ":"),
+            CertificateRights.prefixes(entries, "phial:" + name + ":"))
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static List<?> values(JsonObject claims, String name) {
@@ -79,11 +102,11 @@ final class TokenClaims {
     return (value instanceof JsonArray many ? many.stream() : Stream.ofNullable(value)).toList();
   }
 
-  private static String text(JsonObject claims, String name) {
+  static String text(JsonObject claims, String name) {
     return claims.getValue(name) instanceof String value ? value : "";
   }
 
-  private static void require(boolean holds, String reason) {
+  static void require(boolean holds, String reason) {
     if (!holds) {
       throw new AuthenticationException(reason);
     }

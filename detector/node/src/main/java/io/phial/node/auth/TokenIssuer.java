@@ -1,35 +1,28 @@
 package io.phial.node.auth;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.impl.pkcs1.PrivateKeyParser;
-import io.vertx.ext.auth.JWTOptions;
-import io.vertx.ext.auth.PubSecKeyOptions;
-import io.vertx.ext.auth.jwt.JWTAuth;
-import io.vertx.ext.auth.jwt.JWTAuthOptions;
-import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPairGenerator;
-import java.security.MessageDigest;
 import java.security.interfaces.RSAPrivateCrtKey;
+import java.security.interfaces.RSAPublicKey;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Arrays;
-import java.util.Base64;
+import java.security.spec.RSAPublicKeySpec;
+import org.jose4j.jwk.RsaJsonWebKey;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.lang.JoseException;
 
 /** Signs tokens with one RSA key (RS256). Thread-safe. */
 public final class TokenIssuer {
   private final RSAPrivateCrtKey key;
-  private final JWTAuth signer;
+  private final RsaJsonWebKey jwk;
 
-  private TokenIssuer(RSAPrivateCrtKey key) {
+  private TokenIssuer(RSAPrivateCrtKey key) throws GeneralSecurityException {
     this.key = key;
-    var pem =
-        new PubSecKeyOptions().setAlgorithm("RS256").setId(keyId()).setBuffer(privateKeyPem());
-    // The library needs Vert.x only to read key stores.
-    signer = JWTAuth.create(null, new JWTAuthOptions().addPubSecKey(pem));
+    var spec = new RSAPublicKeySpec(key.getModulus(), key.getPublicExponent());
+    jwk = new RsaJsonWebKey((RSAPublicKey) KeyFactory.getInstance("RSA").generatePublic(spec));
   }
 
   /** Creates an issuer with a new key, which can take a second. */
@@ -46,7 +39,7 @@ public final class TokenIssuer {
   /**
    * Reads a private key in PKCS #8, or in PKCS #1 as Helm writes it.
    *
-   * @throws IllegalArgumentException if the text holds no unencrypted RSA key
+   * @throws IllegalArgumentException if the text holds no unencrypted RSA key of 2048 bits or more
    */
   public static TokenIssuer fromPem(String text) {
     try {
@@ -59,8 +52,9 @@ public final class TokenIssuer {
           block.label().startsWith("RSA")
               ? PrivateKeyParser.getRSAKeySpec(block.bytes())
               : new PKCS8EncodedKeySpec(block.bytes());
-      return new TokenIssuer(
-          (RSAPrivateCrtKey) KeyFactory.getInstance("RSA").generatePrivate(spec));
+      var key = (RSAPrivateCrtKey) KeyFactory.getInstance("RSA").generatePrivate(spec);
+      TokenClaims.require(key.getModulus().bitLength() >= VerificationKey.RSA_BITS_MIN, "weak key");
+      return new TokenIssuer(key);
     } catch (GeneralSecurityException | RuntimeException e) {
       throw new IllegalArgumentException("key must be an unencrypted RSA private key in PEM", e);
     }
@@ -73,26 +67,23 @@ public final class TokenIssuer {
 
   /** Returns the {@code kid} of its tokens, which is the key's thumbprint (RFC 7638). */
   public String keyId() {
-    try {
-      return base64(
-          MessageDigest.getInstance("SHA-256").digest(publicKey().encode().getBytes(UTF_8)));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return jwk.calculateBase64urlEncodedThumbprint("SHA-256");
   }
 
   /** Returns the public key as a key set (RFC 7517) for {@code auth.jwks}. */
   public String jwks() {
-    JsonObject jwk = publicKey().put("kid", keyId()).put("alg", "RS256").put("use", "sig");
-    return JsonObject.of("keys", JsonArray.of(jwk)).encodePrettily() + "\n";
+    JsonObject entry =
+        new JsonObject(jwk.toJson()).put("kid", keyId()).put("alg", "RS256").put("use", "sig");
+    return JsonObject.of("keys", JsonArray.of(entry)).encodePrettily() + "\n";
   }
 
   /** Returns a token with these rights. Its expiry is rounded down to a second. */
   public String issue(Rights rights) {
     return sign(
         new JsonObject()
-            .put("iss", TokenClaims.AUDIENCE)
-            .put("aud", TokenClaims.AUDIENCE)
+            .put("iss", TokenClaims.PHIAL)
+            .put("aud", TokenClaims.PHIAL)
+            .put("iat", System.currentTimeMillis() / 1000)
             .put("sub", rights.subject())
             .put("exp", rights.expiresAtMillis() / 1000)
             .put("beat", new JsonArray(rights.beat()))
@@ -101,21 +92,16 @@ public final class TokenIssuer {
             .put("admin", rights.admin()));
   }
 
-  synchronized String sign(JsonObject claims) {
-    return signer.generateToken(claims, new JWTOptions().setAlgorithm("RS256"));
-  }
-
-  private JsonObject publicKey() {
-    return JsonObject.of(
-        "e", unsigned(key.getPublicExponent()), "kty", "RSA", "n", unsigned(key.getModulus()));
-  }
-
-  private static String unsigned(BigInteger number) {
-    byte[] bytes = number.toByteArray();
-    return base64(Arrays.copyOfRange(bytes, bytes[0] == 0 ? 1 : 0, bytes.length));
-  }
-
-  private static String base64(byte[] bytes) {
-    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+  String sign(JsonObject claims) {
+    JsonWebSignature token = new JsonWebSignature();
+    token.setAlgorithmHeaderValue("RS256");
+    token.setKeyIdHeaderValue(keyId());
+    token.setPayload(claims.encode());
+    token.setKey(key);
+    try {
+      return token.getCompactSerialization();
+    } catch (JoseException e) {
+      throw new IllegalStateException("cannot sign with this key", e);
+    }
   }
 }

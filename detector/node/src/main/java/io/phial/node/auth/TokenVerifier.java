@@ -1,5 +1,7 @@
 package io.phial.node.auth;
 
+import static io.phial.node.auth.TokenClaims.require;
+import static io.phial.node.auth.TokenClaims.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.benmanes.caffeine.cache.Cache;
@@ -26,12 +28,22 @@ import org.jspecify.annotations.Nullable;
  * non-blocking.
  */
 final class TokenVerifier {
-  private static final Pattern SIGNED_JWT = Pattern.compile("([\\w-]++)\\.([\\w-]++)\\.[\\w-]++");
-  private static final String MALFORMED = "the token must be a signed JWT";
+  private static final Pattern SIGNED_JWT = Pattern.compile("([\\w-]++)\\.([\\w-]++)\\.[\\w-]*+");
+  private static final String MALFORMED = "the token must be a signed JWT, not opaque or encrypted";
   private static final String UNTRUSTED = "the token is not signed by a trusted key";
   private static final int THREADS_MAX = 4;
   private static final int AWAITING_KEYS_MAX = 256;
   private static final int RETRY_MILLIS = 2_000;
+
+  /** No known key has signed a token of this issuer. */
+  private static final class UnknownKey extends RuntimeException {
+    final String issuer;
+
+    UnknownKey(String issuer) {
+      super(UNTRUSTED, null, false, false);
+      this.issuer = issuer;
+    }
+  }
 
   /** A check that has not finished. */
   private static final class Pending {
@@ -61,7 +73,7 @@ final class TokenVerifier {
   }
 
   private static int estimateBytes(String token, Rights rights) {
-    int prefixes = rights.beat().size() + rights.read().size();
+    int prefixes = rights.beat().size() + rights.read().size() + rights.expect().size();
     return 300 + token.length() + 100 * prefixes;
   }
 
@@ -104,8 +116,8 @@ final class TokenVerifier {
                 () -> check(token))
             .exceptionallyCompose(
                 failure ->
-                    UNTRUSTED.equals(failure.getMessage())
-                        ? checkWithNewKeys(token, host)
+                    failure instanceof UnknownKey unknown
+                        ? checkWithNewKeys(token, host, unknown)
                         : CompletableFuture.failedFuture(failure))
             .whenComplete(
                 (rights, failure) -> {
@@ -120,13 +132,14 @@ final class TokenVerifier {
   }
 
   /** An issuer may sign with a key that it has only just published. */
-  private CompletableFuture<Rights> checkWithNewKeys(String token, String host) {
+  private CompletableFuture<Rights> checkWithNewKeys(
+      String token, String host, UnknownKey unknown) {
     var reloads =
-        sources.stream()
+        sourcesOf(unknown.issuer).stream()
             .flatMap(source -> source.reloadEarly().stream())
             .toArray(CompletableFuture<?>[]::new);
     if (reloads.length == 0) {
-      return CompletableFuture.failedFuture(new AuthenticationException(UNTRUSTED));
+      return CompletableFuture.failedFuture(unknown);
     }
     if (!awaitingKeys.tryAcquire()) {
       return CompletableFuture.failedFuture(SignatureQueue.busy());
@@ -139,40 +152,73 @@ final class TokenVerifier {
 
   private AuthenticationException explain(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    if (!(cause instanceof AuthenticationException refusal)) {
-      // A parser's message would quote the token.
-      return new AuthenticationException(MALFORMED);
+    if (cause instanceof UnknownKey unknown) {
+      return explain(unknown.issuer);
     }
-    return UNTRUSTED.equals(refusal.getMessage()) && !sources.stream().allMatch(KeySource::isLoaded)
-        ? new AuthenticationException("the node has not loaded all signing keys yet", RETRY_MILLIS)
-        : refusal;
+    // A parser's message would quote the token.
+    return cause instanceof AuthenticationException refusal
+        ? refusal
+        : new AuthenticationException(MALFORMED);
+  }
+
+  private AuthenticationException explain(String issuer) {
+    List<KeySource> candidates = sourcesOf(issuer);
+    String problem =
+        candidates.stream()
+            .flatMap(source -> source.problem().stream())
+            .map(text -> "; the node " + text)
+            .findFirst()
+            .orElse("");
+    if (!candidates.stream().allMatch(KeySource::isLoaded)) {
+      return new AuthenticationException("the signing keys are not loaded" + problem, RETRY_MILLIS);
+    }
+    // Keys for any issuer are no sign that this one was meant to be trusted.
+    boolean isListed = issuer.equals(TokenClaims.PHIAL) || candidates.size() > sourcesOf("").size();
+    return new AuthenticationException(
+        UNTRUSTED
+            + (isListed ? "" : ", and its issuer '" + issuer + "' is not in auth.issuers")
+            + problem);
+  }
+
+  private List<KeySource> sourcesOf(String issuer) {
+    return sources.stream().filter(source -> source.signsFor(issuer)).toList();
   }
 
   private Rights check(String token) {
     checks.increment();
     Matcher parts = SIGNED_JWT.matcher(token);
-    if (!parts.matches()) {
-      throw new AuthenticationException(MALFORMED);
-    }
+    require(parts.matches(), MALFORMED);
     JsonObject header = decode(parts.group(1));
-    if (header.containsKey("crit")) {
-      throw new AuthenticationException("the token must have no critical extensions");
-    }
-    boolean isKeyKnown = false;
-    for (KeySource source : sources) {
+    JsonObject claims = decode(parts.group(2));
+    String algorithm = text(header, "alg");
+    String keyId = text(header, "kid");
+    require(!header.containsKey("crit"), "the token must have no critical extensions");
+    require(
+        VerificationKey.supports(algorithm),
+        "the token's algorithm must be RS*, PS*, ES256, ES384, ES512 or EdDSA, was " + algorithm);
+    String refusal = null;
+    for (KeySource source : sourcesOf(text(claims, "iss"))) {
+      String flaw = keyId.isEmpty() ? null : source.flawOf(keyId);
+      if (flaw != null && refusal == null) {
+        refusal = "the token's key " + flaw;
+      }
       for (VerificationKey key : source.keys()) {
-        isKeyKnown |= key.isNamedBy(header);
-        if (key.matches(header) && key.hasSigned(token)) {
-          Rights rights =
-              source
-                  .rightsOf(decode(parts.group(2)))
-                  .trustedWhile(() -> source.keys().contains(key));
+        boolean isNamed = !keyId.isEmpty() && keyId.equals(key.id());
+        if ((isNamed || keyId.isEmpty() || key.id().isEmpty()) && key.hasSigned(token, algorithm)) {
+          Rights rights = source.rightsOf(claims).trustedWhile(() -> source.keys().contains(key));
           cache.put(token, rights);
           return rights;
+        } else if (isNamed) {
+          refusal =
+              key.algorithms().contains(algorithm)
+                  ? "the token's signature is invalid"
+                  : "the token's key is for " + key.algorithms() + ", not for " + algorithm;
         }
       }
     }
-    throw new AuthenticationException(isKeyKnown ? "the token's signature is invalid" : UNTRUSTED);
+    throw refusal == null
+        ? new UnknownKey(text(claims, "iss"))
+        : new AuthenticationException(refusal);
   }
 
   private static JsonObject decode(String part) {

@@ -80,7 +80,7 @@ final class KeyFiles {
       return TokenIssuer.fromPem(new String(in.readNBytes(KEY_BYTES_MAX), UTF_8));
     } catch (IOException | IllegalArgumentException e) {
       throw new IOException(
-          "--key must be a readable PEM file with an unencrypted RSA private key, was "
+          "--key must be a readable PEM file with an unencrypted RSA private key of 2048 bits or more, was "
               + Secret.quote(file.toString()),
           e);
     }

@@ -93,7 +93,7 @@ final class TokenCommand implements Callable<Integer> {
       throw misuse(
           "the token must be at most "
               + Authenticator.TOKEN_CHARS_MAX
-              + " characters; use fewer prefixes");
+              + " characters; use fewer prefixes or shorter ones");
     }
     spec.commandLine().getOut().println(token);
     return Main.OK;

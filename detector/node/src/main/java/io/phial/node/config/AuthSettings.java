@@ -7,21 +7,36 @@ import java.util.stream.Stream;
  * Whose tokens and certificates a node accepts.
  *
  * @param jwks files and URLs with the keys of tokens that declare their rights
- * @param issuers the accepted issuers of those tokens; empty for any
+ * @param issuers providers of such tokens, each as {@code URL} or {@code ISSUER=KEYS}
+ * @param audience a provider's token must name one of these
+ * @param rightsClaims the claims that hold entries such as {@code beat:shop/}
  * @param kubernetesJwks file or URL with the keys of service account tokens; empty for none
  * @param acceptsCertificates whether a client CA is configured
  */
 public record AuthSettings(
-    List<String> jwks, List<String> issuers, String kubernetesJwks, boolean acceptsCertificates) {
+    List<String> jwks,
+    List<String> issuers,
+    List<String> audience,
+    List<String> rightsClaims,
+    String kubernetesJwks,
+    boolean acceptsCertificates) {
+  /** Where an issuer describes itself, below its URL. */
+  public static final String DISCOVERY_PATH = "/.well-known/openid-configuration";
+
   /** True if callers need credentials. */
   public boolean isEnabled() {
-    return !jwks.isEmpty() || !kubernetesJwks.isEmpty() || acceptsCertificates;
+    return !jwks.isEmpty()
+        || !issuers.isEmpty()
+        || !kubernetesJwks.isEmpty()
+        || acceptsCertificates;
   }
 
   static AuthSettings read(ConfigRules rules) {
     return new AuthSettings(
         rules.of(Settings.AUTH_JWKS),
         rules.of(Settings.AUTH_ISSUERS),
+        rules.of(Settings.AUTH_AUDIENCE),
+        rules.of(Settings.AUTH_RIGHTS_CLAIMS),
         rules.of(Settings.AUTH_KUBERNETES_JWKS),
         !rules.of(Settings.TLS_CLIENT_CA).isEmpty());
   }
@@ -31,8 +46,10 @@ public record AuthSettings(
     if (acceptsCertificates && rules.of(Settings.TLS_CERT).isEmpty()) {
       rules.violated(Settings.TLS_CLIENT_CA, "used together with tls.cert and tls.key");
     }
-    if (!issuers.isEmpty() && jwks.isEmpty()) {
-      rules.violated(Settings.AUTH_ISSUERS, "used together with auth.jwks");
+    if (Stream.of(jwks, issuers)
+        .flatMap(List::stream)
+        .anyMatch(url -> url.contains(DISCOVERY_PATH))) {
+      problems.add("give a provider's URL in auth.issuers, and without " + DISCOVERY_PATH);
     }
     boolean mayBeOpen = rules.of(Settings.AUTH_OPEN);
     if (mayBeOpen && isEnabled()) {

@@ -230,8 +230,19 @@ public final class Settings {
   static final Setting<List<String>> AUTH_ISSUERS =
       option("auth.issuers", ValueTypes.issuers(16), "")
           .help(
-              "Accepted `iss` claims for `auth.jwks`. Empty: any. Set it if your provider signs"
-                  + " for other customers with the same keys. `phial token` writes `phial`.");
+              "OpenID providers whose tokens are accepted. They turn access control on. Nodes"
+                  + " discover the keys, or read them from the file or URL after `=`. Once this is"
+                  + " set, `auth.jwks` verifies only the tokens of `phial token`.");
+  static final Setting<List<String>> AUTH_AUDIENCE =
+      option("auth.audience", ValueTypes.names(8), "phial")
+          .help(
+              "A provider's token must have one of these in `aud`. Service accounts and"
+                  + " `phial token` always use `phial`.");
+  static final Setting<List<String>> AUTH_RIGHTS_CLAIMS =
+      option("auth.rights-claims", ValueTypes.names(8), "scope,roles,resource_access.phial.roles")
+          .help(
+              "Claims whose entries give rights, such as `beat:shop/` or `phial:admin`. A dot leads"
+                  + " into a nested claim.");
   static final Setting<String> AUTH_KUBERNETES_JWKS =
       option("auth.kubernetes-jwks", ValueTypes.keyLocation(), "")
           .help(

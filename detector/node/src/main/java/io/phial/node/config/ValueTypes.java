@@ -277,8 +277,17 @@ final class ValueTypes {
   static ValueType<List<String>> issuers(int max) {
     return list(
         max,
-        "issuers, separated by commas",
-        all -> all.stream().allMatch(issuer -> ClientIds.printable(issuer).equals(issuer)));
+        "https URLs (http only on loopback) or ISSUER=KEYS, separated by commas",
+        all -> all.stream().allMatch(ValueTypes::isIssuer));
+  }
+
+  private static boolean isIssuer(String text) {
+    return text.matches("[^=?#]+=[^?#]+|https?://[^=?#]+")
+        && isKeyLocation(text.substring(text.indexOf('=') + 1));
+  }
+
+  static ValueType<List<String>> names(int max) {
+    return list(max, "names, separated by commas; at least one", all -> !all.isEmpty());
   }
 
   /** Web origins, converted to the spelling that browsers send. */

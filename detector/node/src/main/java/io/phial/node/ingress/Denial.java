@@ -28,11 +28,11 @@ public record Denial(Kind kind, String reason, int retryAfterMillis) {
 
   /** Translates a failure of the authenticator. */
   public static Denial of(Throwable failure) {
-    int millis =
-        failure instanceof AuthenticationException known ? known.retryAfterMillis() : 1_000;
-    return millis > 0
-        ? new Denial(Kind.BUSY, "busy", millis)
-        : new Denial(Kind.INVALID, String.valueOf(failure.getMessage()), 0);
+    if (!(failure instanceof AuthenticationException known)) {
+      return new Denial(Kind.BUSY, "busy", 1_000);
+    }
+    int millis = known.retryAfterMillis();
+    return new Denial(millis > 0 ? Kind.BUSY : Kind.INVALID, known.getMessage(), millis);
   }
 
   /** Returns the kind and the reason as one line. */

@@ -9,6 +9,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.core.TokenBucket;
+import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.SourceAddress;
@@ -24,7 +25,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   private static final int PLAIN_BYTES = 2_048;
   private static final int TLS_BYTES = 16_384;
   // Enough for a TLS handshake with a certificate chain, and the longest token.
-  private static final int BURST_BYTES = 16_384;
+  private static final int BURST_BYTES = 12_288 + Authenticator.TOKEN_CHARS_MAX;
   // These two allow 32 beats per second.
   private static final int BYTES_PER_SECOND = 4_096;
   private static final int READ_BYTES_MIN = 128;

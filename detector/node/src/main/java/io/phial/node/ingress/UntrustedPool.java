@@ -41,7 +41,7 @@ final class UntrustedPool {
   private static final long OVERDRAFT_NANOS = 100_000_000;
   private static final int CREDITS_MAX = 4_096;
   private static final long PROOF_NANOS = 10_000_000_000L;
-  // Enough for a TLS handshake and a token.
+  // Enough for a TLS handshake and a token of ordinary length.
   private static final int OPENING_TURNS = 6;
 
   private final long bytesMax;

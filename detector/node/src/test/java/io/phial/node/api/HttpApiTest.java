@@ -309,7 +309,7 @@ class HttpApiTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"5000,0", "10,20000"})
+  @CsvSource({"5000,0", "10,21000"})
   void shouldBoundLinesAndHeaders(int pathCharacters, int headerCharacters) throws Exception {
     String request =
         "GET /"

@@ -24,15 +24,20 @@ import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.Signature;
+import java.security.spec.MGF1ParameterSpec;
+import java.security.spec.PSSParameterSpec;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.jose4j.jwk.JsonWebKey;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AccessControlTest {
   private static final TokenIssuer ISSUER = TokenIssuer.generate();
@@ -40,10 +45,13 @@ class AccessControlTest {
   private static final Rights SHOP =
       new Rights("shop", List.of("shop/"), List.of("*"), true, 4_000_000_000_000L);
   private static final String TOKEN = ISSUER.issue(SHOP);
+  private static final List<String> RIGHTS_CLAIMS =
+      List.of("scope", "resource_access.phial.roles", "https://a.example/roles", "apps.a.b.roles");
   private static final Vertx VERTX = Vertx.vertx();
 
   private final MeterRegistry meters = new SimpleMeterRegistry();
   @TempDir Path directory;
+  private List<String> audience = List.of("phial");
   private Authenticator auth = Authenticator.OPEN;
 
   @AfterEach
@@ -115,7 +123,7 @@ class AccessControlTest {
             TOKEN + ".",
             "",
             "a.b.c",
-            "x".repeat(5000))) {
+            "x".repeat(20_000))) {
       assertThat(refusal(forged).retryAfterMillis()).as(forged).isZero();
     }
     assertThat(await(ask(TOKEN))).isEqualTo(SHOP);
@@ -123,7 +131,7 @@ class AccessControlTest {
 
   @Test
   void shouldCheckTheClaims() throws Exception {
-    start(List.of(write(ISSUER.jwks())), List.of("us"), "");
+    start(List.of(), List.of("us=" + write(ISSUER.jwks())), "");
     long now = System.currentTimeMillis() / 1000;
     for (String required : List.of("aud", "exp", "iss")) {
       JsonObject claims = claims();
@@ -198,17 +206,8 @@ class AccessControlTest {
   }
 
   @Test
-  void shouldReadPublicKeysInPem() throws Exception {
+  void shouldRefuseAPrivateKeyFile() {
     assertThatThrownBy(() -> trust(ISSUER.privateKeyPem())).hasMessageContaining("auth.jwks");
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-    generator.initialize(256);
-    KeyPair pair = generator.generateKeyPair();
-    trust(PemBlock.of("PUBLIC KEY", pair.getPublic().getEncoded()).text());
-    Signature signer = Signature.getInstance("SHA256withECDSAinP1363Format");
-    signer.initSign(pair.getPrivate());
-    signer.update(unsigned("ES256").getBytes(UTF_8));
-    assertThat(isAccepted(unsigned("ES256") + "." + base64(signer.sign()))).isTrue();
-    assertThat(isAccepted(unsigned("ES256") + "." + base64(new byte[64]))).isFalse();
   }
 
   @Test
@@ -257,6 +256,165 @@ class AccessControlTest {
     }
   }
 
+  @Test
+  void shouldTakeRightsFromTheNamedClaims() throws Exception {
+    trust(ISSUER.jwks());
+    Rights scoped = await(ask(with("scope", "openid beat:a/ phial:read:* expect:b/ beat: admin")));
+    assertThat(List.of(scoped.beat(), scoped.read(), scoped.expect()))
+        .containsExactly(List.of("a/"), List.of("*"), List.of("b/"));
+    assertThat(scoped.admin()).isFalse();
+    assertThat(await(ask(with("scope", "phial:admin"))).admin()).isTrue();
+
+    JsonArray entries = JsonArray.of("beat:a b/", 7);
+    JsonObject roles = JsonObject.of("roles", entries);
+    for (String token :
+        List.of(
+            with("resource_access", JsonObject.of("phial", roles)),
+            with("https://a.example/roles", entries),
+            with("apps", JsonObject.of("a.b", roles)))) {
+      assertThat(await(ask(token)).beat()).containsExactly("a b/");
+    }
+    assertThat(await(ask(with("roles", entries))).beat()).isEmpty();
+    assertThat(await(ask(with("resource_access", JsonObject.of("other", roles)))).beat()).isEmpty();
+  }
+
+  @Test
+  void shouldRequireTheConfiguredAudienceExceptInItsOwnTokens() throws Exception {
+    audience = List.of("api://phial", "b");
+    trust(ISSUER.jwks());
+    assertThat(isAccepted(with("aud", "api://phial"))).isTrue();
+    assertThat(isAccepted(TOKEN)).isTrue();
+    assertThat(refusal(with("aud", "phial")))
+        .hasMessage("the token's audience must be api://phial or b, was [phial]");
+  }
+
+  /** Signs with the JDK, so that the library does not check its own work. */
+  @ParameterizedTest
+  @CsvSource({
+    "RS256,RSA,2048,SHA256withRSA",
+    "RS384,RSA,2048,SHA384withRSA",
+    "RS512,RSA,2048,SHA512withRSA",
+    "PS256,RSA,2048,RSASSA-PSS",
+    "PS384,RSA,2048,RSASSA-PSS",
+    "PS512,RSA,2048,RSASSA-PSS",
+    "ES256,EC,256,SHA256withECDSAinP1363Format",
+    "ES384,EC,384,SHA384withECDSAinP1363Format",
+    "ES512,EC,521,SHA512withECDSAinP1363Format",
+    "EdDSA,EdDSA,255,EdDSA",
+    "EdDSA,EdDSA,448,EdDSA",
+    "Ed25519,EdDSA,255,EdDSA",
+    "Ed448,EdDSA,448,EdDSA"
+  })
+  void shouldVerifyEveryAlgorithm(String algorithm, String type, int bits, String jdkName)
+      throws Exception {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance(type);
+    generator.initialize(bits);
+    KeyPair pair = generator.generateKeyPair();
+    Signature signer = Signature.getInstance(jdkName);
+    if (algorithm.startsWith("PS")) {
+      int hashBits = Integer.parseInt(algorithm.substring(2));
+      String hash = "SHA-" + hashBits;
+      signer.setParameter(
+          new PSSParameterSpec(hash, "MGF1", new MGF1ParameterSpec(hash), hashBits / 8, 1));
+    }
+    signer.initSign(pair.getPrivate());
+    signer.update(unsigned(algorithm).getBytes(UTF_8));
+    byte[] signature = signer.sign();
+    JsonObject jwk = new JsonObject(JsonWebKey.Factory.newJwk(pair.getPublic()).toJson());
+
+    for (String keys :
+        List.of(
+            PemBlock.of("PUBLIC KEY", pair.getPublic().getEncoded()).text(),
+            keySet(jwk),
+            keySet(jwk.put("alg", algorithm)))) {
+      trust(keys);
+      assertThat(refusal(unsigned(algorithm) + "." + base64(signature))).isNull();
+      assertThat(isAccepted(unsigned(algorithm) + "." + base64(new byte[signature.length])))
+          .isFalse();
+    }
+  }
+
+  @Test
+  void shouldNameTheCauseOfARefusal() throws Exception {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(1024);
+    var weak = JsonWebKey.Factory.newJwk(generator.generateKeyPair().getPublic());
+    trust(keySet(jwk(ISSUER), new JsonObject(weak.toJson()).put("kid", OTHER.keyId())));
+
+    assertThat(refusal(unsigned("RS256") + ".AA")).hasMessageContaining("signature is invalid");
+    assertThat(refusal(unsigned("PS256") + ".AA")).hasMessageContaining("[RS256], not for PS256");
+    assertThat(refusal(unsigned("HS256") + ".AA")).hasMessageContainingAll("algorithm", "HS256");
+    assertThat(refusal(unsigned("a\nb") + ".")).hasMessageEndingWith("was a?b");
+    assertThat(refusal(OTHER.issue(SHOP))).hasMessageContaining("fewer than 2048 bits");
+    assertThat(refusal("2YotnFZFEjr1zCsicMWpAA")).hasMessageContaining("opaque");
+  }
+
+  @Test
+  void shouldBindEachIssuerToItsOwnKeys() throws Exception {
+    TokenIssuer own = TokenIssuer.generate();
+    try (FakeProvider one = new FakeProvider(ISSUER);
+        FakeProvider two = new FakeProvider(OTHER)) {
+      start(List.of(write(own.jwks())), List.of(one.issuer(), two.issuer()), "");
+      until("the first is trusted", () -> isAccepted(one.token(JsonObject.of())));
+      until("the second is trusted", () -> isAccepted(two.token(JsonObject.of())));
+      assertThat(isAccepted(own.issue(SHOP))).isTrue();
+
+      assertThat(isAccepted(one.token(JsonObject.of("iss", two.issuer())))).isFalse();
+      assertThat(isAccepted(one.token(JsonObject.of("iss", "phial")))).isFalse();
+      assertThat(isAccepted(own.sign(claims().put("iss", one.issuer())))).isFalse();
+      assertThat(refusal(own.sign(claims()))).hasMessageContaining("'us' is not in auth.issuers");
+      assertThat(auth.problems()).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldFollowTheRotationOfAProviderAndKeepItsKeysWhileItIsDown() throws Exception {
+    String old;
+    String next;
+    try (FakeProvider provider = new FakeProvider(ISSUER)) {
+      start(List.of(), List.of(provider.issuer()), "");
+      old = provider.token(JsonObject.of());
+      until("the first key", () -> isAccepted(old));
+      provider.rotateTo(OTHER);
+      next = provider.token(JsonObject.of());
+      until("the second key", () -> isAccepted(next));
+      assertThat(isAccepted(old)).isFalse();
+    }
+    until("the outage is named", () -> refusal(old).getMessage().contains("ConnectException"));
+    assertThat(isAccepted(next)).isTrue();
+  }
+
+  @Test
+  void shouldSayWhatIsWrongWithAProvider() throws Exception {
+    try (FakeProvider provider = new FakeProvider(ISSUER)) {
+      provider.documents.put(FakeProvider.DISCOVERY, "<html>");
+      expectProblem(provider, "openid-configuration: it must be a JSON object");
+      provider.describe("https://other", provider.url(FakeProvider.KEYS));
+      expectProblem(provider, "but names 'https://other'");
+      for (String unsafe : List.of(write(ISSUER.jwks()), "http://example.org/keys", "")) {
+        provider.describe(provider.issuer(), unsafe);
+        expectProblem(provider, "jwks_uri must be an https URL");
+      }
+      provider.describe(provider.issuer(), provider.url("/gone?secret"));
+      expectProblem(provider, "jwks_uri at " + provider.url("") + ": HTTP status must be 200");
+      provider.describe(provider.issuer(), provider.url(FakeProvider.KEYS));
+      provider.documents.put(FakeProvider.KEYS, keySet());
+      expectProblem(provider, "no public key");
+      provider.rotateTo(ISSUER);
+      until("the problem ends", () -> auth.problems().isEmpty());
+    }
+  }
+
+  private void expectProblem(FakeProvider provider, String cause) throws Exception {
+    start(List.of(), List.of(provider.issuer()), "");
+    until("a problem", () -> !auth.problems().isEmpty());
+    assertThat(auth.problems().get(0)).contains(provider.issuer(), cause);
+  }
+
+  private static String keySet(JsonObject... keys) {
+    return JsonObject.of("keys", List.of(keys)).encode();
+  }
+
   private String write(String keys) throws IOException {
     return Files.writeString(directory.resolve("keys"), keys).toString();
   }
@@ -267,7 +425,11 @@ class AccessControlTest {
 
   private void start(List<String> jwks, List<String> issuers, String kubernetes) throws Exception {
     auth.stop();
-    auth = new AccessControl(VERTX, new AuthSettings(jwks, issuers, kubernetes, false), meters);
+    auth =
+        new AccessControl(
+            VERTX,
+            new AuthSettings(jwks, issuers, audience, RIGHTS_CLAIMS, kubernetes, false),
+            meters);
     await(auth.start());
   }
 

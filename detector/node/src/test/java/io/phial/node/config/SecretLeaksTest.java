@@ -132,6 +132,7 @@ class SecretLeaksTest {
         "config|--probe-targets|a http://u:%M@a/|probe.targets must be",
         "config|--auth-jwks|https://a/keys?key=%M|use PHIAL_AUTH_JWKS",
         "config|--auth-jwks|https://u:%M@a/keys|auth.jwks must be",
+        "config|--auth-issuers|https://a=https://b/keys?key=%M|auth.issuers",
         "config|--mqtt-broker-url|mqtt://u:%M/x@a|without credentials",
         "config|--alert-to|http://a/ header=X-Key:%M|use PHIAL_ALERTS_RECEIVERS",
         "config|--clients-secret-file|%M%M%M|must be a path",

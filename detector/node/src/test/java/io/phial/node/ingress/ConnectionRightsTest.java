@@ -57,7 +57,10 @@ class ConnectionRightsTest {
       // The same subject must not make two tenants share a quota.
       case "bank" -> new Rights("till", List.of("bank/"), List.of(), false, Long.MAX_VALUE);
       case "old" -> new Rights("till", List.of("shop/"), List.of(), false, 1);
-      default -> throw new AuthenticationException("forged", token.equals("busy") ? 1_500 : 0);
+      default ->
+          throw token.equals("busy")
+              ? new AuthenticationException("busy", 1_500)
+              : new AuthenticationException("forged");
     };
   }
 
@@ -122,7 +125,7 @@ class ConnectionRightsTest {
     assertThat(exchange("AUTH x\n" + lines)).isEqualTo("ERR unauthorized: forged\n");
     assertThat(exchange("AUTH old\n" + lines)).contains("has expired");
     assertThat(exchange("AUTH busy\n" + lines)).isEqualTo("ERR busy, retry after 1500 ms\n");
-    assertThat(exchange("AUTH " + "x".repeat(4_098))).contains("at most 4096");
+    assertThat(exchange("AUTH " + "x".repeat(16_386))).contains("at most 16384");
     assertThat(exchange("AUTH shop\nHEARTBEAT bank/1\n" + lines))
         .isEqualTo("ERR forbidden: no beat right for bank/1\n");
     assertThat(sink.calls).isEmpty();
@@ -141,7 +144,7 @@ class ConnectionRightsTest {
     assertThat(exchange("POST / HTTP/1.1\r\nHost: localhost\r\n\r\nHEARTBEAT a\nGONE\n"))
         .endsWith("does not serve HTTP\n");
     assertThat(sink.calls).isEmpty();
-    assertThat(exchange("AUTH " + "x".repeat(4_096) + "\nHEARTBEAT a\n")).isEqualTo("ACK\n");
+    assertThat(exchange("AUTH " + "x".repeat(16_384) + "\nHEARTBEAT a\n")).isEqualTo("ACK\n");
   }
 
   @Test

@@ -34,7 +34,7 @@ final class AuthLineReader extends CredentialsReader {
     if (bytes < LINE_BYTES_MAX) {
       return null;
     }
-    String reason = "a token must be at most " + Authenticator.TOKEN_CHARS_MAX + " characters";
+    String reason = "the token must be at most " + Authenticator.TOKEN_CHARS_MAX + " characters";
     onDenied(new Denial(Denial.Kind.INVALID, reason, 0));
     return "";
   }

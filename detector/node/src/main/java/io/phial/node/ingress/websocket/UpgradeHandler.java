@@ -16,6 +16,7 @@ import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
 import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
@@ -40,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpgradeHandler extends NettyConnection {
   private static final int LINE_BYTES_MAX = 2_048;
-  private static final int HEADERS_BYTES_MAX = 8_192;
   private static final int CONTENT_BYTES_MAX = 1_024;
   private static final String VERSION = "13";
   private static final String SUBPROTOCOL = "phial";
@@ -61,7 +61,7 @@ final class UpgradeHandler extends NettyConnection {
     HttpDecoderConfig limits =
         new HttpDecoderConfig()
             .setMaxInitialLineLength(LINE_BYTES_MAX)
-            .setMaxHeaderSize(HEADERS_BYTES_MAX);
+            .setMaxHeaderSize(Authenticator.HEADER_BYTES_MAX);
     takeOver(new HttpServerCodec(limits), new HttpObjectAggregator(CONTENT_BYTES_MAX));
   }
 
@@ -90,7 +90,11 @@ final class UpgradeHandler extends NettyConnection {
   private void onRequest(FullHttpRequest request) {
     if (request.decoderResult().isFailure()) {
       ingress.counters().malformed.increment();
-      refuse(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request");
+      refuse(
+          HttpResponseStatus.BAD_REQUEST,
+          request.decoderResult().cause() instanceof TooLongHttpHeaderException
+              ? "headers must be at most " + Authenticator.HEADER_BYTES_MAX + " bytes"
+              : "malformed HTTP request");
       return;
     }
     String token = token(request.headers());
