@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Start;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EventWindowTest {
@@ -25,23 +26,19 @@ class EventWindowTest {
 
   @Test
   void shouldNotCountEventsFromBeforeTheReaderBeganAsMissed() {
-    assertThat(new EventWindow(990L, null, Rights.ALL).resume(afterBurst(), BEFORE_BURST))
-        .isEqualTo(new Start(FIRST + 990, 0));
+    assertThat(since(990L).resume(afterBurst(), BEFORE_BURST)).isEqualTo(new Start(FIRST + 990, 0));
   }
 
   @Test
   void shouldReportAGapThatMayHoldWantedEvents() {
-    assertThat(new EventWindow(400L, null, Rights.ALL).resume(afterBurst(), BEFORE_BURST))
+    assertThat(since(400L).resume(afterBurst(), BEFORE_BURST))
         .isEqualTo(new Start(FIRST + 500, 500));
-    assertThat(
-            new EventWindow(990L, null, Rights.ALL).resume(afterBurst(), "700-00000000").missed())
-        .isEqualTo(Start.UNKNOWN);
+    assertThat(since(990L).resume(afterBurst(), "700-00000000").missed()).isEqualTo(Start.UNKNOWN);
 
     EventJournal journal = afterBurst();
     journal.appendGap(1000, 7);
     journal.append(1000, event(1), true);
-    assertThat(new EventWindow(2000L, null, Rights.ALL).resume(journal, BEFORE_BURST).position())
-        .isEqualTo(FIRST + 1000);
+    assertThat(since(2000L).resume(journal, BEFORE_BURST).position()).isEqualTo(FIRST + 1000);
   }
 
   @Test
@@ -50,7 +47,10 @@ class EventWindowTest {
     for (int i = 0; i < 400; i++) {
       journal.append(1000 + i, event(i), true);
     }
-    assertThat(new EventWindow(990L, null, Rights.ALL).start(journal).position())
-        .isEqualTo(FIRST + 990);
+    assertThat(since(990L).start(journal).position()).isEqualTo(FIRST + 990);
+  }
+
+  private static EventWindow since(long millis) {
+    return new EventWindow(millis, null, List.of(""), Rights.ALL);
   }
 }
