@@ -151,7 +151,7 @@ class RevocationTest {
       assertThat(bystander.request(kept, "HEAD /v1/admin/config")).contains(" 200 ");
       assertThat(problems()).doesNotContain(setting);
     } else {
-      until("a problem", () -> isKey || problems().matches("(?s).*" + setting + "[^\"]*refuses.*"));
+      until("a problem", () -> problems().matches("(?s).*" + setting + "[^\"]*refuses.*"));
       write(setting, before);
       until("the rights are back", () -> thief.request("HEAD /v1/nodes").contains(" 200 "));
       until("no problem", () -> !problems().contains(setting));
@@ -264,14 +264,15 @@ class RevocationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"tls.client-ca", "tls.cert", "tls.key", "clients.secret-file"})
+  @ValueSource(
+      strings = {"auth.jwks", "tls.client-ca", "tls.cert", "tls.key", "clients.secret-file"})
   void shouldKeepTheContentsOfABrokenFileAndShowAProblem(String setting) throws Exception {
     String before = read(setting);
 
     write(setting, "nonsense");
 
     until("a problem", () -> problems().contains(setting));
-    assertThat(problems()).contains("cannot be reloaded").doesNotContain(directory.toString());
+    assertThat(problems()).contains("keeps what it loaded last");
     assertThat(new Caller(null, "stolen").request("HEAD /v1/nodes")).contains(" 200 ");
     assertThat(new Caller(token(STOLEN), null).request("HEAD /v1/nodes")).contains(" 200 ");
     write(setting, before);

@@ -123,11 +123,12 @@ final class KeySource {
     return skipped.get(keyId);
   }
 
-  /** Says why the last reload failed, if it did. */
+  /** Says why the last reload failed or found no key, and what that means for tokens. */
   Optional<String> problem() {
+    String effect = keys.isEmpty() ? "refuses its tokens" : "keeps what it loaded last";
     return Optional.of(problem)
         .filter(cause -> !cause.isEmpty())
-        .map(cause -> "cannot load the keys of " + name + ": " + cause);
+        .map(cause -> "cannot load the keys of " + name + ": " + cause + "; this node " + effect);
   }
 
   boolean isLoaded() {
