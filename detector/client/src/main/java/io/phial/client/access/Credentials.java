@@ -110,7 +110,10 @@ public final class Credentials {
   // RFC 6750, section 2.1. This keeps line breaks, and files such as private keys, off the wire.
   static String checked(String text) {
     String word = text.strip();
-    if (word.length() > TOKEN_CHARS_MAX || !word.matches("[\\w.~+/-]+=*")) {
+    if (word.length() > TOKEN_CHARS_MAX) {
+      throw new IllegalArgumentException(
+          "the token must be at most " + TOKEN_CHARS_MAX + " characters");
+    } else if (!word.matches("[\\w.~+/-]+=*")) {
       throw new IllegalArgumentException("the token must be one word, as 'phial token' prints it");
     }
     return word;

@@ -1,6 +1,7 @@
 package io.phial.client.access;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.io.IOException;
@@ -28,6 +29,7 @@ final class SuppliedToken implements Credentials.TokenSource {
   private static final long PAUSE_MILLIS_MIN = 250;
   private static final long PAUSE_MILLIS_MAX = 60_000;
   private static final long RETRY_MILLIS_MAX = 10_000;
+  private static final String LATE = "the token supplier is late";
   private static final Pattern EXPIRY = Pattern.compile("\"exp\"\\s*:\\s*([0-9]{1,12})");
 
   /** A failure in our own words. Other messages may quote a secret, and are never shown. */
@@ -35,7 +37,7 @@ final class SuppliedToken implements Credentials.TokenSource {
     private static final long serialVersionUID = 1;
 
     Unusable(String message) {
-      super(message);
+      super("the token supplier " + message);
     }
   }
 
@@ -46,13 +48,14 @@ final class SuppliedToken implements Credentials.TokenSource {
   /** Bounds the threads that calls keep if they ignore the interrupt. */
   private final Semaphore calls = new Semaphore(4);
 
+  private volatile CompletableFuture<Void> firstCall = CompletableFuture.completedFuture(null);
+  private volatile String problem = LATE;
+
   // Guarded by this.
   private int users;
   private boolean isRunning;
-  private CompletableFuture<Void> firstCall = new CompletableFuture<>();
   private String token = "";
   private long expiresAtMillis;
-  private String problem = "";
 
   SuppliedToken(Callable<String> supplier, long callMillisMax, Consumer<String> warning) {
     this.supplier = supplier;
@@ -64,7 +67,12 @@ final class SuppliedToken implements Credentials.TokenSource {
   static String outputOf(Path program) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(program.toString());
     builder.environment().keySet().removeIf(name -> name.matches("PHIAL_(AGENT_)?TOKEN"));
-    Process process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    Process process;
+    try {
+      process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    } catch (IOException e) {
+      throw new Unusable("did not start: " + e.getMessage());
+    }
     try (InputStream out = process.getInputStream()) {
       process.getOutputStream().close();
       if (process.waitFor() != 0) {
@@ -91,20 +99,19 @@ final class SuppliedToken implements Credentials.TokenSource {
   /** Waits only for the first call, and not long, because all clients share the calling threads. */
   @Override
   public String read() throws IOException {
-    CompletableFuture<Void> awaited;
-    synchronized (this) {
-      if (System.currentTimeMillis() < expiresAtMillis) {
-        return token;
-      }
-      awaited = isRunning ? firstCall : CompletableFuture.completedFuture(null);
+    if (isExpired()) {
+      firstCall.join();
     }
-    awaited.join();
     synchronized (this) {
-      if (System.currentTimeMillis() < expiresAtMillis) {
-        return token;
+      if (isExpired()) {
+        throw new IOException(problem);
       }
-      throw new IOException("the token supplier " + (problem.isEmpty() ? "is late" : problem));
+      return token;
     }
+  }
+
+  private synchronized boolean isExpired() {
+    return System.currentTimeMillis() >= expiresAtMillis;
   }
 
   private void renewWhileUsed() {
@@ -114,23 +121,17 @@ final class SuppliedToken implements Credentials.TokenSource {
       try {
         pauseMillis = renew();
         retryMillis = PAUSE_MILLIS_MIN;
-        finishCall("");
+        problem = LATE;
       } catch (Unusable e) {
         pauseMillis = retryMillis;
         retryMillis = Math.min(RETRY_MILLIS_MAX, 2 * retryMillis);
-        if (finishCall(e.getMessage())) {
-          warning.accept("the token supplier " + e.getMessage() + "; trying again");
+        if (!e.getMessage().equals(problem)) {
+          problem = e.getMessage();
+          warning.accept(problem + "; trying again");
         }
       }
+      firstCall.complete(null);
     } while (isUsedAfter(pauseMillis));
-  }
-
-  /** Returns true if the outcome differs from that of the last call. */
-  private synchronized boolean finishCall(String failure) {
-    boolean isNew = !failure.equals(problem);
-    problem = failure;
-    firstCall.complete(null);
-    return isNew;
   }
 
   private synchronized boolean isUsedAfter(long millis) {
@@ -176,7 +177,7 @@ final class SuppliedToken implements Credentials.TokenSource {
           calls.release();
         });
     try {
-      return Credentials.checked(call.get(callMillisMax, MILLISECONDS));
+      return Credentials.checked(requireNonNullElse(call.get(callMillisMax, MILLISECONDS), ""));
     } catch (ExecutionException e) {
       throw e.getCause() instanceof Unusable own
           ? own
@@ -184,8 +185,8 @@ final class SuppliedToken implements Credentials.TokenSource {
     } catch (TimeoutException | InterruptedException e) {
       call.cancel(true);
       throw new Unusable("did not answer within " + callMillisMax / 1000 + " s");
-    } catch (RuntimeException e) {
-      throw new Unusable("returned something other than a token");
+    } catch (IllegalArgumentException e) {
+      throw new Unusable("returned something other than a token: " + e.getMessage());
     }
   }
 

@@ -75,6 +75,13 @@ class SuppliedTokenTest {
   }
 
   @Test
+  void shouldSayThatATokenIsTooLong() throws Exception {
+    start(60_000, () -> "a".repeat(16_385));
+
+    assertThat(warnings.take()).contains("at most 16384 characters");
+  }
+
+  @Test
   void shouldBoundTheThreadsOfASupplierThatHangs() throws Exception {
     Semaphore never = new Semaphore(0);
     start(
@@ -113,6 +120,13 @@ class SuppliedTokenTest {
     assertThat(warnings.take()).contains("exited with code 3");
     Files.createFile(directory.resolve("token.sh.ok"));
     assertThat(SuppliedToken.outputOf(program)).isEqualTo("abc\n");
+  }
+
+  @Test
+  void shouldSayWhyAProgramDoesNotStart(@TempDir Path directory) throws Exception {
+    start(60_000, () -> SuppliedToken.outputOf(directory.resolve("missing")));
+
+    assertThat(warnings.take()).contains("did not start", "missing");
   }
 
   private void start(long callMillisMax, Callable<String> supplier) {
