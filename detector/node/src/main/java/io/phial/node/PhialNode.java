@@ -132,7 +132,7 @@ public final class PhialNode implements NodeHandle {
         .compose(
             started ->
                 vertx.executeBlocking(
-                    Executors.callable(() -> new PemFiles(vertx).check(config.protocols()))))
+                    Executors.callable(() -> PemFiles.check(vertx, config.protocols()))))
         .compose(usable -> openPorts())
         .compose(this::openGossip)
         // A node that cannot gossip with the others must not share their store.

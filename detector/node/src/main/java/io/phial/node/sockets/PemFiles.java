@@ -8,42 +8,43 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.impl.KeyStoreHelper;
-import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Signature;
-import java.util.function.Predicate;
+import java.util.Map;
 
 /** Checks the PEM files of the settings, so that an error names the setting and not a port. */
 public final class PemFiles {
   private static final String CERTIFICATES = "a PEM file with certificates";
+  private static final Map<String, String> SIGNATURES =
+      Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA");
 
-  private final Vertx vertx;
-
-  /** Reads nothing yet. */
-  public PemFiles(Vertx vertx) {
-    this.vertx = vertx;
+  private interface Check {
+    boolean test(Buffer pem) throws Exception;
   }
+
+  private PemFiles() {}
 
   /**
    * Reads the files that are set, except {@code tls.client-ca}, which has its own check. Blocks.
    *
    * @throws StartException if one is unusable; its message never quotes the content
    */
-  public void check(ClientProtocolSettings settings) {
+  public static void check(Vertx vertx, ClientProtocolSettings settings) {
     ClientProtocolSettings.Sockets tls = settings.sockets();
-    Buffer cert = read("tls.cert", tls.tlsCert(), CERTIFICATES, this::hasCertificates);
+    Check isCertificate =
+        pem -> new PemTrustOptions().addCertValue(pem).loadKeyStore(vertx).size() > 0;
+    Buffer cert = read("tls.cert", tls.tlsCert(), CERTIFICATES, isCertificate);
     String bound = "a PEM file with the RSA or EC private key of tls.cert, without a password";
-    read("tls.key", tls.tlsKey(), bound, key -> isPair(cert, key));
+    read("tls.key", tls.tlsKey(), bound, key -> isPair(vertx, cert, key));
     String brokerCa = settings.broker() == null ? "" : settings.broker().caFile();
-    read("mqtt.broker.ca-file", brokerCa, CERTIFICATES, this::hasCertificates);
+    read("mqtt.broker.ca-file", brokerCa, CERTIFICATES, isCertificate);
   }
 
-  private static Buffer read(String setting, String path, String bound, Predicate<Buffer> isValid) {
+  private static Buffer read(String setting, String path, String bound, Check isValid) {
     if (path.isEmpty()) {
       return Buffer.buffer();
     }
@@ -53,36 +54,23 @@ public final class PemFiles {
       if (isValid.test(content)) {
         return content;
       }
-    } catch (NoSuchFileException e) {
-      why = "does not exist";
-    } catch (IOException e) {
-      why = "this user cannot read";
+    } catch (Exception e) {
+      if (!Files.isReadable(Path.of(path))) {
+        why = Files.notExists(Path.of(path)) ? "does not exist" : "this user cannot read";
+      }
     }
     throw new StartException(new Violation(setting, bound, path).message() + ", which " + why);
   }
 
-  private boolean hasCertificates(Buffer pem) {
-    try {
-      return new PemTrustOptions().addCertValue(pem).loadKeyStore(vertx).size() > 0;
-    } catch (Exception e) {
-      return false;
-    }
-  }
-
   /** A server accepts the key of another certificate, and then fails every handshake. */
-  boolean isPair(Buffer cert, Buffer key) {
+  static boolean isPair(Vertx vertx, Buffer cert, Buffer key) {
     try {
       KeyStore store =
           new PemKeyCertOptions().setCertValue(cert).setKeyValue(key).loadKeyStore(vertx);
       String alias = store.aliases().nextElement();
       var own = (PrivateKey) store.getKey(alias, KeyStoreHelper.DUMMY_PASSWORD.toCharArray());
       Signature signature =
-          Signature.getInstance(
-              switch (own.getAlgorithm()) {
-                case "RSA" -> "SHA256withRSA";
-                case "EC" -> "SHA256withECDSA";
-                default -> own.getAlgorithm();
-              });
+          Signature.getInstance(SIGNATURES.getOrDefault(own.getAlgorithm(), own.getAlgorithm()));
       signature.initSign(own);
       byte[] signed = signature.sign();
       signature.initVerify(store.getCertificate(alias).getPublicKey());

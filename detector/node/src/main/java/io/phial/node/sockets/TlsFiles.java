@@ -80,7 +80,7 @@ final class TlsFiles {
       return Future.succeededFuture(false);
     }
     return vertx
-        .executeBlocking(() -> new PemFiles(vertx).isPair(next.cert(), next.key()), false)
+        .executeBlocking(() -> PemFiles.isPair(vertx, next.cert(), next.key()), false)
         .compose(
             isPair ->
                 isPair
