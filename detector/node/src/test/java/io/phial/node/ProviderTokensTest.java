@@ -50,7 +50,7 @@ class ProviderTokensTest {
     TlsTest.certify(directory, "test");
     provider = new FakeProvider(TokenIssuer.generate());
     List<String> groups = IntStream.range(10, 100).mapToObj(i -> "g".repeat(126) + i).toList();
-    longest = provider.token(JsonObject.of("scope", "beat:shop/ read:shop/", "groups", groups));
+    longest = provider.token(JsonObject.of("roles", "beat:shop/ read:shop/", "groups", groups));
     assertThat(longest.length()).isBetween(16_200, Authenticator.TOKEN_CHARS_MAX);
     Path secret = Files.writeString(directory.resolve("secret"), "0123456789abcdef".repeat(2));
     Map<String, String> settings =
@@ -111,6 +111,15 @@ class ProviderTokensTest {
       assertThat(mqtt.getInputStream().readNBytes(4)).containsExactly(0x20, 2, 0, 0);
       untilLast(node, "shop/mqtt", "ALIVE");
     }
+  }
+
+  @Test
+  void shouldTakeNoRightsFromScopesThatACallerAskedFor() throws Exception {
+    String token = provider.token(JsonObject.of("scope", "openid phial:admin"));
+
+    until("its check", () -> !http("GET /v1/admin/config", token).contains(" 503 "));
+
+    assertThat(http("GET /v1/admin/config", token)).contains(" 401 ", "auth.rights-claims");
   }
 
   @Test

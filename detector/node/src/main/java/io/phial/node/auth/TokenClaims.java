@@ -26,21 +26,29 @@ final class TokenClaims {
 
   private TokenClaims() {}
 
-  /** Adds up the claims that are named after a right and the entries of the configured claims. */
+  /**
+   * Adds up the entries of the configured claims. Claims that are named after a right count only
+   * for the keys of {@code auth.jwks}, because a provider may set {@code admin} for other programs.
+   */
   static Rights declared(JsonObject claims, AuthSettings settings) {
     boolean isOwn = text(claims, "iss").equals(PHIAL);
     long expiresAtMillis = validUntilMillis(claims, isOwn ? List.of(PHIAL) : settings.audience());
+    JsonObject named = isOwn || settings.issuers().isEmpty() ? claims : JsonObject.of();
     List<String> entries =
         settings.rightsClaims().stream().flatMap(name -> entries(claims, name)).toList();
+    List<String> beat = prefixes(named, entries, "beat");
+    List<String> read = prefixes(named, entries, "read");
+    List<String> expect = prefixes(named, entries, "expect");
+    // A plain "admin" is too common a role to be meant for us.
+    boolean admin = Boolean.TRUE.equals(named.getValue("admin")) || entries.contains("phial:admin");
+    // Anybody may get such a token, and it would lift the limits for strangers.
+    require(
+        isOwn || admin || beat.size() + read.size() + expect.size() > 0,
+        "the token gives no rights: it has no entry such as beat:shop/ in auth.rights-claims "
+            + settings.rightsClaims());
     String subject = text(claims, "sub");
-    return new Rights(
-        subject.isEmpty() ? "token" : ClientIds.printable(subject),
-        prefixes(claims, entries, "beat"),
-        prefixes(claims, entries, "read"),
-        prefixes(claims, entries, "expect"),
-        // A plain "admin" is too common a role to be meant for us.
-        Boolean.TRUE.equals(claims.getValue("admin")) || entries.contains("phial:admin"),
-        expiresAtMillis);
+    subject = subject.isEmpty() ? "token" : ClientIds.printable(subject);
+    return new Rights(subject, beat, read, expect, admin, expiresAtMillis);
   }
 
   /** Reads a list, or a text with spaces. A dot leads into a nested claim, or is part of a name. */

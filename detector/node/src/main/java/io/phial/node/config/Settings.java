@@ -226,7 +226,8 @@ public final class Settings {
       option("auth.jwks", ValueTypes.keyLocations(8), "")
           .help(
               "Public keys that verify tokens, as JWKS or PEM. They turn access control on."
-                  + " Files are reloaded every 5 s, URLs every minute.");
+                  + " Files are reloaded every 5 s, URLs every minute. They may sign for any issuer, so"
+                  + " give a provider in `auth.issuers` instead.");
   static final Setting<List<String>> AUTH_ISSUERS =
       option("auth.issuers", ValueTypes.issuers(16), "")
           .help(
@@ -239,10 +240,11 @@ public final class Settings {
               "A provider's token must have one of these in `aud`. Service accounts and"
                   + " `phial token` always use `phial`.");
   static final Setting<List<String>> AUTH_RIGHTS_CLAIMS =
-      option("auth.rights-claims", ValueTypes.names(8), "scope,roles,resource_access.phial.roles")
+      option("auth.rights-claims", ValueTypes.names(8), "roles,resource_access.phial.roles")
           .help(
               "Claims whose entries give rights, such as `beat:shop/` or `phial:admin`. A dot leads"
-                  + " into a nested claim.");
+                  + " into a nested claim. Add `scope` only if your provider checks who may ask for"
+                  + " a scope.");
   static final Setting<String> AUTH_KUBERNETES_JWKS =
       option("auth.kubernetes-jwks", ValueTypes.keyLocation(), "")
           .help(

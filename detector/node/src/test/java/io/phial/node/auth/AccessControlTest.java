@@ -143,11 +143,29 @@ class AccessControlTest {
     assertThat(refusal(with("exp", now))).hasMessageContaining("expired");
     assertThat(refusal(with("exp", 0))).hasMessageContaining("expired");
     assertThat(refusal(with("nbf", now + 3600))).hasMessageContaining("not valid yet");
-    assertThat(refusal(with("beat", JsonArray.of("")))).hasMessageContaining("prefixes");
     assertThat(await(ask(with("nbf", now + 50))).beat()).isEmpty();
     assertThat(await(ask(with("aud", JsonArray.of("a", "phial")))).subject()).isEqualTo("token");
+    trust(ISSUER.jwks());
+    assertThat(refusal(with("beat", JsonArray.of("")))).hasMessageContaining("prefixes");
     assertThat(await(ask(with("admin", "true"))).admin()).isFalse();
     assertThat(await(ask(with("read", "a/"))).read()).containsExactly("a/");
+  }
+
+  @Test
+  void shouldTakeAProvidersRightsOnlyFromTheConfiguredClaims() throws Exception {
+    start(List.of(), List.of("us=" + write(ISSUER.jwks())), "");
+
+    assertThat(await(ask(with("admin", true))).admin()).isFalse();
+    assertThat(await(ask(with("beat", "*"))).beat()).isEmpty();
+    assertThat(await(ask(with("read", true))).read()).isEmpty();
+  }
+
+  @Test
+  void shouldRefuseAProvidersTokenThatGivesNoRights() throws Exception {
+    start(List.of(), List.of("us=" + write(ISSUER.jwks())), "");
+
+    assertThat(refusal(with("scope", "openid admin")))
+        .hasMessageContainingAll("no rights", "auth.rights-claims", "resource_access.phial.roles");
   }
 
   @Test
@@ -447,7 +465,7 @@ class AccessControlTest {
   }
 
   private static JsonObject claims() {
-    return JsonObject.of("aud", "phial", "iss", "us", "exp", 4_000_000_000L);
+    return JsonObject.of("aud", "phial", "iss", "us", "exp", 4_000_000_000L, "scope", "expect:a");
   }
 
   private static String with(String claim, Object value) {

@@ -54,7 +54,8 @@ public final class FakeProvider implements AutoCloseable {
   /** Returns a valid token, with these claims added or replaced. */
   public String token(JsonObject more) {
     return key.sign(
-        JsonObject.of("iss", issuer(), "aud", "phial", "exp", 4_000_000_000L).mergeIn(more));
+        JsonObject.of("iss", issuer(), "aud", "phial", "exp", 4_000_000_000L, "scope", "expect:a")
+            .mergeIn(more));
   }
 
   @Override
