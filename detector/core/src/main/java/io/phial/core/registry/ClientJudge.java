@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -301,8 +302,18 @@ final class ClientJudge {
     }
   }
 
+  /** Whether a DEAD job has started a run that may yet take too long. */
+  boolean awaitsEndOfRun(int row) {
+    Job job = clients.jobs().of(row);
+    return job != null && job.missedBeforeRun >= 0 && verdict(row) == Verdict.DEAD;
+  }
+
   /** Keeps a DEAD or LEFT row for the retention time, counted from the given time. */
   void retire(int row, long localNanos) {
+    if (awaitsEndOfRun(row)) {
+      schedule(row, Verdict.DEAD, dueNanos(row, Verdict.SUSPECT));
+      return;
+    }
     long nanos = options.deadRetentionNanos();
     if (isJob(row)) {
       nanos = clients.spec(row, intervalNanos(row)).retentionNanos(verdict(row), nanos);
@@ -314,7 +325,10 @@ final class ClientJudge {
   /** Handles an expired deadline. Returns true if the caller should free the row. */
   boolean onDue(int row, long localNanos, long nowNanos) {
     Verdict verdict = verdict(row);
-    if (verdict.isOver() && isExpected(row)) {
+    if (awaitsEndOfRun(row)) {
+      onRunDue(row, localNanos, nowNanos);
+      return false;
+    } else if (verdict.isOver() && isExpected(row)) {
       recheck(row, EXPECTED_NANOS);
       return false;
     } else if (verdict.isOver()) {
@@ -343,6 +357,22 @@ final class ClientJudge {
       worsen(row, verdict, closed, localNanos, nowNanos);
     }
     return false;
+  }
+
+  /** Reports the run of a DEAD job that has taken too long. */
+  private void onRunDue(int row, long localNanos, long nowNanos) {
+    if (impaired) {
+      recheck(row, HELD_TICKS * options.tickNanos());
+    } else if (dueNanos(row, Verdict.SUSPECT) - horizonNanos() > 0) {
+      retire(row, localNanos);
+    } else {
+      Job job = Objects.requireNonNull(clients.jobs().of(row));
+      String missed =
+          job.missedBeforeRun == 0 ? "" : "; runs missed before it: " + job.missedBeforeRun;
+      job.missedBeforeRun = -1;
+      String reason = "still failing: " + jobReason(row, true) + missed + sightReason(row);
+      change(row, Verdict.DEAD, Evidence.SILENCE, reason, localNanos, nowNanos);
+    }
   }
 
   /** True if a partition or takeover could explain the client's silence. */
@@ -530,7 +560,8 @@ final class ClientJudge {
       int row, Verdict to, Evidence evidence, String reason, long localNanos, long nowNanos) {
     Verdict from = verdict(row);
     Evidence before = RowFlags.evidence(records.flags(row));
-    boolean isNextRun = from == to && evidence == Evidence.REPORTED && isJob(row);
+    boolean isNextRun =
+        from == to && (evidence == Evidence.REPORTED || to == Verdict.DEAD) && isJob(row);
     if (!from.mayBecome(to) && !isNextRun) {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
@@ -625,7 +656,8 @@ final class ClientJudge {
     if (job == null || verdict(row) != Verdict.DEAD) {
       return 0;
     }
-    return Math.max(0, job.missedRuns(clock) - (isReported(row) || job.isRunning ? 0 : 1));
+    long missed = job.missedRuns(clock) - (isReported(row) || job.isRunning ? 0 : 1);
+    return Math.max(0, job.missedBeforeRun) + Math.max(0, missed);
   }
 
   private @Nullable String jobReason(int row, boolean isLate) {

@@ -89,6 +89,7 @@ final class ClientReader {
         job != null && job.isRunning
             ? nowEpochMillis - (nowNanos - job.startedNanos) / 1_000_000
             : 0,
+        judge.awaitsEndOfRun(row) && job != null ? job.missedBeforeRun : -1,
         ClientRecord.NO_LOG);
   }
 

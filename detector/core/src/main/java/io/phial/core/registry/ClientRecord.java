@@ -20,6 +20,8 @@ import java.util.List;
  *     silence before which the next owner gives no verdict.
  * @param neverAnswered true if only failed checks have listed the client so far
  * @param startedEpochMillis the start of a job's run that has not ended, or 0
+ * @param missedBeforeRun for a DEAD job whose run may yet take too long, the runs that it had
+ *     missed before; otherwise -1
  * @param log the payload of an expected job that is DEAD; otherwise empty
  */
 public record ClientRecord(
@@ -35,6 +37,7 @@ public record ClientRecord(
     long silenceMillis,
     boolean neverAnswered,
     long startedEpochMillis,
+    long missedBeforeRun,
     byte[] log) {
 
   /** The log of most records. */
@@ -56,6 +59,7 @@ public record ClientRecord(
         0,
         false,
         0,
+        -1,
         NO_LOG);
   }
 
@@ -89,6 +93,7 @@ public record ClientRecord(
         silence,
         neverAnswered && to != Verdict.ALIVE,
         startedEpochMillis,
+        missedBeforeRun,
         newLog);
   }
 

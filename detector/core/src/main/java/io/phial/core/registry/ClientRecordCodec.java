@@ -19,7 +19,7 @@ public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
   private static final int LOG_BYTES_MAX = 4096;
   private static final int FIXED_BYTES_MAX =
-      84 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + ArrivalModel.EXPORT_BYTES_MAX;
+      96 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + ArrivalModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
   public static final int BYTES_MAX = FIXED_BYTES_MAX + HistoryCodec.BYTES_MAX + LOG_BYTES_MAX;
@@ -34,6 +34,7 @@ public final class ClientRecordCodec {
   private static final int NEVER_ANSWERED = 7;
   private static final int STARTED = 8;
   private static final int LOG = 9;
+  private static final int MISSED_BEFORE_RUN = 10;
 
   private ClientRecordCodec() {}
 
@@ -60,6 +61,7 @@ public final class ClientRecordCodec {
     OptionalFields.write(NEVER_ANSWERED, record.neverAnswered() ? 1 : 0, out);
     OptionalFields.write(STARTED, record.startedEpochMillis(), out);
     OptionalFields.write(LOG, record.log(), out);
+    OptionalFields.write(MISSED_BEFORE_RUN, record.missedBeforeRun() + 1, out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -103,6 +105,7 @@ public final class ClientRecordCodec {
         fields.number(SILENCE, 2 * Schedule.INTERVAL_NANOS_MAX / 1_000_000),
         fields.number(NEVER_ANSWERED, 1) == 1,
         fields.number(STARTED, Long.MAX_VALUE),
+        fields.number(MISSED_BEFORE_RUN, Long.MAX_VALUE) - 1,
         bytes("log", fields.bytes(LOG), LOG_BYTES_MAX));
   }
 

@@ -13,7 +13,7 @@ package io.phial.core.registry;
  * @param deadInNanos time until it is declared dead if it stays silent; negative when past
  * @param reason explains the current verdict
  * @param intervalReason explains the current interval
- * @param runsMissedWhileDead how many runs a DEAD job has missed since its verdict and last report
+ * @param runsMissedWhileDead how many runs a DEAD job has missed since its last event
  */
 public record ClientSnapshot(
     ClientSpec spec,

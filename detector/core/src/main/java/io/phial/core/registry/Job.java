@@ -43,6 +43,12 @@ final class Job {
   /** The latest start, while a run has not ended. */
   long startedNanos;
 
+  /**
+   * If the job was DEAD at the start of a run that has neither ended nor been reported as too long:
+   * how many runs it had missed by then. Otherwise -1.
+   */
+  long missedBeforeRun = -1;
+
   /** The Unix time of the cron expression's next run, or 0 until it is needed. */
   private long nextEpochMillis;
 
@@ -61,6 +67,7 @@ final class Job {
 
   void beat(long atNanos) {
     isRunning = false;
+    missedBeforeRun = -1;
     nextEpochMillis = 0;
     lastNanos = atNanos;
     heldUntilNanos = atNanos;
@@ -117,6 +124,7 @@ final class Job {
     long agoNanos = Math.max(-BeatHandler.QUIET_NANOS_MAX / 1_000_000, agoMillis) * 1_000_000;
     beat(nowNanos - agoNanos);
     isRunning = record.startedEpochMillis() > 0;
+    missedBeforeRun = isRunning ? record.missedBeforeRun() : -1;
     startedNanos = nowNanos - Math.max(0, nowEpochMillis - record.startedEpochMillis()) * MILLI;
     if (record.silenceMillis() > 0) {
       // The last owner could receive beats until the move, so only the move itself needs time.

@@ -58,8 +58,9 @@ public final class JobRuns {
     clock.input(nowNanos);
     Job job = job(row);
     Verdict verdict = judge.verdict(row);
-    // If each start moved the deadline, a job whose runs all hang would stay ALIVE.
-    boolean keepsDeadline = job.isRunning && !verdict.isOver();
+    // If each start moved the deadline, a job whose runs all hang would never be reported.
+    boolean keepsDeadline = (job.isRunning && !verdict.isOver()) || judge.awaitsEndOfRun(row);
+    long missed = judge.runsMissedWhileDead(row);
     count(row);
     if (!keepsDeadline) {
       job.beat(nowNanos);
@@ -67,6 +68,7 @@ public final class JobRuns {
     job.isRunning = true;
     job.startedNanos = nowNanos;
     if (verdict == Verdict.DEAD) {
+      job.missedBeforeRun = missed;
       judge.retire(row, clock.localNanos());
     } else if (verdict == Verdict.ALIVE || keepsDeadline) {
       judge.arm(row);

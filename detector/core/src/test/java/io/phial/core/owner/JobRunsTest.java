@@ -102,10 +102,42 @@ class JobRunsTest {
     assertThat(f.n2.snapshot().runsMissedWhileDead()).isEqualTo(3);
     report(job, START);
     f.pass(19_000);
-    assertThat(f.n2.snapshot().runsMissedWhileDead()).as("while it may still run").isZero();
+    assertThat(f.n2.snapshot().runsMissedWhileDead()).as("while it may still run").isEqualTo(3);
     f.pass(4_000);
     assertThat(f.n2.snapshot().runsMissedWhileDead()).isEqualTo(2);
+    assertThat(f.lastEvent().change().reason()).endsWith("; runs missed before it: 3");
+  }
+
+  @Test
+  void shouldReportARunThatHangsWhileTheJobIsDead() throws Exception {
+    report(HOURLY, FAILURE);
+    report(HOURLY, START);
+    f.pass(20_000);
+    report(HOURLY, START);
+    killOwner();
+    f.pass(9_000);
     assertThat(f.verdicts()).containsExactly(DEAD);
+    f.pass(1_100);
+    assertThat(f.verdicts()).containsExactly(DEAD, DEAD);
+    assertThat(f.lastEvent().change().reason())
+        .matches(
+            "still failing: run started .* ago and has not ended; its longest run time is 30s");
+    report(HOURLY, START);
+    f.pass(100_000);
+    assertThat(f.verdicts()).containsExactly(DEAD, DEAD, DEAD);
+  }
+
+  @Test
+  void shouldNotReportAHangingRunAgainAfterATakeover() throws Exception {
+    report(HOURLY, FAILURE);
+    report(HOURLY, START);
+    f.pass(31_000);
+    killOwner();
+    f.pass(100_000);
+    report(HOURLY, START);
+    report(HOURLY, SUCCESS);
+    f.pass(100_000);
+    assertThat(f.verdicts()).containsExactly(DEAD, DEAD, ALIVE);
   }
 
   @Test

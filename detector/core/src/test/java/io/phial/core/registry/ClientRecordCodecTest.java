@@ -54,6 +54,7 @@ class ClientRecordCodecTest {
           0,
           false,
           0,
+          -1,
           ClientRecord.NO_LOG);
 
   private static ClientRecord decode(String hex) throws MalformedRecordException {
@@ -126,6 +127,7 @@ class ClientRecordCodecTest {
             0,
             neverAnswered,
             0,
+            -1,
             ClientRecord.NO_LOG);
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);

@@ -43,6 +43,7 @@ class StoredBytesFuzzTest {
           0,
           true,
           7,
+          -1,
           ClientRecord.NO_LOG);
   private static final VerdictEvent EVENT =
       new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "a", "ALIVE", "DEAD", "silent", 8.5, 3);
