@@ -105,7 +105,7 @@ public final class AlertTable {
     final String key;
     final Kind kind;
     final String subject;
-    final String tenant;
+    final String share;
     final Set<String> clients = new LinkedHashSet<>();
     List<String> examples = List.of();
     Explanation why = new Explanation("");
@@ -131,7 +131,7 @@ public final class AlertTable {
       this.key = key;
       this.kind = kind;
       this.subject = subject;
-      this.tenant = ClientIds.tenant(subject);
+      this.share = Tenants.shareOf(subject);
     }
 
     Entry(Row row) {
@@ -254,7 +254,7 @@ public final class AlertTable {
         }
       }
       if (entry.clients.remove(client)) {
-        watchedUsed.add(entry.tenant, -1);
+        watchedUsed.add(entry.share, -1);
       }
     }
   }
@@ -296,7 +296,7 @@ public final class AlertTable {
     openTogether(nowMillis);
     closed =
         new ArrayList<>(
-            FairShares.keep(closed, row -> ClientIds.tenant(row.alert.subject()), CLOSED_MAX));
+            FairShares.keep(closed, row -> Tenants.shareOf(row.alert.subject()), CLOSED_MAX));
   }
 
   /** Lets go of the clients that are well, or that nobody waits for. */
@@ -310,7 +310,7 @@ public final class AlertTable {
           state == null ? entry.isRetired || present.hasMinimum.test(id) : state == State.WELL;
       if (isOver && !present.isPartial) {
         ids.remove();
-        watchedUsed.add(entry.tenant, -1);
+        watchedUsed.add(entry.share, -1);
       } else {
         entry.isFound |= state != null;
       }
@@ -360,12 +360,12 @@ public final class AlertTable {
 
   /** Returns the alert of a subject, or the overflow if its tenant has no room for another. */
   private Entry place(Kind kind, String subject) {
-    long own = alertsUsed.of(ClientIds.tenant(subject));
+    long own = alertsUsed.of(Tenants.shareOf(subject));
     boolean isFull = alertsUsed.total() >= (own == 0 ? OPEN_WITH_RESERVE_MAX : OPEN_MAX);
     if (entries.containsKey(key(kind, subject)) || (own < PER_TENANT_MAX && !isFull)) {
       return entry(key(kind, subject), kind, subject);
     }
-    String rest = own == 0 ? "" : Tenants.prefixOf(subject);
+    String rest = own == 0 ? "" : Tenants.shareOf(subject);
     return entry(key(Kind.MANY, rest), Kind.MANY, rest);
   }
 
@@ -373,11 +373,11 @@ public final class AlertTable {
     entry.joinedAtMillis = nowMillis;
     entry.isFound = true;
     boolean hasRoom =
-        watchedUsed.of(entry.tenant) < WATCHED_PER_TENANT_MAX && watchedUsed.total() < WATCHED_MAX;
+        watchedUsed.of(entry.share) < WATCHED_PER_TENANT_MAX && watchedUsed.total() < WATCHED_MAX;
     if (!hasRoom && entry.clients.size() >= EXAMPLES_MAX) {
       entry.unnamed++;
     } else if (entry.clients.add(id)) {
-      watchedUsed.add(entry.tenant, 1);
+      watchedUsed.add(entry.share, 1);
       entry.hasNews |= entry.isHidden();
       // Whoever retired a fold did not mean this client.
       entry.isRetired &= entry.kind == Kind.CLIENT;
@@ -443,7 +443,7 @@ public final class AlertTable {
   private void openTogether(long nowMillis) {
     Map<String, List<Entry>> due = new HashMap<>();
     for (Entry entry : entries.values()) {
-      String tenant = areTenantsApart ? entry.tenant : "";
+      String tenant = areTenantsApart ? ClientIds.tenant(entry.subject) : "";
       if (entry.hasNews) {
         newsAtMillis.put(tenant, nowMillis);
       }
@@ -480,8 +480,8 @@ public final class AlertTable {
 
   private void use(Entry entry, long sign) {
     if (entry.kind.isAboutClients()) {
-      alertsUsed.add(entry.tenant, sign);
-      watchedUsed.add(entry.tenant, sign * entry.clients.size());
+      alertsUsed.add(entry.share, sign);
+      watchedUsed.add(entry.share, sign * entry.clients.size());
     }
   }
 

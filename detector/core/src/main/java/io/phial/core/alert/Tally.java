@@ -45,7 +45,7 @@ public final class Tally {
    * @param isApart true if it needs an alert of its own even when its whole group fails
    */
   public void add(String id, String machine, boolean isApart) {
-    String tenant = Tenants.prefixOf(id);
+    String tenant = Tenants.shareOf(id);
     Key key = new Key(isApart ? id : Tenants.groupOf(id), !isApart);
     if (!ids.containsKey(key)) {
       int own = groupsOfTenant.getOrDefault(tenant, 0);

@@ -12,6 +12,15 @@ final class Tenants {
     return tenant.isEmpty() ? "" : tenant + "/";
   }
 
+  /**
+   * Returns the prefix of the ids that share a bound with this one: its tenant's, or else its first
+   * word. So {@code db-1} gets its own alert however many {@code web-} clients have one.
+   */
+  static String shareOf(String id) {
+    String tenant = prefixOf(id);
+    return tenant.isEmpty() ? groupOf(id) : tenant;
+  }
+
   /** Returns the prefix of a client's group: up to its last slash, or else its first word. */
   static String groupOf(String id) {
     int end = id.lastIndexOf('/') + 1;

@@ -330,4 +330,13 @@ class AlertTableTest {
 
     assertThat(tally.counts().get(50).ids()).hasSize(9);
   }
+
+  @Test
+  void shouldOpenAnAlertForAnIdWithoutASlashBehindManyWithAnotherFirstWord() {
+    set(State.FAILING, "job-", 0, 100);
+    pass(5);
+    fail("db-1");
+
+    assertThat(keys()).contains("many:job-", "client:db-1");
+  }
 }
