@@ -86,7 +86,10 @@ class ClientCertificatesTest {
     assertThat(signIn("/CN=pump-7")).contains("beat:[pump-7]", "read:[]", "admin:false");
     for (String useless :
         List.of(
-            "/CN=*", "/CN=pump-", "/O=a,CN=b", "/CN=a -addext subjectAltName=URI:phial:beat:")) {
+            "/CN=*",
+            "/CN=pump-",
+            "/O=a,CN=b",
+            "/CN=a -addext subjectAltName=URI:phial:beat:,URI:phial:beat:team-")) {
       assertThat(signIn(useless)).as(useless).contains("beat:[]");
     }
     assertThat(whoami("")).contains("open:false", "beat:[]");

@@ -219,11 +219,9 @@ class ExpectationsTest {
       assertThat(call(node, "GET", path).get().body()).contains("shop/99").doesNotContain("bank");
     }
 
-    // An open-ended right covers any number of tenants.
+    // This right would cover any number of tenants.
     token = issuer.issue(new Rights("t", List.of(), List.of(), List.of("team-"), false, expiry));
-    for (int i = 0; i <= 100; i++) {
-      assertThat(send(node, "PUT", ALL + "/team-" + i + "/a")).isEqualTo(i < 100 ? 200 : 409);
-    }
+    assertThat(send(node, "PUT", ALL + "/team-1/a")).isEqualTo(401);
   }
 
   @Test

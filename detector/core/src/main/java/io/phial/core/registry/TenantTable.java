@@ -93,9 +93,9 @@ final class TenantTable {
     return capacity.tenantCohortsMax() > 0;
   }
 
-  /** Whether a client is counted with those of other tenants, whose number it must not learn. */
+  /** Whether a client is counted with those of other holders, whose number it must not learn. */
   boolean isWithStrangers(int row) {
-    return of(row) == overflow;
+    return areApart() && of(row).name.isEmpty();
   }
 
   void add(int row, String id) {

@@ -5,7 +5,7 @@ package io.phial.core.registry;
  *
  * @param id the client
  * @param from the previous verdict
- * @param to the new verdict; equals {@code from} only at the end of a job's run
+ * @param to the new verdict; equals {@code from} only if a job's run ends or takes too long
  * @param evidence the evidence for the new verdict
  * @param before the evidence for the previous verdict
  * @param phi suspicion at this moment, finite, 0 or more

@@ -12,6 +12,9 @@ public final class ClientIds {
   public static final String ASCII_WORD_RULE =
       "id must be one word of 1 to 128 printable ASCII characters, not starting with tcp:";
 
+  /** States the rule of {@link #spansTenants} for error messages. */
+  public static final String ONE_TENANT_RULE = "must be * or stay within one tenant, such as shop/";
+
   /** Prefix reserved for the ids that nodes give to anonymous connections. */
   public static final String ANONYMOUS_PREFIX = "tcp:";
 
@@ -118,6 +121,14 @@ public final class ClientIds {
    * empty tenant. Whatever keeps tenants apart uses this definition.
    */
   public static String tenant(String id) {
-    return id.substring(0, Math.max(0, id.indexOf('/')));
+    return id.substring(0, Math.max(0, id.indexOf('/', 1)));
+  }
+
+  /**
+   * True for a prefix such as {@code team-} or {@code shop*}, but not for {@code *}. As a right to
+   * write, it would let its holder invent tenants and any number of ids without a slash.
+   */
+  public static boolean spansTenants(String prefix) {
+    return !prefix.equals("*") && tenant(prefix).isEmpty() && hasPrefix(prefix + "x", prefix);
   }
 }

@@ -177,6 +177,20 @@ class TenantTableTest {
         .endsWith("; a common cause is likely, so DEAD verdicts are delayed");
   }
 
+  /** Such ids have many holders: the right {@code shop0} covers one of them. */
+  @Test
+  void shouldTellAnIdWithoutASlashNoNumbers() {
+    ShardFixture node = withCohorts(1);
+    for (int row : connect(node, "pump-", 30, "")) {
+      node.shard.onClosed(row, node.now);
+    }
+    node.shard.onClosed(connect(node, "shop", 1, "")[0], node.now);
+    node.pass(4 * SECOND);
+
+    assertThat(node.shard.snapshot(node.shard.rowOf("shop0"), node.now).reason())
+        .endsWith("; a common cause is likely, so DEAD verdicts are delayed");
+  }
+
   @Test
   void shouldWaitForASmallTenantThatQueuesBehindTheCrowdOfALostNode() {
     ShardFixture node = withCohorts(2);

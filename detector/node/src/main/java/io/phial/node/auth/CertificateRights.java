@@ -57,11 +57,15 @@ final class CertificateRights {
         subject.isEmpty()
             ? "certificate " + certificate.getSerialNumber().toString(16)
             : ClientIds.printable(subject),
-        grants.isEmpty() ? commonName(subject) : prefixes(grants, "beat:"),
+        grants.isEmpty() ? commonName(subject) : withinTenants(grants, "beat:"),
         prefixes(grants, "read:"),
-        prefixes(grants, "expect:"),
+        withinTenants(grants, "expect:"),
         grants.contains("admin"),
         certificate.getNotAfter().toInstant().toEpochMilli());
+  }
+
+  private static List<String> withinTenants(List<String> grants, String right) {
+    return prefixes(grants, right).stream().filter(one -> !ClientIds.spansTenants(one)).toList();
   }
 
   static List<String> prefixes(List<String> grants, String right) {

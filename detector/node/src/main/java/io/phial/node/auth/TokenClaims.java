@@ -97,12 +97,19 @@ final class TokenClaims {
         all.stream()
             .allMatch(one -> one instanceof String prefix && ClientIds.textProblem(prefix) == null),
         "the token's claim " + name + " must list id prefixes of 1 to 128 bytes");
-    return Stream.of(
-            all.stream().map(String.class::cast).toList(),
-            CertificateRights.prefixes(entries, name + ":"),
-            CertificateRights.prefixes(entries, "phial:" + name + ":"))
-        .flatMap(List::stream)
-        .toList();
+    List<String> prefixes =
+        Stream.of(
+                all.stream().map(String.class::cast).toList(),
+                CertificateRights.prefixes(entries, name + ":"),
+                CertificateRights.prefixes(entries, "phial:" + name + ":"))
+            .flatMap(List::stream)
+            .toList();
+    for (String prefix : prefixes) {
+      require(
+          name.equals("read") || !ClientIds.spansTenants(prefix),
+          "the token's " + name + " right " + ClientIds.ONE_TENANT_RULE + ", was " + prefix);
+    }
+    return prefixes;
   }
 
   private static List<?> values(JsonObject claims, String name) {

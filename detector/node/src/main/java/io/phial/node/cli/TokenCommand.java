@@ -80,9 +80,9 @@ final class TokenCommand implements Callable<Integer> {
             ? "token-" + HexFormat.of().toHexDigits(new SecureRandom().nextInt())
             : subject;
     checkText("--subject", holder);
-    beat.forEach(prefix -> checkText("--beat", prefix));
+    beat.forEach(prefix -> checkTenant("--beat", prefix));
     read.forEach(prefix -> checkText("--read", prefix));
-    expect.forEach(prefix -> checkText("--expect", prefix));
+    expect.forEach(prefix -> checkTenant("--expect", prefix));
     long ttlMillis = ttlMillis();
     String token =
         KeyFiles.readIssuer(key)
@@ -97,6 +97,13 @@ final class TokenCommand implements Callable<Integer> {
     }
     spec.commandLine().getOut().println(token);
     return Main.OK;
+  }
+
+  private void checkTenant(String option, String prefix) {
+    checkText(option, prefix);
+    if (ClientIds.spansTenants(prefix)) {
+      throw misuse(option + " " + ClientIds.ONE_TENANT_RULE + ", was " + prefix);
+    }
   }
 
   private void checkText(String option, String text) {

@@ -187,13 +187,8 @@ public final class ReplicatedTable<T> {
   }
 
   private void checkRoom(Map<String, Change<T>> table, String scope, List<String> granted) {
-    // A prefix such as team- covers any number of tenants.
-    List<String> used =
-        granted.stream().filter(prefix -> ClientIds.hasPrefix(scope, prefix)).toList();
     Predicate<String> sharesLimit =
-        other ->
-            ClientIds.tenant(other).equals(ClientIds.tenant(scope))
-                || used.stream().anyMatch(prefix -> ClientIds.hasPrefix(other, prefix));
+        other -> ClientIds.tenant(other).equals(ClientIds.tenant(scope));
     List<String> others =
         table.values().stream()
             .filter(change -> !isGone(change))

@@ -147,6 +147,13 @@ class AccessControlTest {
     assertThat(await(ask(with("aud", JsonArray.of("a", "phial")))).subject()).isEqualTo("token");
     trust(ISSUER.jwks());
     assertThat(refusal(with("beat", JsonArray.of("")))).hasMessageContaining("prefixes");
+    for (String wide : List.of("team-", "shop*", "/", "/*")) {
+      assertThat(refusal(with("beat", wide))).hasMessageContaining("one tenant");
+      assertThat(refusal(with("expect", wide))).hasMessageContaining("one tenant");
+      assertThat(await(ask(with("read", wide))).read()).containsExactly(wide);
+    }
+    JsonArray narrow = JsonArray.of("shop", "shop/web-", "shop/*", "/srv/", "*");
+    assertThat(await(ask(with("beat", narrow))).beat()).hasSize(5);
     assertThat(await(ask(with("admin", "true"))).admin()).isFalse();
     assertThat(await(ask(with("read", "a/"))).read()).containsExactly("a/");
   }

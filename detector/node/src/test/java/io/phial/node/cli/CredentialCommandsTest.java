@@ -72,6 +72,7 @@ class CredentialCommandsTest {
     "config --tls-client-ca ca,2,tls.cert",
     "token --key keys/none,2,at least one",
     "token --key keys/none --beat=,2,--beat must",
+    "token --key keys/none --beat=team-,2,within one tenant",
     "token --key keys/none --admin --ttl 0s,2,--ttl must",
     "token --key keys/none --admin,1,--key must",
     "keygen --retire,2,need --tokens"
