@@ -1,37 +1,34 @@
 package io.phial.client.watch;
 
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 
 /**
- * Recognises repeated events, even if a node replays its whole log. Keeps ranges of sequence
- * numbers, so an unbroken stream needs one entry per run of a node.
+ * Recognises repeated events, even if a node replays its whole log. It keeps one bit per sequence
+ * number, so the gaps of a filtered stream cost nothing extra. When it is full, it forgets the
+ * oldest numbers: an event may then come twice, but a new one is never taken for a repeat.
  */
 final class SeenEvents {
-  private static final int RUNS_MAX = 256;
-  private static final int RANGES_MAX = 128;
+  private static final int BLOCK_BITS = 1_024;
 
-  private final Map<String, TreeMap<Long, Long>> runs = new LinkedHashMap<>(16, 0.75f, true);
+  /** About 700 kB, for twice as many numbers as the largest log holds. */
+  private static final int BLOCKS_MAX = 2_048;
+
+  private record Block(String run, long index) {}
+
+  private final Map<Block, BitSet> blocks = new LinkedHashMap<>(16, 0.75f, true);
 
   /** Records an event and returns whether it is new. */
   boolean add(String run, long number) {
-    TreeMap<Long, Long> ranges = runs.computeIfAbsent(run, unseen -> new TreeMap<>());
-    if (runs.size() > RUNS_MAX) {
-      runs.remove(runs.keySet().iterator().next());
+    Block block = new Block(run, Math.floorDiv(number, BLOCK_BITS));
+    BitSet seen = blocks.computeIfAbsent(block, unseen -> new BitSet(BLOCK_BITS));
+    if (blocks.size() > BLOCKS_MAX) {
+      blocks.remove(blocks.keySet().iterator().next());
     }
-    Map.Entry<Long, Long> below = ranges.floorEntry(number);
-    if (below != null && below.getValue() >= number) {
-      return false;
-    }
-    long first = below != null && below.getValue() == number - 1 ? below.getKey() : number;
-    ranges.put(first, Objects.requireNonNullElse(ranges.remove(number + 1), number));
-    if (ranges.size() > RANGES_MAX) {
-      // Count the oldest gap as seen.
-      Long lowest = ranges.pollFirstEntry().getKey();
-      ranges.put(lowest, ranges.pollFirstEntry().getValue());
-    }
-    return true;
+    int bit = Math.floorMod(number, BLOCK_BITS);
+    boolean isNew = !seen.get(bit);
+    seen.set(bit);
+    return isNew;
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -37,12 +38,32 @@ class WatcherInputPropertyTest {
         IOException.class);
   }
 
+  @Example
+  void shouldPassALateEventWhenAFilterLeavesGaps() {
+    SeenEvents seen = new SeenEvents();
+    for (long number = 0; number < 1_000_000; number += 7) {
+      assertThat(seen.add("n1", number)).isTrue();
+    }
+    assertThat(seen.add("n1", 3)).isTrue();
+    assertThat(seen.add("n1", 7)).isFalse();
+  }
+
+  @Example
+  void shouldRepeatAnEventRatherThanDropItWhenFull() {
+    SeenEvents seen = new SeenEvents();
+    for (int run = 0; run < 10_000; run++) {
+      seen.add("n" + run, 1);
+    }
+    assertThat(seen.add("n0", 1)).isTrue();
+    assertThat(seen.add("n9999", 1)).isFalse();
+  }
+
   @Property(tries = 50)
   void shouldRecogniseRepeatedEventsLikeASet(@ForAll long seed) {
     SeenEvents seen = new SeenEvents();
     Set<Long> model = new HashSet<>();
     new SplittableRandom(seed)
-        .longs(400, -100, 100)
+        .longs(4_000, -3_000, 3_000)
         .forEach(number -> assertThat(seen.add("n1", number)).isEqualTo(model.add(number)));
   }
 }
