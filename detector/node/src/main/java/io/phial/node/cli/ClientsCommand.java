@@ -20,7 +20,7 @@ final class ClientsCommand extends QueryCommand {
       arity = "0..1",
       paramLabel = "ID",
       description =
-          "Show the details of this client. If it ends in / or *, list the ids that start with it.")
+          "Show this client, or list the group if no client has this id. If it ends in / or *, list the ids that start with it.")
   private String id = "";
 
   @Option(
@@ -49,16 +49,22 @@ final class ClientsCommand extends QueryCommand {
     require(
         limit >= 1 && limit <= LIMIT_MAX, "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
     require(id.isEmpty() || prefix.isEmpty(), "give either ID or --prefix, not both");
-    boolean isList = id.matches("|.*[/*]") || verdict != null;
-    try {
-      Fields answer = isList ? list() : api.client(id);
-      output.print(
-          answer, terminal -> isList ? table(answer, terminal) : details(answer, terminal));
-    } catch (ApiOptions.NotFoundException e) {
-      String advice = "; for a group, use 'phial clients --prefix " + Terminal.escape(id) + "'";
-      throw new IOException(e.getMessage() + (isList ? "" : advice), e);
-    }
+    Fields answer = id.matches("|.*[/*]") || verdict != null ? list() : clientOrGroup();
+    boolean isList = answer.has("clients");
+    output.print(answer, terminal -> isList ? table(answer, terminal) : details(answer, terminal));
     return Main.OK;
+  }
+
+  private Fields clientOrGroup() throws IOException {
+    try {
+      return api.client(id);
+    } catch (ApiOptions.NotFoundException e) {
+      Fields group = list();
+      if (group.list("clients").isEmpty()) {
+        throw new IOException(e.getMessage() + "; 'phial groups' shows what you may read", e);
+      }
+      return group;
+    }
   }
 
   /** Fetches pages until the limit or the end of the list. */

@@ -24,7 +24,10 @@ final class CompletionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    spec.commandLine().getOut().print(AutoComplete.bash("phial", allCommands.get()));
+    // PhialCommand turns these two into options, so only the script needs them as commands.
+    CommandLine all = allCommands.get().addSubcommand(new CommandLine.HelpCommand());
+    all.addSubcommand("version", CommandSpec.create());
+    spec.commandLine().getOut().print(AutoComplete.bash("phial", all));
     spec.commandLine().getOut().flush();
     return Main.OK;
   }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /**
@@ -40,10 +41,11 @@ final class PhialCommand {
   /** Says that the first word is no command, and names one that resembles any word. */
   static String unknown(List<String> words, Set<String> commands) {
     String advice =
-        commands.stream()
+        Stream.concat(commands.stream(), Stream.of("help", "version"))
             .filter(
                 name ->
                     words.stream()
+                        .filter(word -> !word.startsWith("-"))
                         .anyMatch(word -> EditDistance.distance(name, word) <= word.length() / 3))
             .map(name -> "did you mean 'phial " + name + "'?")
             .findFirst()

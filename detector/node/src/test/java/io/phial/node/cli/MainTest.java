@@ -63,6 +63,8 @@ class MainTest {
       delimiter = '|',
       value = {
         "nod|unknown command 'nod'; did you mean 'phial node'?",
+        "verson|did you mean 'phial version'?",
+        "delete --node=x --node x|unknown command 'delete'; 'phial help' lists them",
         "get clients|did you mean 'phial clients'?",
         "help delete|unknown command 'delete'; 'phial help' lists them",
         "--node x node|--node",
@@ -180,6 +182,7 @@ class MainTest {
   void shouldCompleteCommandsOptionsAndValues() {
     assertThat(phial.run("completion")).isZero();
     assertThat(phial.out.toString()).contains("explain", "gossip-port", "yaml", "SUSPECT");
+    assertThat(phial.out.toString()).containsPattern("commands=\"node .* help version\"");
   }
 
   @Test

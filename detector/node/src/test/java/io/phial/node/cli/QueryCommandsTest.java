@@ -121,7 +121,7 @@ class QueryCommandsTest {
     } else if (path.startsWith("/v1/clients?limit=10000&local=false")) {
       send(exchange, 200, clients(path.contains("after=") ? 5 : 10_000));
     } else if (path.startsWith("/v1/clients?")) {
-      send(exchange, 200, clients(2));
+      send(exchange, 200, clients(path.endsWith("nobody") ? 0 : 2));
     } else if (path.startsWith("/v1/events")) {
       events(exchange);
     } else {
@@ -330,8 +330,14 @@ class QueryCommandsTest {
     assertThat(phial.run("clients", api(), "a/1")).isZero();
     assertThat(phial.out.toString()).contains("verdict    ALIVE\n", "reason     beat 12 ms ago\n");
     assertThat(phial.run("clients", api(), "nobody")).isEqualTo(Main.FAILED);
-    assertThat(phial.err)
-        .hasToString("no client nobody; for a group, use 'phial clients --prefix nobody'\n");
+    assertThat(phial.err).hasToString("no client nobody; 'phial groups' shows what you may read\n");
+  }
+
+  @Test
+  void shouldListAGroupWhenNoClientHasItsName() {
+    assertThat(phial.run("clients", api(), "shop/web")).isZero();
+    assertThat(phial.out.toString()).contains("c0 ", "c1 ");
+    assertThat(asked).last().asString().endsWith("&prefix=shop%2Fweb");
   }
 
   @Test
