@@ -23,12 +23,14 @@ public final class Secret {
       Pattern.compile(
           "(?<=://)[^\\s/\"\\\\]+(?=@)|(?<=/ping/)[\\w-]{22,}|\\beyJ[\\w-]++\\.[\\w-]++\\.[\\w-]*");
   private static final Pattern QUERY = Pattern.compile("(://[^\\s?\"\\\\]*+\\?)[^\\s\"\\\\]+");
+  // A key as PEM, as PEM in base64 or as DER in base64; a token; a gossip key; a hexadecimal key.
   private static final Pattern KEY =
       Pattern.compile(
-          "(?s)-----BEGIN.*|(?<![\\w/.-])(eyJ[\\w-]++\\.[\\w.-]++|\\d+:[\\w+/]{22,}=*"
+          "(?s)(-----BEGIN|LS0tLS1CRUdJT|\\bM[HI][A-Za-z0-9+/]{62}).*"
+              + "|(?<![\\w/.-])(eyJ[\\w-]++\\.[\\w.-]++|\\d+:[\\w+/]{22,}=*"
               + "|[\\p{XDigit}-]{32,}+(?![\\w/.]))");
   private static final Pattern USER = Pattern.compile("(?<=://)\\S+(?=@)|(?<!\\S)[^\\s/]+(?=@)");
-  private static final Pattern PATH = Pattern.compile("(://[^\\s/?]*+[/?])\\S+");
+  private static final Pattern PATH = Pattern.compile("(://[^\\s/?]*+[/?]|\\?)\\S+");
 
   private final byte[] bytes;
   private final boolean isGenerated;

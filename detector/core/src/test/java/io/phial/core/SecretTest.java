@@ -25,6 +25,7 @@ class SecretTest {
   @CsvSource({
     "https://a/hush, https://a/******",
     "mqtt://u:hu/sh@a, mqtt://******@a",
+    "a:80/health?key=hush, a:80/health?******",
     "u:hush@a:1, ******@a:1",
     "7:AAECAwQFBgcICQoLDA0ODw==, ******",
     "00112233445566778899aabbccddeeff, ******",

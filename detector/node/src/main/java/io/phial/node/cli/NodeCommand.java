@@ -89,7 +89,7 @@ final class NodeCommand implements Callable<Integer> {
     Secret secret = config.clients().secret();
     if (secret.isGenerated() && !config.node().dataDir().isEmpty()) {
       try {
-        Path directory = PrivateFiles.createDirectories(Path.of(config.node().dataDir()));
+        Path directory = PrivateFiles.prepareDataDirectory(Path.of(config.node().dataDir()));
         KeyFiles.addClientSecret(directory.resolve(PrivateFiles.SAVED_SECRET), secret.bytes());
       } catch (IOException e) {
         LOG.warn("cannot save the clients' secret in node.data-dir: {}", e.toString());

@@ -143,9 +143,14 @@ final class RunCommand implements Callable<Integer> {
     return runMax == null ? builder : builder.maxRun(options.duration("--max-run", runMax));
   }
 
+  /** Leaves out the rest of a shell command that was given as one word: it may hold a password. */
   private String notStarted(IOException e) {
-    spec.commandLine().getErr().println("phial: " + e.getMessage());
-    return "cannot start " + command.get(0);
+    String given = command.get(0);
+    String shown = given.replaceFirst("(?s)(?<=[=\\s]).+", Secret.MASK);
+    String advice = shown.equals(given) ? "" : "; put a shell command after 'sh -c'";
+    String message = String.valueOf(e.getMessage()).replace(given, shown);
+    spec.commandLine().getErr().println("phial: " + message + advice);
+    return "cannot start " + shown;
   }
 
   // The lock makes a signal that arrives during the start wait for the process.

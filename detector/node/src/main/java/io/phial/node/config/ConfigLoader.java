@@ -38,7 +38,16 @@ public final class ConfigLoader {
   private final Map<String, Given> given = new HashMap<>();
   private final Map<String, String> quoted = new HashMap<>();
 
-  private record Given(Secret text, String source) {}
+  /** A text from a file or the environment may be a password in the wrong setting. */
+  private record Given(Secret text, String source) {
+    /** Whether an error may show this part: a flag, a number, or a path whose start exists. */
+    boolean mayQuote(String part) {
+      return source.equals(FLAG)
+          || source.equals(DEFAULT)
+          || part.matches("|-?[0-9.:]{1,10}[a-z]{0,2}")
+          || new File(part.replaceFirst("(?<=[^/])/.*", "")).exists();
+    }
+  }
 
   private ConfigLoader() {}
 
@@ -173,10 +182,9 @@ public final class ConfigLoader {
     if (found.source().equals(FLAG) && setting.value().contains(Secret.MASK)) {
       refuseFlag(option);
     }
-    String shown = setting.value();
-    boolean isPath = shown.startsWith("/") || new File(shown).exists();
-    boolean isSafe = option.kind().holdsSecrets() || isPath || mayQuote(shown, found);
-    quoted.put(name, isSafe ? shown : Secret.MASK);
+    boolean isText = values.get(name) instanceof String || values.get(name) instanceof List;
+    boolean isSafe = !isText || option.kind().holdsSecrets() || found.mayQuote(setting.value());
+    quoted.put(name, isSafe ? setting.value() : Secret.MASK);
     return setting;
   }
 
@@ -188,18 +196,13 @@ public final class ConfigLoader {
     return value instanceof Duration time ? DurationText.exact(time) : found.text().text();
   }
 
-  /** Any longer text in a file or the environment may be a password in the wrong setting. */
-  private static boolean mayQuote(String text, Given found) {
-    return found.source().equals(FLAG) || text.matches(".{0,7}|-?[0-9.]{1,10}[a-z]{0,2}");
-  }
-
   private static String refusal(Setting<?> option, Given found, IllegalArgumentException e) {
     String wrong = e instanceof InvalidListItemException item ? item.part() : found.text().text();
     String hint =
         option.equals(Settings.EXPECT_IDS) && e.getCause() != null
             ? ": " + Secret.quote(String.valueOf(e.getCause().getMessage()))
             : AddressCharacterException.hint(e);
-    if (option.kind().holdsSecrets() || !mayQuote(wrong, found)) {
+    if (option.kind().holdsSecrets() || !found.mayQuote(wrong)) {
       String at = e instanceof InvalidListItemException item ? " (item " + item.number() + ")" : "";
       wrong = Secret.MASK + at;
       hint = hint.replaceFirst("(?s)( at position |, was |: \").*", "");

@@ -27,23 +27,36 @@ public final class PrivateFiles {
 
   private PrivateFiles() {}
 
-  /** Creates a directory and its parents. An existing one may be shared, and keeps its mode. */
-  public static Path createDirectories(Path directory) throws IOException {
-    return Files.createDirectories(directory, mode(directory, "rwx------"));
+  /**
+   * Creates {@code node.data-dir} and its parents. An existing directory may be shared and keeps
+   * its mode, but the node's files in it become private.
+   */
+  public static Path prepareDataDirectory(Path directory) throws IOException {
+    Files.createDirectories(directory, mode(directory, "rwx------"));
+    String own = "{*.snapshot,*.snapshot.*,clients.journal*," + SAVED_SECRET + "}";
+    try (var files = Files.newDirectoryStream(directory, own)) {
+      for (Path file : files) {
+        restrict(file);
+      }
+    }
+    return directory;
   }
 
   /** Opens a file for writing. It is created if it is missing, and made private if it is not. */
   public static FileChannel open(Path file, StandardOpenOption how) throws IOException {
-    var mode = mode(file, "rw-------");
+    restrict(file);
+    var options = EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, how);
+    return FileChannel.open(file, options, mode(file, "rw-------"));
+  }
+
+  private static void restrict(Path file) throws IOException {
     try {
-      if (mode.length > 0 && Files.isRegularFile(file)) {
+      if (Files.isRegularFile(file)) {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
       }
-    } catch (FileSystemException e) {
+    } catch (FileSystemException | UnsupportedOperationException e) {
       // On some mounts, such as SMB, only the mount's options decide who can read.
     }
-    var options = EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, how);
-    return FileChannel.open(file, options, mode);
   }
 
   private static FileAttribute<?>[] mode(Path path, String mode) {

@@ -465,9 +465,12 @@ public final class Settings {
   /** Removes the tokens and the settings with secrets from the environment of a child process. */
   public static void removeSecrets(Map<String, String> environment) {
     environment.keySet().removeAll(List.of("PHIAL_TOKEN", "PHIAL_AGENT_TOKEN"));
-    OPTIONS.stream()
-        .filter(option -> option.kind().holdsSecrets())
-        .forEach(option -> environment.remove(option.environmentName()));
+    for (Setting<?> option : OPTIONS) {
+      String text = environment.getOrDefault(option.environmentName(), "");
+      if (option.kind().holdsSecrets() || !Secret.hideIn(text).equals(text)) {
+        environment.remove(option.environmentName());
+      }
+    }
   }
 
   /** Suggests a similar name for an unknown setting, or points to the reference. */

@@ -48,7 +48,7 @@ public record Url(URI uri, String host, int port, Secret authorization) {
     AddressCharacterException.checkHost(authority);
     Matcher parts = AUTHORITY.matcher(authority);
     if (!parts.matches()) {
-      throw new IllegalArgumentException("URL must have a host, was " + Secret.quote(text));
+      throw new IllegalArgumentException("URL must have a host");
     }
     String port = parts.group(2);
     int checked = ValueTypes.endpoint(port == null ? authority + ":1" : authority, 1).port();

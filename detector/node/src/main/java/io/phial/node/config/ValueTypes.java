@@ -287,7 +287,10 @@ final class ValueTypes {
   }
 
   static ValueType<List<String>> names(int max) {
-    return list(max, "names, separated by commas; at least one", all -> !all.isEmpty());
+    return list(
+        max,
+        "names, separated by commas; at least one",
+        all -> String.join("", all).matches("\\P{Cntrl}+"));
   }
 
   /** Web origins, converted to the spelling that browsers send. */

@@ -159,7 +159,7 @@ public final class WarmRestart {
     return vertx.executeBlocking(
         () -> {
           try {
-            PrivateFiles.createDirectories(nodesFile.path().toAbsolutePath().getParent());
+            PrivateFiles.prepareDataDirectory(nodesFile.path().toAbsolutePath().getParent());
           } catch (IOException e) {
             throw new StartException(
                 "node.data-dir must be a directory that this user can create: " + e, e);

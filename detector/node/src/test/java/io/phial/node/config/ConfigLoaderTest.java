@@ -278,8 +278,8 @@ class ConfigLoaderTest {
 
   @Test
   void shouldRefuseKeysFromTwoPlaces() throws Exception {
-    assertThat(fileProblems("gossip: {keys: '7:" + KEY + "', keys-file: /x}"))
-        .containsExactly("gossip.keys-file must be empty when gossip.keys is given, was /x");
+    assertThat(fileProblems("gossip: {keys: '7:" + KEY + "', keys-file: ./x}"))
+        .containsExactly("gossip.keys-file must be empty when gossip.keys is given, was ./x");
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -139,6 +140,7 @@ class SecretLeaksTest {
         "members|--node|http://u:%M@127.0.0.1:1|PHIAL_TOKEN",
         "members|--node|http://%M@127.0.0.1:1|PHIAL_TOKEN",
         "members|--node|http://127.0.0.1:1/?token=%M|PHIAL_TOKEN",
+        "members|--node|localhost:1/?token=%M|PHIAL_TOKEN",
         "members|--token|%M|PHIAL_TOKEN",
         "members|--token-file|" + TOKEN + "|must be a path",
         "members|--ca-file|" + TOKEN + "|must be a path",
@@ -176,6 +178,67 @@ class SecretLeaksTest {
           .hasMessageContaining("did you mean")
           .hasMessageNotContaining(MARKER);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"hush!", "/hush+Q==", "//hush/Q"})
+  void shouldQuoteNoPasswordThatIsShortOrLooksLikeAPath(String password) {
+    for (Setting<?> setting : Settings.all()) {
+      try {
+        var environment =
+            new HashMap<>(
+                Map.of("PHIAL_MQTT_BROKER_URL", "mqtt://a", "PHIAL_MQTT_BROKER_TOPICS", "a/{id}"));
+        environment.put(setting.environmentName(), password);
+        ConfigLoader.load(null, environment, Map.of());
+      } catch (ConfigException e) {
+        assertThat(e.getMessage()).doesNotContain("hush");
+      }
+    }
+  }
+
+  @Test
+  void shouldStillNameAMissingFile() {
+    String file = folder.resolve("not/mounted").toString();
+    assertThat(clean(Map.of("PHIAL_CLIENTS_SECRET_FILE", file), "config")).contains(file);
+  }
+
+  @Test
+  void shouldRefuseAPrivateKeyInBase64AsAPath() {
+    String pem = Base64.getEncoder().encodeToString(PEM.getBytes(ISO_8859_1)) + MARKER;
+    for (String key : List.of(pem, "MIIEvQ" + HEX + HEX)) {
+      assertThat(clean(Map.of("PHIAL_TLS_KEY", key, "PHIAL_TLS_CERT", "a"), "config"))
+          .contains("tls.key must be a path");
+    }
+  }
+
+  @Test
+  void shouldNotRepeatAPasswordInACommandThatCannotStart() throws Exception {
+    int port = freePort();
+    int tcpPort = freePort();
+    Process node = node(new HashMap<>(), port, "--set=tcp.port=" + tcpPort);
+    String nodes = "--nodes=127.0.0.1:" + tcpPort;
+    for (String start : List.of("PGPASSWORD=", "mysqldump -p")) {
+      assertThat(clean(Map.of(), "run", "job", "--every=1h", nodes, "--", start + MARKER))
+          .contains("sh -c");
+    }
+    await(node, () -> ask(port, "GET /v1/clients/job", "").contains("cannot start"));
+    assertClean(ask(port, "GET /v1/clients/job", "") + log());
+  }
+
+  @Test
+  void shouldMakeOldFilesPrivateButLeaveASharedDirectoryAlone() throws IOException {
+    Path data = Files.createDirectory(folder.resolve("data"));
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-xr-x"));
+    var own =
+        List.of("clients-secret", "clients.journal", "clients.snapshot.kept-2", "nodes.snapshot");
+    for (String name : Stream.concat(own.stream(), Stream.of("clients.csv")).toList()) {
+      Path file = Files.createFile(data.resolve(name));
+      Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+    }
+    PrivateFiles.prepareDataDirectory(data);
+    assertThat(own).allSatisfy(name -> assertThat(mode(data.resolve(name))).isEqualTo("rw-------"));
+    assertThat(mode(data.resolve("clients.csv"))).isEqualTo("rw-r--r--");
+    assertThat(mode(data)).isEqualTo("rwxr-xr-x");
   }
 
   @Test
@@ -234,6 +297,7 @@ class SecretLeaksTest {
     Map<String, String> environment = new HashMap<>();
     secrets().forEach(setting -> environment.put(setting.environmentName(), example(setting)));
     environment.putAll(Map.of("PHIAL_TOKEN", TOKEN, "PHIAL_AGENT_TOKEN", TOKEN, "PHIAL_NODE", "a"));
+    environment.put("PHIAL_AUTH_JWKS", "https://a/keys?key=" + MARKER);
     String nodes = "--nodes=tls://u:" + MARKER + "@a:1";
     assertThat(start(environment, "run", "job", nodes, "--", "env").waitFor()).isZero();
     assertThat(log()).contains("NOT WATCHED", "PHIAL_NODE=a");
@@ -285,14 +349,15 @@ class SecretLeaksTest {
         assertThat(mode(file)).as("%s", file).isEqualTo("rw-------");
         Files.writeString(file, "damaged");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-rw-"));
+        Files.copy(file, Path.of(file + ".kept-2"), StandardCopyOption.COPY_ATTRIBUTES);
       }
     }
     Process node = node(new HashMap<>(), freePort(), stored);
     node.destroy();
     node.waitFor();
     try (Stream<Path> files = Files.list(data)) {
-      assertThat(files.filter(file -> file.toString().matches(".*(kept-1|clients-secret)")))
-          .hasSizeGreaterThan(1)
+      assertThat(files)
+          .contains(data.resolve("clients-secret"), data.resolve("nodes.snapshot.kept-1"))
           .allSatisfy(file -> assertThat(mode(file)).isEqualTo("rw-------"));
     }
     assertThat(List.of(mode(data), mode(data.getParent()))).containsOnly("rwx------");

@@ -124,9 +124,9 @@ class SecretTest {
             () ->
                 ConfigLoader.load(
                     null,
-                    Map.of("PHIAL_CLIENTS_SECRET", HEX, "PHIAL_CLIENTS_SECRET_FILE", "/x"),
+                    Map.of("PHIAL_CLIENTS_SECRET", HEX, "PHIAL_CLIENTS_SECRET_FILE", "./x"),
                     Map.of()));
     assertThat(both)
-        .hasMessage("clients.secret-file must be empty when clients.secret is given, was /x");
+        .hasMessage("clients.secret-file must be empty when clients.secret is given, was ./x");
   }
 }
