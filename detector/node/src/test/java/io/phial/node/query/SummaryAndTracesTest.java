@@ -136,7 +136,8 @@ class SummaryAndTracesTest {
   void shouldReadATraceFromTheOwner() {
     Future<Optional<TraceAnswer>> known = queries.trace(ShardsFixture.idOf(view, "n2", 0));
     Future<Optional<TraceAnswer>> unknown = queries.trace("nobody");
-    List.of(first, second, third, second).forEach(ShardsFixture::turn);
+    // The second round reads the trace, and confirms that no slot could hide the unknown client.
+    List.of(first, second, third, first, second, third).forEach(ShardsFixture::turn);
 
     TraceAnswer trace = known.result().orElseThrow();
     assertThat(trace.beats()).containsExactly(trace.since());
