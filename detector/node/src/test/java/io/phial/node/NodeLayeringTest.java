@@ -42,7 +42,7 @@ class NodeLayeringTest {
         .check(classes);
     above.add("io.phial.node");
     for (String name :
-        "alerts query api ingress routing owner auth events view store gossip sockets datagram logging metrics config"
+        "kubernetes alerts query api ingress routing owner auth events view store gossip sockets datagram logging metrics config"
             .split(" ", -1)) {
       String layer = "io.phial.node." + name + "..";
       noClasses()

@@ -1,0 +1,202 @@
+package io.phial.chaos.kubernetes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.harness.Tool;
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/**
+ * A disposable Kubernetes cluster, with Phial in the namespace phial and programs in shop. Both are
+ * at the restricted Pod Security level. CONTRIBUTING.md explains the system properties.
+ */
+final class TestCluster {
+  static final String CHART = Path.of("../helm/phial").toAbsolutePath().normalize().toString();
+  static final String BUSYBOX = System.getProperty("phial.kube.busybox", "busybox:1");
+  static final Duration LIMIT = Duration.ofMinutes(4);
+  private static final boolean IS_KEPT = Boolean.getBoolean("phial.kube.keep");
+  private static final String LABEL = "phial.io/test";
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final String kubeconfig = System.getProperty("phial.kubeconfig");
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final Path dir;
+  private final List<String> machines;
+  private String url;
+  private String token;
+
+  /** Removes what an earlier run left, and creates the namespaces. Fails if others own them. */
+  TestCluster(Path dir) throws Exception {
+    this.dir = dir;
+    machines = List.of(kubectl("get nodes -o jsonpath={.items[*].metadata.name}").split(" ", -1));
+    clean();
+    if (isPrepared()) {
+      return;
+    }
+    for (String name : List.of("phial", "shop")) {
+      kubectl("create namespace " + name);
+      kubectl(
+          "label namespace", name, LABEL + "=", "pod-security.kubernetes.io/enforce=restricted");
+    }
+    if (get("storageclasses").path("items").isEmpty()) {
+      for (int i = 0; i < 3; i++) {
+        addVolume(i, machines.get(i % machines.size()));
+      }
+    }
+  }
+
+  private boolean isPrepared() throws Exception {
+    return kubectl("get namespaces -o name -l " + LABEL).contains("namespace/phial");
+  }
+
+  private void addVolume(int index, String machine) throws Exception {
+    String path = "/var/lib/phial-test/" + index;
+    on(machine, "rm -rf " + path + " && mkdir -p " + path);
+    apply(
+        """
+        apiVersion: v1
+        kind: PersistentVolume
+        metadata: {name: phial-test-INDEX, labels: {phial.io/test: ""}}
+        spec:
+          capacity: {storage: 1Gi}
+          accessModes: [ReadWriteOnce]
+          claimRef: {namespace: phial, name: data-phial-INDEX}
+          local: {path: /var/lib/phial-test/INDEX}
+          nodeAffinity:
+            required:
+              nodeSelectorTerms:
+                - matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [MACHINE]}]
+        """
+            .replace("INDEX", "" + index)
+            .replace("MACHINE", machine));
+  }
+
+  /** Removes all that the tests have made, unless {@code phial.kube.keep} is true. */
+  void clean() throws Exception {
+    if (!IS_KEPT && isPrepared()) {
+      helm("uninstall phial -n phial --ignore-not-found");
+      kubectl("delete namespaces,persistentvolumes -l " + LABEL);
+    }
+  }
+
+  /** Returns the machines' names in order. The first one must hold the control plane. */
+  List<String> machines() {
+    return machines;
+  }
+
+  /** Installs or upgrades the chart, and waits until its answers are whole. */
+  void install(String values) throws Exception {
+    String api = "--set services.api.type=NodePort";
+    helm("upgrade --install phial -n phial " + api, CHART, "-f", file(values));
+    awaitPhial();
+  }
+
+  /** Waits for the nodes, and signs in to their API, whose Service must be a NodePort. */
+  void awaitPhial() throws Exception {
+    kubectl("-n phial rollout status statefulset/phial");
+    String port = get("-n phial service/phial-api").at("/spec/ports/0/nodePort").asText();
+    url = "http://" + address(machines.get(0)) + ":" + port;
+    String key = get("-n phial secret/phial-token-key").at("/data/key").asText();
+    List<String> all = List.of("*");
+    long expiry = System.currentTimeMillis() + Duration.ofHours(2).toMillis();
+    token =
+        TokenIssuer.fromPem(new String(Base64.getDecoder().decode(key), UTF_8))
+            .issue(new Rights("test", all, all, all, true, expiry));
+    await("a whole summary", () -> !api("/v1/summary").path("partial").asBoolean(true));
+  }
+
+  String address(String machine) throws Exception {
+    return kubectl(
+        "get node " + machine + " -o",
+        "jsonpath={.status.addresses[?(@.type=='InternalIP')].address}");
+  }
+
+  /** Reads from Phial's API with all rights. */
+  JsonNode api(String path) throws Exception {
+    return JSON.readTree(send("GET", path, token).body());
+  }
+
+  HttpResponse<String> send(String method, String path, String bearer) throws Exception {
+    return http.send(
+        HttpRequest.newBuilder(URI.create(url + path))
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .header("Authorization", "Bearer " + bearer)
+            .timeout(Duration.ofSeconds(5))
+            .build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Returns a client's verdict, or an empty text if Phial does not list it. */
+  String verdict(String id) throws Exception {
+    return api("/v1/clients/" + id).path("verdict").asText();
+  }
+
+  /** Runs kubectl with the words of a line and further arguments, and fails if it does. */
+  String kubectl(String words, String... more) throws Exception {
+    return run(List.of("kubectl", "--kubeconfig", kubeconfig), words, more);
+  }
+
+  String helm(String words, String... more) throws Exception {
+    return run(List.of("helm", "--kubeconfig", kubeconfig), words, more);
+  }
+
+  JsonNode get(String words) throws Exception {
+    return JSON.readTree(kubectl("get -o json " + words));
+  }
+
+  void apply(String yaml) throws Exception {
+    kubectl("apply -f", file(yaml));
+  }
+
+  /** Runs a script as root on a machine, even if that has no network. */
+  String on(String machine, String script) throws Exception {
+    String exec = System.getProperty("phial.kube.exec", "docker exec");
+    return run(List.of(), exec, machine, "sh", "-ec", script);
+  }
+
+  String file(String text) throws IOException {
+    return Files.writeString(Files.createTempFile(dir, "", ".yaml"), text).toString();
+  }
+
+  private static String run(List<String> start, String words, String... more) throws Exception {
+    List<String> command = new ArrayList<>(start);
+    Stream.of(words.split(" ", -1), more).flatMap(Stream::of).forEach(command::add);
+    Tool.Result result = Tool.attempt(LIMIT, command);
+    assertThat(result.exitCode()).as("%s: %s", command, result.output()).isZero();
+    return result.output().strip();
+  }
+
+  /** Waits for a condition. A node that cannot be reached counts as "not yet". */
+  static void await(String what, Callable<Boolean> condition) throws Exception {
+    IOException last = null;
+    for (long start = System.nanoTime(); System.nanoTime() - start < LIMIT.toNanos(); ) {
+      try {
+        if (condition.call()) {
+          return;
+        }
+      } catch (IOException e) {
+        last = e;
+      }
+      LockSupport.parkNanos(500_000_000);
+    }
+    throw new AssertionError("waited in vain for " + what, last);
+  }
+}

@@ -1,0 +1,2 @@
+/** Everything that Phial writes to the Kubernetes API. */
+package io.phial.node.kubernetes;
