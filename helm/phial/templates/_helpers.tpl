@@ -100,3 +100,13 @@ and the NetworkPolicy all use this list.
 {{- end -}}
 {{- toYaml $found -}}
 {{- end -}}
+
+{{/* The agents' --nodes. It uses TLS if both of their ports have it. */}}
+{{- define "phial.agentNodes" -}}
+{{- $host := printf "%s-agents.%s.svc.%s" (include "phial.fullname" .) .Release.Namespace .Values.clusterDomain -}}
+{{- if and .Values.tls.ports.tcp .Values.tls.ports.http -}}
+tls://{{ $host }}:{{ .Values.tls.ports.tcp }}:{{ .Values.tls.ports.http }}
+{{- else -}}
+{{ $host }}:{{ .Values.ports.tcp }}:{{ .Values.ports.http }}
+{{- end -}}
+{{- end -}}

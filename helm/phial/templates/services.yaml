@@ -14,7 +14,21 @@ spec:
     - {name: hazelcast, port: {{ .Values.ports.hazelcast }}, targetPort: hazelcast, protocol: TCP}
     - {name: bus, port: {{ .Values.ports.bus }}, targetPort: bus, protocol: TCP}
 ---
-# Agents and other clients resolve this name to find all ready nodes.
+# For agents. Its address outlives the pods, whereas a headless name vanishes with them and DNS caches that.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "phial.fullname" . }}-agents
+  labels: {{- include "phial.labels" . | nindent 4 }}
+spec:
+  selector: {{- include "phial.selectorLabels" . | nindent 4 }}
+  ports:
+    {{- $all := include "phial.clientPorts" . | fromYaml }}
+    {{- range concat $all.tcp $all.api }}
+    - {name: {{ .name }}, port: {{ .port }}, targetPort: {{ .name }}, protocol: TCP}
+    {{- end }}
+---
+# Clients can resolve this name to find all ready nodes.
 apiVersion: v1
 kind: Service
 metadata:

@@ -10,7 +10,7 @@
       {{- fail "tls.existingSecret is required when secrets.generate is false" }}
     {{- end }}
     {{- /* Includes disabled Services, so that enabling one needs no new certificate. */}}
-    {{- $services := list $fullname }}
+    {{- $services := list $fullname (print $fullname "-agents") }}
     {{- range $service, $_ := .Values.services }}
       {{- $services = append $services (printf "%s-%s" $fullname $service) }}
     {{- end }}
