@@ -87,6 +87,7 @@
 
     <!-- Hazelcast needs these. Netty needs the last one on newer JDKs. -->
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
+    <surefire.timeout>1500</surefire.timeout>
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
     <surefire.jvm/>
     <!-- Tests use the compiler and collector that bin/phial uses. Modules whose tests mostly compute set level 4. -->
@@ -512,7 +513,7 @@
             <trimStackTrace>false</trimStackTrace>
             <rerunFailingTestsCount>${surefire.rerun}</rerunFailingTestsCount>
             <!-- A hung test fails with a thread dump, even if it ignores interrupts. -->
-            <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${surefire.timeout}</forkedProcessTimeoutInSeconds>
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.timeout.default = 5 m
@@ -697,6 +698,20 @@
         <maven.test.skip>true</maven.test.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <errorprone.arg>-Xplugin:ErrorProne -XepDisableAllChecks</errorprone.arg>
+      </properties>
+    </profile>
+    <!-- With a cluster, only its tests run, one after the other. -->
+    <profile>
+      <id>kubernetes</id>
+      <activation>
+        <property>
+          <name>phial.kubeconfig</name>
+        </property>
+      </activation>
+      <properties>
+        <test>io.phial.chaos.kubernetes.*IT</test>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <surefire.timeout>5400</surefire.timeout>
       </properties>
     </profile>
   </profiles>

@@ -150,4 +150,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- A second attempt would hide a wrong verdict. -->
+    <profile>
+      <id>kubernetes</id>
+      <activation>
+        <property>
+          <name>phial.kubeconfig</name>
+        </property>
+      </activation>
+      <properties>
+        <surefire.rerun>0</surefire.rerun>
+      </properties>
+    </profile>
+  </profiles>
 </project>

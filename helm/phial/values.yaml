@@ -130,6 +130,12 @@ probes:
   liveness: {periodSeconds: 30, timeoutSeconds: 25, failureThreshold: 6}
   readiness: {periodSeconds: 3, timeoutSeconds: 5, failureThreshold: 3}
 
+# Takes the pods of a machine without power or network out of their Services: see docs/guides/dark-machines.md.
+# It adds an agent to each machine, and gives the nodes rights in the whole cluster.
+darkMachines:
+  enabled: false
+  dryRun: false      # only report, and grant no right to change pods
+
 podDisruptionBudget:
   enabled: true
   maxUnavailable: 1

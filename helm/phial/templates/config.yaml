@@ -18,6 +18,10 @@
 {{- $_ := set $own "tls.cert" "/etc/phial/tls/tls.crt" -}}
 {{- $_ := set $own "tls.key" "/etc/phial/tls/tls.key" -}}
 {{- end -}}
+{{- if .Values.darkMachines.enabled -}}
+{{- $_ := set $own "machines.account" (printf "%s:%s-machine" .Release.Namespace (include "phial.fullname" .)) -}}
+{{- $_ := set $own "machines.dry-run" .Values.darkMachines.dryRun -}}
+{{- end -}}
 {{- if .Values.auth.open -}}
 {{- $_ := set $own "auth.open" true -}}
 {{- else -}}
@@ -37,7 +41,7 @@
 {{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
 {{- $elsewhere = concat $elsewhere (list "webhooks.secret" "webhooks.secret-file" "alerts.receivers-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
 {{- range $key, $_ := .Values.node.config -}}
-{{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) -}}
+{{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) (hasPrefix "machines." $key) -}}
 {{- fail (printf "node.config: %s is managed by the chart; use the corresponding chart value" $key) -}}
 {{- end -}}
 {{- end -}}

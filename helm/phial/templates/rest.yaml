@@ -1,5 +1,5 @@
 {{- if .Values.serviceAccount.create }}
-# Needs no role: nodes find each other by DNS, and every service account may read the API server's public keys.
+# Needs a role only for darkMachines: nodes find each other by DNS, and every service account may read the API server's public keys.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

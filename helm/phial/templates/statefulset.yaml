@@ -32,7 +32,7 @@ spec:
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "phial.serviceAccount" . }}
-      # Nodes use their token only to fetch the keys that verify service-account tokens.
+      # Nodes use their token to fetch the keys that verify service-account tokens, and for darkMachines.
       automountServiceAccountToken: {{ and .Values.auth.kubernetes.enabled (not .Values.auth.open) }}
       # Kubernetes would set PHIAL_…_PORT=tcp://… for services of this name.
       enableServiceLinks: false

@@ -58,7 +58,8 @@ final class TestCluster {
     }
     if (get("storageclasses").path("items").isEmpty()) {
       for (int i = 0; i < 3; i++) {
-        addVolume(i, machines.get(i % machines.size()));
+        // The first node decides, so it goes to a machine that a test may cut off.
+        addVolume(i, machines.get((2 - i) % machines.size()));
       }
     }
   }

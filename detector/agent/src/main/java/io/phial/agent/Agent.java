@@ -5,6 +5,7 @@ import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.core.registry.Transport;
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.FailedCheck;
 import java.io.IOException;
@@ -195,7 +196,8 @@ final class Agent implements AutoCloseable {
 
   private void look() {
     turnNanos = System.nanoTime();
-    guarded(reporter::look);
+    // A machine is alive as long as its agent runs.
+    guarded(config.id().startsWith(ClientIds.MACHINES) ? () -> reporter.push("") : reporter::look);
     guarded(this::tellProblem);
   }
 

@@ -17,6 +17,7 @@ import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.ingress.udp.ClientSecrets;
+import io.phial.node.kubernetes.DarkMachineService;
 import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.Expectations;
 import io.phial.node.owner.Mutes;
@@ -77,6 +78,7 @@ final class ClientMonitor {
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
   private final AlertService alerts;
+  private final DarkMachineService machines;
   private volatile @Nullable ArrivalRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
 
@@ -119,8 +121,18 @@ final class ClientMonitor {
     mutes = new Mutes(vertx, config.node().dataDir(), cluster, warm);
     expectations = new Expectations(vertx, config, shards, cluster, warm);
     expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
+    machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
     var survey =
-        new Survey(vertx, config, bus, shards, queries, gossip, expectations, expectationCounts);
+        new Survey(
+            vertx,
+            config,
+            bus,
+            shards,
+            queries,
+            gossip,
+            expectations,
+            expectationCounts,
+            machines::conditions);
     var saved = new SavedValue(vertx, config, warm, "alerts");
     alerts =
         new AlertService(
@@ -133,6 +145,10 @@ final class ClientMonitor {
 
   AlertService alerts() {
     return alerts;
+  }
+
+  DarkMachineService machines() {
+    return machines;
   }
 
   Mutes mutes() {
@@ -158,6 +174,7 @@ final class ClientMonitor {
     problems.addAll(delivery.problems());
     problems.addAll(warm.problems());
     problems.addAll(ingressProblems.get());
+    problems.addAll(machines.problems());
     problems.addAll(expectations.problems());
     problems.addAll(expectationCounts.problems());
     if (System.currentTimeMillis() - store.lossEpochMillis() < TimeUnit.DAYS.toMillis(1)) {
@@ -205,6 +222,7 @@ final class ClientMonitor {
   Future<Void> start() {
     routing.start();
     queries.serve();
+    machines.start();
     expectationCounts.start(vertx);
 
     bus.listen(RESTORED, from -> routing.reload());

@@ -152,6 +152,7 @@ public final class PhialNode implements NodeHandle {
 
   @Override
   public Future<Void> stop() {
+    clients.machines().stop();
     Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
     events.drain();

@@ -40,6 +40,8 @@ public record Alert(
     GROUP,
     /** Many clients are DEAD or keep restarting. */
     MANY,
+    /** A Kubernetes machine is dark. The reason says what Phial did about its pods. */
+    MACHINE,
     /** Phial itself has a problem. */
     PHIAL;
 

@@ -59,7 +59,8 @@ public final class AlertTable {
   private static final String NODE = "node:";
 
   /**
-   * A group below its minimum, or a problem of Phial. Their sources bound their number.
+   * A group below its minimum, a dark machine, or a problem of Phial. Their sources bound their
+   * number.
    *
    * @param patienceMillis how long it must last before its alert opens
    */
@@ -132,6 +133,7 @@ public final class AlertTable {
       this.kind = kind;
       this.subject = subject;
       this.share = Tenants.shareOf(subject);
+      machine = kind == Kind.MACHINE ? subject.substring(ClientIds.MACHINES.length()) : null;
     }
 
     Entry(Row row) {
@@ -164,7 +166,8 @@ public final class AlertTable {
     }
 
     Row row(long closedAtMillis) {
-      String prefix = kind == Kind.CLIENT ? Tenants.groupOf(subject) : subject;
+      String prefix =
+          kind == Kind.CLIENT || kind == Kind.MACHINE ? Tenants.groupOf(subject) : subject;
       String group = kind == Kind.PHIAL ? "" : prefix.replaceFirst("/$", "");
       var alert =
           new Alert(

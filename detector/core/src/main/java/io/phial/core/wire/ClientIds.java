@@ -18,6 +18,9 @@ public final class ClientIds {
   /** Prefix reserved for the ids that nodes give to anonymous connections. */
   public static final String ANONYMOUS_PREFIX = "tcp:";
 
+  /** Prefix of the ids of Kubernetes machines. No namespace can have this name. */
+  public static final String MACHINES = "_machines/";
+
   /** Shortest interval that may be declared, in milliseconds: {@value}. */
   public static final int INTERVAL_MILLIS_MIN = 10;
 

@@ -79,6 +79,7 @@ record Messages(String cluster, String page) {
           case CLIENT -> "PhialClientDead";
           case GROUP -> "PhialGroupBelowMinimum";
           case MANY -> "PhialManyClientsDead";
+          case MACHINE -> "PhialMachineDark";
           case PHIAL -> "PhialProblem";
         };
     long endMillis =

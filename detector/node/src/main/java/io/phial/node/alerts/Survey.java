@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Asks all nodes what is wrong now, and answers that question for this node. Thread-safe. */
@@ -56,7 +57,13 @@ public final class Survey {
       String node, long version, boolean wasPartial, Set<String> watched, Set<String> toExplain) {}
 
   /** The answer of one node, with the version of its alerts and the slots that it has looked at. */
-  record Answer(String node, long version, int slots, Findings clients, List<String> problems) {}
+  record Answer(
+      String node,
+      long version,
+      int slots,
+      Findings clients,
+      List<String> problems,
+      List<Condition> machines) {}
 
   /** The state of the cluster, and the answer of the node with the newest alerts. */
   record Result(AlertTable.Present present, String newestNode, long newestVersion) {}
@@ -68,6 +75,7 @@ public final class Survey {
   private final MembershipSource members;
   private final Expectations expectations;
   private final ExpectationCounts counts;
+  private final Supplier<List<Condition>> machines;
   private final Duration within;
   private final List<FailureScan> scans;
 
@@ -80,7 +88,9 @@ public final class Survey {
       ClusterQueries queries,
       MembershipSource members,
       Expectations expectations,
-      ExpectationCounts counts) {
+      ExpectationCounts counts,
+      Supplier<List<Condition>> machines) {
+    this.machines = machines;
     this.vertx = vertx;
     this.selfId = config.node().id();
     this.bus = bus;
@@ -160,7 +170,8 @@ public final class Survey {
                       .reduce(Shards::steadySlots)
                       .orElse(0);
               var found = parts.stream().map(part -> part.result().findings()).toList();
-              return new Answer(selfId, version, slots, Findings.sum(found), problems);
+              return new Answer(
+                  selfId, version, slots, Findings.sum(found), problems, machines.get());
             });
   }
 
@@ -192,6 +203,7 @@ public final class Survey {
       }
     }
     for (Answer answer : answers) {
+      conditions.addAll(answer.machines);
       for (String problem : answer.problems) {
         // Its numbers, and the cause after a colon, may change while a problem lasts.
         String stem = problem.replaceFirst(": .*", "").replaceAll("\\b\\d+\\b", "");

@@ -75,7 +75,9 @@ final class KeySource {
     if (!settings.kubernetesJwks().isEmpty()) {
       KeyLocation keys = KeyLocation.inKubernetes(settings.kubernetesJwks());
       String name = "auth.kubernetes-jwks " + keys;
-      all.add(new KeySource(name, keys, "", TokenClaims::ofServiceAccount, meters));
+      all.add(
+          new KeySource(
+              name, keys, "", claims -> TokenClaims.ofKubernetes(claims, settings), meters));
     }
     Function<JsonObject, Rights> declared = claims -> TokenClaims.declared(claims, settings);
     for (String item : settings.issuers()) {

@@ -51,6 +51,20 @@ final class TokenClaims {
     return new Rights(subject, beat, read, expect, admin, expiresAtMillis);
   }
 
+  /**
+   * The agent of a machine gets only the machine that the API server has written into its token.
+   */
+  static Rights ofKubernetes(JsonObject claims, AuthSettings settings) {
+    Rights account = ofServiceAccount(claims);
+    if (!text(claims, "sub").equals("system:serviceaccount:" + settings.machineAccount())) {
+      return account;
+    }
+    List<String> own =
+        entries(claims, "kubernetes.io.node.name").map(name -> ClientIds.MACHINES + name).toList();
+    require(own.size() == 1, "the token of a machine's agent must be bound to its pod");
+    return new Rights(account.subject(), own, own, false, account.expiresAtMillis());
+  }
+
   /** Reads a list, or a text with spaces. A dot leads into a nested claim, or is part of a name. */
   private static Stream<String> entries(JsonObject claims, String path) {
     for (int dot = path.indexOf('.'); dot >= 0; dot = path.indexOf('.', dot + 1)) {

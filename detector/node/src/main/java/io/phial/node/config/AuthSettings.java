@@ -12,6 +12,7 @@ import java.util.stream.Stream;
  * @param rightsClaims the claims that hold entries such as {@code beat:shop/}
  * @param kubernetesJwks file or URL with the keys of service account tokens; empty for none
  * @param acceptsCertificates whether a client CA is configured
+ * @param machineAccount the service account of the machines' agents; empty for none
  */
 public record AuthSettings(
     List<String> jwks,
@@ -19,7 +20,8 @@ public record AuthSettings(
     List<String> audience,
     List<String> rightsClaims,
     String kubernetesJwks,
-    boolean acceptsCertificates) {
+    boolean acceptsCertificates,
+    String machineAccount) {
   /** Where an issuer describes itself, below its URL. */
   public static final String DISCOVERY_PATH = "/.well-known/openid-configuration";
 
@@ -38,13 +40,17 @@ public record AuthSettings(
         rules.of(Settings.AUTH_AUDIENCE),
         rules.of(Settings.AUTH_RIGHTS_CLAIMS),
         rules.of(Settings.AUTH_KUBERNETES_JWKS),
-        !rules.of(Settings.TLS_CLIENT_CA).isEmpty());
+        !rules.of(Settings.TLS_CLIENT_CA).isEmpty(),
+        rules.of(Settings.MACHINES_ACCOUNT));
   }
 
   /** Refuses a node that other hosts can reach without credentials, unless that is intended. */
   void check(ConfigRules rules, List<String> problems, List<String> warnings) {
     if (acceptsCertificates && rules.of(Settings.TLS_CERT).isEmpty()) {
       rules.violated(Settings.TLS_CLIENT_CA, "used together with tls.cert and tls.key");
+    }
+    if (!machineAccount.isEmpty() && kubernetesJwks.isEmpty()) {
+      rules.violated(Settings.MACHINES_ACCOUNT, "used together with auth.kubernetes-jwks");
     }
     if (Stream.of(jwks, issuers)
         .flatMap(List::stream)

@@ -252,6 +252,7 @@ final class ConfigRules {
         new NodeConfig.Expect(of(Settings.EXPECT_IDS), of(Settings.EXPECT_WITHIN)),
         of(Settings.ALERTS_CLOSE_AFTER),
         DeliverySettings.read(this),
+        of(Settings.MACHINES_DRY_RUN),
         of(Settings.EVENTS_PRINT),
         of(Settings.NODE_RECORD));
   }

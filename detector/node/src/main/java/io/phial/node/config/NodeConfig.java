@@ -32,6 +32,7 @@ public record NodeConfig(
     Expect expect,
     Duration alertsCloseAfter,
     DeliverySettings delivery,
+    boolean machinesDryRun,
     boolean printEvents,
     String recordFile) {
 

@@ -274,6 +274,15 @@ public final class Settings {
                   + "then DEAD. A group has as long to reach its minimum before it raises an alert. "
                   + "Longer: slow starts cause no event. Shorter: you hear sooner.");
 
+  static final Setting<String> MACHINES_ACCOUNT =
+      option("machines.account", ValueTypes.serviceAccount(), "")
+          .help(
+              "The Kubernetes service account whose pods speak for their machines. If it is set,"
+                  + " Phial takes the pods of a dark machine out of their Services.");
+  static final Setting<Boolean> MACHINES_DRY_RUN =
+      option("machines.dry-run", ValueTypes.truth(), "false")
+          .help("Report dark machines, but change no pod.");
+
   static final Setting<Duration> ALERTS_CLOSE_AFTER =
       option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")
           .help(

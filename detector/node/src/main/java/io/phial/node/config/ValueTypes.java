@@ -200,6 +200,10 @@ final class ValueTypes {
     return text(bound, label -> label.matches(form));
   }
 
+  static ValueType<String> serviceAccount() {
+    return text("NAMESPACE:NAME", name -> name.matches("([a-z0-9-]{1,63}:[a-z0-9.-]{1,253})?"));
+  }
+
   /** A file path. Does not check that the file is readable. */
   static ValueType<String> path() {
     return text(

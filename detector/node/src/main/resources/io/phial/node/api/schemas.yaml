@@ -257,8 +257,8 @@ Alert:
     key: {type: string, description: Stays the same while the alert is open.}
     kind:
       type: string
-      enum: [CLIENT, GROUP, MANY, PHIAL]
-      description: One failed client, a group below its minimum, many failed clients, or a problem of a node.
+      enum: [CLIENT, GROUP, MANY, MACHINE, PHIAL]
+      description: One failed client, a group below its minimum, many failed clients, a dark machine, or a problem of a node.
     subject: {type: string, description: 'The id of a client or node, or a prefix, which may be empty.'}
     group: {type: string, description: The group that the subject is or belongs to.}
     count: {type: integer, description: 'The failed clients, or the members that a group lacks.'}

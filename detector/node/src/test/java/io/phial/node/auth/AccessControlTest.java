@@ -213,6 +213,24 @@ class AccessControlTest {
   }
 
   @Test
+  void shouldLetOnlyTheMachinesAccountSpeakForItsOwnMachine() {
+    var settings =
+        new AuthSettings(List.of(), List.of(), List.of(), List.of(), "k", false, "phial:machine");
+    var bound =
+        JsonObject.of("node", JsonObject.of("name", "m1"), "pod", JsonObject.of("name", "p"));
+    var claims = JsonObject.of("aud", "phial", "exp", Integer.MAX_VALUE, "kubernetes.io", bound);
+    for (String account : List.of("shop:machine", "phial:other", "phial:machine")) {
+      claims.put("sub", "system:serviceaccount:" + account);
+      assertThat(List.of("_machines/m1", "_machines/m10"))
+          .filteredOn(TokenClaims.ofKubernetes(claims, settings)::mayBeat)
+          .isEqualTo(account.equals("phial:machine") ? List.of("_machines/m1") : List.of());
+    }
+    bound.remove("node");
+    assertThatThrownBy(() -> TokenClaims.ofKubernetes(claims, settings))
+        .hasMessageContaining("bound to its pod");
+  }
+
+  @Test
   void shouldSkipUnusableKeys() throws Exception {
     JsonArray keys =
         JsonArray.of(
@@ -453,7 +471,8 @@ class AccessControlTest {
     auth =
         new AccessControl(
             VERTX,
-            new AuthSettings(jwks, issuers, audience, RIGHTS_CLAIMS, kubernetes, false),
+            new AuthSettings(
+                jwks, issuers, audience, RIGHTS_CLAIMS, kubernetes, false, "phial:machine"),
             meters);
     await(auth.start());
   }

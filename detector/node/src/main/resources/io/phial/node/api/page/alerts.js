@@ -114,7 +114,7 @@ export class AlertCard {
 }
 
 function subjectLink({ kind, subject }) {
-  if (kind === "CLIENT") return clientLink(subject);
+  if (kind === "CLIENT" || kind === "MACHINE") return clientLink(subject);
   if (kind === "PHIAL") return h("span", "Node ", nodeLink(subject));
   const href =
     kind === "GROUP"

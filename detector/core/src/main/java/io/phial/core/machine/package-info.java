@@ -1,0 +1,2 @@
+/** Decides whether a Kubernetes machine is dark, and which of its pods may lose their traffic. */
+package io.phial.core.machine;
