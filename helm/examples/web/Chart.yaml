@@ -7,4 +7,4 @@ kubeVersion: ">=1.30.0-0"   # sidecars, and preStop hooks that sleep
 dependencies:
   - name: phial-agent
     version: 0.1.0
-    repository: file://../../phial-agent
+    repository: file://../../phial/charts/phial-agent

@@ -35,7 +35,7 @@ final class Charts {
       copy((jar == null ? Path.of(readme) : jar.provider().getPath(readme)).getParent(), dir);
     }
     // This is what `helm dependency build` does.
-    copy(dir.resolve("phial-agent"), dir.resolve(WEB + "/charts/phial-agent"));
+    copy(dir.resolve(NODES + "/charts/phial-agent"), dir.resolve(WEB + "/charts/phial-agent"));
   }
 
   /**
