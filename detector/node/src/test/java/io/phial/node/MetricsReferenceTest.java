@@ -73,7 +73,8 @@ class MetricsReferenceTest {
     try (Metrics metrics = new Metrics("test", "n1")) {
       metrics.registry().counter("phial_cluster_frames_dropped", "reason", "any").increment();
       var keys =
-          new AuthSettings(List.of("jwks.json"), List.of(), List.of(), List.of(), "", false, "");
+          new AuthSettings(
+              List.of("jwks.json"), List.of(), List.of(), List.of(), "", List.of(), false, "");
       Vertx vertx = Vertx.vertx();
       new AccessControl(vertx, keys, metrics.registry()).stop();
       vertx.close().await();

@@ -18,7 +18,9 @@ record CallerAnswer(
     return new CallerAnswer(
         open,
         rights.subject(),
-        rights.beat(),
+        rights.pod().isEmpty()
+            ? rights.beat()
+            : rights.beat().stream().map(prefix -> prefix + "*/" + rights.pod()).toList(),
         rights.read(),
         rights.expect(),
         rights.admin(),

@@ -286,7 +286,7 @@ final class HttpRoutes {
       throws Unreadable {
     String id = parameters.get("id");
     if (id != null && required == RequiredRight.BEAT && !rights.mayBeat(id)) {
-      guard.refuse(request, 403, "this request needs the beat right for " + id);
+      guard.refuse(request, 403, "this request needs the beat right for " + id + rights.beatHint());
     } else if (id != null && required == RequiredRight.READ && !rights.mayRead(id)) {
       answers.error(request, 404, "no client " + id);
     } else {

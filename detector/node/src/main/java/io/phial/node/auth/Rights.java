@@ -1,6 +1,7 @@
 package io.phial.node.auth;
 
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.PodIds;
 import io.phial.node.events.VerdictEvent;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param expect prefixes of the ids that it may expect, forget and mute
  * @param admin whether it may drain a node, set its log level and read its configuration
  * @param expiresAtMillis the Unix time at which these rights end
+ * @param pod if not empty, it may beat only for the {@linkplain PodIds ids} of this pod
  * @param isTrusted whether their key or CA is still trusted; must not block. Equality ignores it
  */
 public record Rights(
@@ -29,6 +31,7 @@ public record Rights(
     List<String> expect,
     boolean admin,
     long expiresAtMillis,
+    String pod,
     BooleanSupplier isTrusted) {
   /** The rights of every caller of an open node. */
   public static final Rights ALL =
@@ -52,7 +55,7 @@ public record Rights(
       List<String> expect,
       boolean admin,
       long expiresAtMillis) {
-    this(subject, beat, read, expect, admin, expiresAtMillis, () -> true);
+    this(subject, beat, read, expect, admin, expiresAtMillis, "", () -> true);
   }
 
   /** Creates rights that do not cover expectations. */
@@ -63,7 +66,17 @@ public record Rights(
 
   /** Returns a copy that ends when the condition fails. */
   public Rights trustedWhile(BooleanSupplier condition) {
-    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, condition);
+    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, pod, condition);
+  }
+
+  /** Returns a copy that beats only for one pod. It shares the quotas of these rights. */
+  public Rights onlyForPod(String name) {
+    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, name, isTrusted);
+  }
+
+  /** Returns what to add to the refusal of a beat; may be empty. */
+  public String beatHint() {
+    return pod.isEmpty() ? "" : "; a pod's token speaks only for NAMESPACE/WORKLOAD/POD";
   }
 
   /** Says why these rights have ended, such as "has expired", or returns null if they hold. */
@@ -81,7 +94,7 @@ public record Rights(
 
   /** True if the caller may speak for this client. */
   public boolean mayBeat(String id) {
-    return matches(beat, id) && whyInvalid() == null;
+    return matches(beat, id) && (pod.isEmpty() || PodIds.isOf(id, pod)) && whyInvalid() == null;
   }
 
   /** True if the caller may see this client. */
@@ -121,7 +134,7 @@ public record Rights(
   }
 
   private List<Object> terms() {
-    return List.of(beat, read, expect, admin, expiresAtMillis);
+    return List.of(beat, read, expect, admin, expiresAtMillis, pod);
   }
 
   private static boolean matches(List<String> prefixes, String id) {

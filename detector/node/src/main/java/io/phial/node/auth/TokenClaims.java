@@ -22,7 +22,7 @@ final class TokenClaims {
   private static final long LEEWAY_MILLIS = 60_000;
 
   private static final Pattern SERVICE_ACCOUNT =
-      Pattern.compile("system:serviceaccount:([a-z0-9-]{1,63}):[a-z0-9.-]{1,253}");
+      Pattern.compile("system:serviceaccount:([a-z0-9-]{1,63}):([a-z0-9.-]{1,253})");
 
   private TokenClaims() {}
 
@@ -55,7 +55,7 @@ final class TokenClaims {
    * The agent of a machine gets only the machine that the API server has written into its token.
    */
   static Rights ofKubernetes(JsonObject claims, AuthSettings settings) {
-    Rights account = ofServiceAccount(claims);
+    Rights account = ofServiceAccount(claims, settings.kubernetesDelegates());
     if (!text(claims, "sub").equals("system:serviceaccount:" + settings.machineAccount())) {
       return account;
     }
@@ -77,13 +77,24 @@ final class TokenClaims {
         : values(claims, path).stream().filter(String.class::isInstance).map(String.class::cast);
   }
 
-  /** Gives a Kubernetes service account its namespace, whatever else the token claims. */
-  static Rights ofServiceAccount(JsonObject claims) {
+  /**
+   * Lets a Kubernetes service account read its namespace, and beat for the pod that its token is
+   * bound to, if any. A delegate beats for its whole namespace.
+   */
+  static Rights ofServiceAccount(JsonObject claims, List<String> delegates) {
     long expiresAtMillis = validUntilMillis(claims, List.of(PHIAL));
     Matcher subject = SERVICE_ACCOUNT.matcher(text(claims, "sub"));
     require(subject.matches(), "the token's subject must be a Kubernetes service account");
     List<String> namespace = List.of(subject.group(1) + "/");
-    return new Rights(subject.group(), namespace, namespace, false, expiresAtMillis);
+    var whole = new Rights(subject.group(), namespace, namespace, false, expiresAtMillis);
+    if (Stream.of(subject.group(2), "*")
+        .anyMatch(name -> delegates.contains(namespace.get(0) + name))) {
+      return whole;
+    }
+    String pod = entries(claims, "kubernetes.io.pod.name").findFirst().orElse("");
+    return pod.isEmpty()
+        ? new Rights(subject.group(), List.of(), namespace, false, expiresAtMillis)
+        : whole.onlyForPod(pod);
   }
 
   private static long validUntilMillis(JsonObject claims, List<String> audiences) {

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
  * @param audience a provider's token must name one of these
  * @param rightsClaims the claims that hold entries such as {@code beat:shop/}
  * @param kubernetesJwks file or URL with the keys of service account tokens; empty for none
+ * @param kubernetesDelegates service accounts that may beat for their whole namespace
  * @param acceptsCertificates whether a client CA is configured
  * @param machineAccount the service account of the machines' agents; empty for none
  */
@@ -20,6 +21,7 @@ public record AuthSettings(
     List<String> audience,
     List<String> rightsClaims,
     String kubernetesJwks,
+    List<String> kubernetesDelegates,
     boolean acceptsCertificates,
     String machineAccount) {
   /** Where an issuer describes itself, below its URL. */
@@ -40,6 +42,7 @@ public record AuthSettings(
         rules.of(Settings.AUTH_AUDIENCE),
         rules.of(Settings.AUTH_RIGHTS_CLAIMS),
         rules.of(Settings.AUTH_KUBERNETES_JWKS),
+        rules.of(Settings.AUTH_KUBERNETES_DELEGATES),
         !rules.of(Settings.TLS_CLIENT_CA).isEmpty(),
         rules.of(Settings.MACHINES_ACCOUNT));
   }

@@ -248,8 +248,11 @@ public final class Settings {
   static final Setting<String> AUTH_KUBERNETES_JWKS =
       option("auth.kubernetes-jwks", ValueTypes.keyLocation(), "")
           .help(
-              "Public keys of service account tokens, which may beat and read under"
+              "Public keys of service account tokens, which may beat for their pod and read"
                   + " `<namespace>/`. Usually `https://kubernetes.default.svc/openid/v1/jwks`.");
+  static final Setting<List<String>> AUTH_KUBERNETES_DELEGATES =
+      option("auth.kubernetes-delegates", ValueTypes.serviceAccounts(256), "")
+          .help("Service accounts that may beat for every id under `<namespace>/`.");
   static final Setting<Boolean> AUTH_OPEN =
       option("auth.open", ValueTypes.truth(), "false")
           .help(

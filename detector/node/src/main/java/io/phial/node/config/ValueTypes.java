@@ -297,6 +297,13 @@ final class ValueTypes {
         all -> String.join("", all).matches("\\P{Cntrl}+"));
   }
 
+  static ValueType<List<String>> serviceAccounts(int max) {
+    return list(
+        max,
+        "of NAMESPACE/ACCOUNT or NAMESPACE/*, separated by commas",
+        all -> all.stream().allMatch(one -> one.matches("[a-z0-9-]+/(\\*|[a-z0-9.-]+)")));
+  }
+
   /** Web origins, converted to the spelling that browsers send. */
   static ValueType<List<String>> origins(int max) {
     return list(

@@ -185,7 +185,10 @@ public final class ConnectionGuard {
       return caller.denial;
     }
     if (!caller.rights.mayBeat(id)) {
-      return new Denial(Denial.Kind.FORBIDDEN, "no beat right for " + ClientIds.printable(id), 0);
+      return new Denial(
+          Denial.Kind.FORBIDDEN,
+          "no beat right for " + ClientIds.printable(id) + caller.rights.beatHint(),
+          0);
     }
     String subject = caller.rights.holder();
     String tenant = ClientIds.tenant(id);

@@ -195,7 +195,36 @@ class AccessControlTest {
   }
 
   @Test
-  void shouldConfineAServiceAccountToItsNamespace() throws Exception {
+  void shouldLetAPodSpeakOnlyForItself() throws Exception {
+    start(List.of(), List.of(), write(ISSUER.jwks()));
+    Rights pod = ofPod("shop:cart", "a-1");
+    assertThat(List.of("shop/a/a-1", "shop/b/a-1")).allMatch(pod::mayBeat);
+    assertThat(
+            List.of(
+                "shop/a/a-10",
+                "shop/a/xa-1",
+                "shop/a-1",
+                "shop//a-1",
+                "shop/a/a-1/x",
+                "shop/a/b/a-1",
+                "bank/a/a-1"))
+        .noneMatch(pod::mayBeat);
+    assertThat(pod.mayRead("shop/b/b-1")).isTrue();
+    assertThat(pod.holder()).isEqualTo(ofPod("shop:cart", "a-2").holder());
+    assertThat(ofPod("shop:cart", "").beat()).isEmpty();
+    assertThat(ofPod("bank:web", "a-1").mayBeat("bank/x")).isFalse();
+    assertThat(ofPod("lab:any", "a-1").mayBeat("lab/x")).isTrue();
+  }
+
+  private Rights ofPod(String account, String pod) throws Exception {
+    var bound = pod.isEmpty() ? JsonObject.of() : JsonObject.of("pod", JsonObject.of("name", pod));
+    var claims =
+        claims().put("sub", "system:serviceaccount:" + account).put("kubernetes.io", bound);
+    return await(ask(ISSUER.sign(claims)));
+  }
+
+  @Test
+  void shouldConfineADelegateToItsNamespace() throws Exception {
     String file = write(ISSUER.jwks());
     start(List.of(file), List.of(), file);
     String name = "system:serviceaccount:shop:web";
@@ -215,7 +244,8 @@ class AccessControlTest {
   @Test
   void shouldLetOnlyTheMachinesAccountSpeakForItsOwnMachine() {
     var settings =
-        new AuthSettings(List.of(), List.of(), List.of(), List.of(), "k", false, "phial:machine");
+        new AuthSettings(
+            List.of(), List.of(), List.of(), List.of(), "k", List.of(), false, "phial:machine");
     var bound =
         JsonObject.of("node", JsonObject.of("name", "m1"), "pod", JsonObject.of("name", "p"));
     var claims = JsonObject.of("aud", "phial", "exp", Integer.MAX_VALUE, "kubernetes.io", bound);
@@ -472,7 +502,14 @@ class AccessControlTest {
         new AccessControl(
             VERTX,
             new AuthSettings(
-                jwks, issuers, audience, RIGHTS_CLAIMS, kubernetes, false, "phial:machine"),
+                jwks,
+                issuers,
+                audience,
+                RIGHTS_CLAIMS,
+                kubernetes,
+                List.of("shop/web", "lab/*"),
+                false,
+                "phial:machine"),
             meters);
     await(auth.start());
   }

@@ -56,6 +56,7 @@ class ConnectionRightsTest {
       case "shop" -> new Rights("till", List.of("shop/"), List.of(), false, Long.MAX_VALUE);
       // The same subject must not make two tenants share a quota.
       case "bank" -> new Rights("till", List.of("bank/"), List.of(), false, Long.MAX_VALUE);
+      case "pod" -> rightsOf("shop").onlyForPod("web-0");
       case "old" -> new Rights("till", List.of("shop/"), List.of(), false, 1);
       default ->
           throw token.equals("busy")
@@ -128,6 +129,7 @@ class ConnectionRightsTest {
     assertThat(exchange("AUTH " + "x".repeat(16_386))).contains("at most 16384");
     assertThat(exchange("AUTH shop\nHEARTBEAT bank/1\n" + lines))
         .isEqualTo("ERR forbidden: no beat right for bank/1\n");
+    assertThat(exchange("AUTH pod\nHEARTBEAT shop/web/web-1\n")).contains("a pod's token");
     assertThat(sink.calls).isEmpty();
 
     assertThat(exchange("AUTH shop\r\n" + lines)).isEqualTo("ACK\nACK\nOK\n");
