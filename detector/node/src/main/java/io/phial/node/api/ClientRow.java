@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param home the node that monitors the client
  * @param slot the client's slot, 0 to 4095
  * @param machine the host that it runs on; null if it has named none
+ * @param zone its failure domain; null if it has named none
  * @param reason one sentence that explains the verdict
  * @param suspectInMs time until SUSPECT if the client stays silent; negative if overdue but
  *     deferred; null in lists and for DEAD or LEFT clients
@@ -52,6 +53,7 @@ public record ClientRow(
     String home,
     int slot,
     @Nullable String machine,
+    @Nullable String zone,
     String reason,
     @Nullable Long suspectInMs,
     @Nullable Long deadInMs,
@@ -97,6 +99,7 @@ public record ClientRow(
         home,
         slot,
         client.spec().machine().isEmpty() ? null : client.spec().machine(),
+        client.spec().zone().isEmpty() ? null : client.spec().zone(),
         warning
             + (over && last != null && last.verdict() == client.verdict()
                 ? last.reason()
@@ -129,6 +132,7 @@ public record ClientRow(
         home,
         slot,
         machine,
+        zone,
         reason,
         suspectInMs,
         deadInMs,
@@ -165,6 +169,7 @@ public record ClientRow(
         home,
         slot,
         machine,
+        zone,
         reason,
         suspectInMs,
         deadInMs,
@@ -193,6 +198,7 @@ public record ClientRow(
         home,
         slot,
         machine,
+        zone,
         reason,
         null,
         null,

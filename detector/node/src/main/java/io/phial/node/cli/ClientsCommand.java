@@ -97,8 +97,19 @@ final class ClientsCommand extends QueryCommand {
   private static String table(Fields answer, Terminal terminal) {
     TextTable table =
         new TextTable(
-                "ID", "VERDICT", "PHI", "VIA", "INTERVAL", "SILENCE", "BEATS", "HOME", "REASON")
-            .optional("BEATS", "VIA", "INTERVAL", "PHI", "HOME", "SILENCE");
+                "ID",
+                "VERDICT",
+                "PHI",
+                "VIA",
+                "INTERVAL",
+                "SILENCE",
+                "BEATS",
+                "HOME",
+                "MACHINE",
+                "ZONE",
+                "REASON")
+            .optional("BEATS", "VIA", "INTERVAL", "PHI", "HOME", "ZONE", "SILENCE", "MACHINE")
+            .omitIfEmpty("MACHINE", "ZONE");
     for (Fields client : answer.objects("clients")) {
       table.row(
           client.text("id"),
@@ -109,6 +120,8 @@ final class ClientsCommand extends QueryCommand {
           client.duration("silenceMs"),
           client.text("beats"),
           client.text("home"),
+          client.text("machine"),
+          client.text("zone"),
           client.text("reason"));
     }
     return table.render(terminal)

@@ -12,6 +12,7 @@ final class TextTable {
   private final List<String> titles;
   private final int[] widths;
   private List<String> optional = List.of();
+  private final List<String> empty = new ArrayList<>();
 
   TextTable(String... titles) {
     this.titles = List.of(titles);
@@ -25,12 +26,21 @@ final class TextTable {
     return this;
   }
 
+  /** Names the columns that appear only if a later row has a value for them. */
+  TextTable omitIfEmpty(String... names) {
+    empty.addAll(List.of(names));
+    return this;
+  }
+
   /** Adds a row; empty cells become a dash. */
   void row(String... cells) {
     List<String> row = new ArrayList<>();
     for (int i = 0; i < cells.length; i++) {
       row.add(cells[i].isEmpty() ? "-" : Terminal.escape(cells[i]));
       widths[i] = Math.max(widths[i], row.get(i).length());
+      if (!cells[i].isEmpty()) {
+        empty.remove(titles.get(i));
+      }
     }
     rows.add(row);
   }
@@ -70,12 +80,15 @@ final class TextTable {
   private List<String> omitted(int columns) {
     int needed = Math.min(LAST_COLUMN_WIDTH_MIN, widths[widths.length - 1]);
     for (int i = 0; i < widths.length - 1; i++) {
-      needed += widths[i] + GAP;
+      needed += empty.contains(titles.get(i)) ? 0 : widths[i] + GAP;
     }
-    int count = 0;
-    while (needed > columns && count < optional.size()) {
-      needed -= widths[titles.indexOf(optional.get(count++))] + GAP;
+    List<String> omitted = new ArrayList<>(empty);
+    for (String title : optional) {
+      if (needed > columns && !empty.contains(title)) {
+        omitted.add(title);
+        needed -= widths[titles.indexOf(title)] + GAP;
+      }
     }
-    return optional.subList(0, count);
+    return omitted;
   }
 }

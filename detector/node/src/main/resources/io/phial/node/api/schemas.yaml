@@ -114,6 +114,7 @@ Client:
       description: Present while two senders use this id.
     payloadAgeMs: {type: integer, format: int64, description: The payload's age. Not in lists.}
     machine: {type: string, description: 'The host that it runs on, if it has named one.'}
+    zone: {type: string, description: 'Its failure domain, if it has named one.'}
     profile: {type: string, description: The name of its profile. Not in lists.}
     intervalReason: {type: string, description: Explains the interval. Not in lists.}
     suspectInMs:
@@ -589,7 +590,7 @@ Caller:
   properties:
     open: {type: boolean, description: The node checks no credentials.}
     subject: {type: string, description: The caller's name. Empty without credentials.}
-    beat: {type: array, items: {type: string}, description: The id prefixes that it may beat for.}
+    beat: {type: array, items: {type: string}, description: The id prefixes that it may beat for. A pod has `NAMESPACE/*/POD`.}
     read: {type: array, items: {type: string}, description: The id prefixes that it may see.}
     expect: {type: array, items: {type: string}, description: The id prefixes that it may expect.}
     admin: {type: boolean, description: It has the admin right.}

@@ -26,4 +26,11 @@ class TerminalTest {
     assertThat(table.render(Terminal.PIPE))
         .endsWith("DEAD  ALIVE    n1    beats resumed after 5m of silence\n");
   }
+
+  @Test
+  void shouldOmitAColumnWithoutValues() {
+    TextTable table = new TextTable("MACHINE", "ZONE", "REASON").omitIfEmpty("MACHINE", "ZONE");
+    table.row("m1", "", "ok");
+    assertThat(table.render(Terminal.PIPE)).isEqualTo("MACHINE  REASON\nm1       ok\n");
+  }
 }

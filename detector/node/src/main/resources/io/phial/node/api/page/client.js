@@ -151,6 +151,7 @@ function intervalCard(client) {
     Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),
     Profile: client.profile,
     Machine: client.machine,
+    Zone: client.zone,
     "Watched by": nodeLink(client.home),
   };
   return card(

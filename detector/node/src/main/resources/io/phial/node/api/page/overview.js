@@ -100,7 +100,7 @@ function otherCounts({ clients, partial }) {
     );
   return h(
     "p.other-counts",
-    link("LEFT", " stopped cleanly"),
+    link("LEFT", " left"),
     link("UNKNOWN", " unknown, waiting for a beat"),
     partial && verdict("SUSPECT", "The counts may be incomplete"),
   );
