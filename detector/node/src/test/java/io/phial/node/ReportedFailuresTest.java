@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.phial.client.Phial;
 import io.phial.client.access.Credentials;
 import io.phial.core.registry.Transport;
+import io.phial.core.wire.FailedCheck;
 import io.phial.node.cli.Main;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -125,6 +126,22 @@ class ReportedFailuresTest {
       assertThat(program.exit()).as(program.output()).isEqualTo(1);
     }
     untilDead("throws", "IOException: port is taken");
+  }
+
+  @Test
+  void shouldOpenOneAlertForReplicasThatFailToStartOneByOne() throws Exception {
+    var never = new FailedCheck(FailedCheck.State.FAILED, 0, "never came up: 404");
+    client("shop/cart/a", Transport.TCP).machine("m1").zone("z1").manual().connect().down(never);
+    until("an alert", () -> json(node, "/v1/alerts").toString().contains("never came up: 404"));
+    Phial brief = client("shop/cart/b", Transport.TCP).machine("m2").connect();
+    untilLast(node, "shop/cart/b", "ALIVE");
+    brief.gone("exited");
+    until("the second pod", () -> json(node, "/v1/alerts").toString().contains("shop/cart/b"));
+
+    assertThat(json(node, "/v1/alerts").findValuesAsText("subject"))
+        .filteredOn(subject -> subject.startsWith("shop/"))
+        .containsExactly("shop/cart/");
+    assertThat(json(node, "/v1/clients/shop/cart/a").path("zone").asText()).isEqualTo("z1");
   }
 
   @Test

@@ -329,7 +329,7 @@ public final class AlertTable {
     foldable.forEach(entry -> together.merge(Tenants.groupOf(entry.subject), 1, Integer::sum));
     for (Tally.Count count : failing) {
       int size = count.isGroup() ? count.ids().size() + count.unnamed() : 0;
-      together.merge(count.subject(), size, Integer::sum);
+      together.merge(count.subject(), count.hasFailedStart() ? FOLD_MIN : size, Integer::sum);
     }
     for (Entry single : foldable) {
       String group = Tenants.groupOf(single.subject);

@@ -3,9 +3,11 @@ package io.phial.core.alert;
 import io.phial.core.Quota;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Counts any number of failing clients by group in bounded memory, and names some of each group.
@@ -21,9 +23,15 @@ public final class Tally {
    * @param subject the group's prefix or the client's id
    * @param unnamed how many are not among the ids
    * @param machine the one that all of them run on, or empty
+   * @param hasFailedStart true if the group gets one alert however few have failed
    */
   public record Count(
-      String subject, boolean isGroup, List<String> ids, int unnamed, String machine) {}
+      String subject,
+      boolean isGroup,
+      List<String> ids,
+      int unnamed,
+      String machine,
+      boolean hasFailedStart) {}
 
   private record Key(String subject, boolean isGroup) {}
 
@@ -31,6 +39,7 @@ public final class Tally {
   private final Map<Key, Integer> unnamed = new HashMap<>();
   private final Map<Key, String> machines = new HashMap<>();
   private final Map<String, Integer> groupsOfTenant = new HashMap<>();
+  private final Set<Key> failedStarts = new HashSet<>();
   private final Quota named = new Quota();
   private final int sizeMax;
 
@@ -68,6 +77,15 @@ public final class Tally {
     }
   }
 
+  /** Counts a replica that fails to start. The others of its release will follow, one by one. */
+  public void addFailedStart(String id, String machine) {
+    add(id, machine, false);
+    Key group = new Key(Tenants.groupOf(id), true);
+    if (ids.containsKey(group)) {
+      failedStarts.add(group);
+    }
+  }
+
   /** Returns the counts. */
   public List<Count> counts() {
     List<Count> counts = new ArrayList<>();
@@ -79,7 +97,8 @@ public final class Tally {
                     key.isGroup,
                     names,
                     unnamed.getOrDefault(key, 0),
-                    machines.get(key))));
+                    machines.get(key),
+                    failedStarts.contains(key))));
     return counts;
   }
 }

@@ -11,6 +11,7 @@ import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.PodIds;
 import io.phial.node.api.ClientRow;
 import io.phial.node.owner.Expectations;
 import io.phial.node.owner.FailedRuns;
@@ -34,6 +35,9 @@ public final class FailureScan {
   private static final int CHUNKS_PER_TURN_MAX = 4;
   private static final int REST_FACTOR = 10;
   private static final long REST_NANOS_MAX = 10 * Nanos.SECOND;
+
+  /** A program that exits this soon after it was first listed has failed to start. */
+  private static final long START_MILLIS_MAX = 120_000;
 
   /** The size of the tallies of all shards together. */
   private static final int TALLY_SIZE = 2_048;
@@ -147,7 +151,12 @@ public final class FailureScan {
       if (!ids.isEmpty() || count.unnamed() > 0) {
         counts.add(
             new Tally.Count(
-                count.subject(), count.isGroup(), ids, count.unnamed(), count.machine()));
+                count.subject(),
+                count.isGroup(),
+                ids,
+                count.unnamed(),
+                count.machine(),
+                count.hasFailedStart()));
       }
     }
     return counts;
@@ -206,8 +215,22 @@ public final class FailureScan {
   }
 
   private void add(Tally tally, String id, boolean isApart) {
-    if (!id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
-      tally.add(id, loop.shard().machine(loop.shard().rowOf(id)), isApart);
+    int row = loop.shard().rowOf(id);
+    String machine = loop.shard().machine(row);
+    if (!isApart && !machine.isEmpty() && PodIds.hasWorkload(id) && failsToStart(id, row)) {
+      tally.addFailedStart(id, machine);
+    } else if (!id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
+      tally.add(id, machine, isApart);
     }
+  }
+
+  private boolean failsToStart(String id, int row) {
+    List<PastVerdict> past = loop.histories().of(id);
+    return loop.shard().hasNeverAnswered(row)
+        || loop.crashLoops().isLooping(id)
+        || (hasReported(id)
+            && past.size() > 1
+            && past.get(past.size() - 1).atEpochMillis() - past.get(0).atEpochMillis()
+                < START_MILLIS_MAX);
   }
 }
