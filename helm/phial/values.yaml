@@ -39,7 +39,7 @@ auth:
   open: false
   # URLs of key sets to accept, besides secrets.jwks. For an OIDC provider, set auth.issuers in node.config instead.
   jwksUrls: []
-  # A service-account token with the audience "phial" may beat and read under "<its namespace>/".
+  # A service-account token with the audience "phial" may beat for its pod and read its namespace.
   kubernetes:
     enabled: true
     # Nodes fetch this with their own service-account token, so it must be the API server.
@@ -75,6 +75,13 @@ secrets:
     existingSecret: ""   # for the MQTT broker in the setting mqtt.broker.url; none when empty
     key: password        # the entry with the password; empty for none
     caKey: ""            # the entry with the certificates to trust, such as ca.crt
+
+# Adds the agent to pods with an annotation such as phial.io/http, if the cluster has MutatingAdmissionPolicies.
+# They apply to all namespaces, so enable this in only one release.
+inject:
+  enabled: true
+  apiVersion: ""     # v1 or v1beta1; when empty, Helm asks the cluster, which `helm template` cannot
+  resources: {}      # of the sidecar; the library chart's when empty
 
 ports:
   gossip: 7946

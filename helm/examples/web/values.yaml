@@ -5,12 +5,12 @@ port: 8080
 command: []
 phial:
   image: phial:0.1.0
-  # The phial chart's Service, in the phial namespace, with its TLS ports. A bare name sends the token unencrypted.
-  nodes: tls://phial.phial.svc.cluster.local:7443:8443
+  # The phial chart's Service for agents, in the phial namespace, with its TLS ports. A bare name sends the token unencrypted.
+  nodes: tls://phial-agents.phial.svc.cluster.local:7443:8443
   # The nodes' CA as PEM. When empty, Helm reads it from the ConfigMap phial-ca in the nodes' namespace.
   ca: ""
-  # The pod's service-account token is valid only for groups that start with its namespace.
-  group: $(POD_NAMESPACE)/web
+  # The group is NAMESPACE/WORKLOAD. When empty, the workload is the Deployment's name.
+  workload: ""
   # A Secret with the entry "token", to use instead of the service-account token.
   tokenSecret: ""
   # The profile whose thresholds apply to the program.

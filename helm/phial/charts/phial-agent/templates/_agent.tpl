@@ -10,17 +10,21 @@ The pod also needs phial.agent.volumes and, for TLS, phial.agent.annotations.
 Your program's container needs a preStop hook that delays shutdown briefly. Use phial.agent.lifecycle if it has none.
 All hooks in a pod start together, and the agent's hook must announce the shutdown before your program exits.
 
-The agent has no readiness probe, because an unready sidecar would take the whole pod out of service. It has no startup
-probe, because that would delay your program. The template rejects unknown settings.
+The agent has no probes, because a sidecar that is unready or restarting takes the whole pod out of service. The template
+rejects unknown settings. The phial chart builds its admission policy from these templates too.
 */}}
 {{- define "phial.agent" -}}
-{{- $known := list "image" "pullPolicy" "nodes" "group" "profile" "zone" "interval" "http" "tcp" "process" "timeout" "refused" "startLimit" "exitWait" "payload" "port" "healthPort" "poll" "resources" "ca" "tokenSecret" -}}
+{{- $options := include "phial.agent.options" . | splitList " " | concat (list "group" "healthPort") -}}
+{{- $known := concat $options (list "image" "pullPolicy" "nodes" "resources" "ca" "tokenSecret") -}}
 {{- range $key, $ := .agent -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "phial.agent: unknown setting %q; valid settings: %s" $key (join ", " $known)) -}}
 {{- end -}}
 {{- end -}}
 {{- $agent := .agent -}}
+{{- if and $agent.group (not $agent.tokenSecret) (not (regexMatch "^[^/]+/[^/]+$" (toString $agent.group))) -}}
+{{- fail "phial.agent: without tokenSecret, group must be NAMESPACE/WORKLOAD; set workload instead" -}}
+{{- end -}}
 - name: phial-agent
   image: {{ required "phial.agent: image is required" $agent.image }}
   imagePullPolicy: {{ default "IfNotPresent" $agent.pullPolicy }}
@@ -28,56 +32,36 @@ probe, because that would delay your program. The template rejects unknown setti
   command: [java, "@/opt/phial/agent.jvm", -jar, /opt/phial/phial-agent.jar]
   env:
     - name: PHIAL_AGENT_NODES
-      value: {{ required "phial.agent: nodes is required: the name of the nodes' service" $agent.nodes | quote }}
+      value: {{ include "phial.agent.nodes" . | quote }}
     - name: PHIAL_AGENT_TOKEN_FILE
       value: /etc/phial/access/token
-    {{- if hasPrefix "tls://" $agent.nodes }}
+    {{- if hasPrefix "tls://" (include "phial.agent.nodes" .) }}
     - name: PHIAL_AGENT_CA_FILE
       value: /etc/phial/access/ca.crt
     {{- end }}
-    # A service-account token is valid only for groups that start with its namespace.
+    - name: PHIAL_AGENT_ENDING_FILE
+      value: /tmp/pod-ending
     - name: POD_NAMESPACE
       valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-    - name: PHIAL_AGENT_GROUP
-      value: {{ default "$(POD_NAMESPACE)" $agent.group | quote }}
     - name: PHIAL_AGENT_NAME
       valueFrom: {fieldRef: {fieldPath: metadata.name}}
     - name: PHIAL_AGENT_HEALTH_BIND
       valueFrom: {fieldRef: {fieldPath: status.podIP}}
-    - name: PHIAL_AGENT_HEALTH_PORT
-      value: {{ default 7172 $agent.healthPort | quote }}
-    - name: PHIAL_AGENT_PORT
-      value: {{ include "phial.agent.port" . | quote }}
-    # Empty outside a Job. In a Job, the agent expects the program to end together with its pod.
+    - name: POD_MACHINE
+      valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+    # A label that the pod lacks gives an empty variable.
+    - name: POD_ZONE
+      valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+    - name: POD_TEMPLATE_HASH
+      valueFrom: {fieldRef: {fieldPath: "metadata.labels['pod-template-hash']"}}
     - name: KUBERNETES_JOB_NAME
       valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
-    {{- if $agent.startLimit }}
-    - name: PHIAL_AGENT_START_LIMIT
-      value: {{ $agent.startLimit | quote }}
-    {{- end }}
-    {{- if $agent.exitWait }}
-    - name: PHIAL_AGENT_EXIT_WAIT
-      value: {{ $agent.exitWait | quote }}
-    {{- end }}
-    {{- if not $agent.zone }}
-    # Empty where pods have no such label.
-    - name: PHIAL_AGENT_ZONE
-      valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-    {{- end }}
-    {{- range $key := list "profile" "zone" "interval" "http" "tcp" "process" "timeout" "refused" "payload" "poll" }}
-    {{- with get $agent $key }}
-    - name: PHIAL_AGENT_{{ $key | upper }}
-      value: {{ . | toString | quote }}
+    {{- range $key := $options }}
+    {{- with get $agent $key | quote | trimPrefix `""` }}
+    - name: PHIAL_AGENT_{{ snakecase $key | upper }}
+      value: {{ . }}
     {{- end }}
     {{- end }}
-  ports:
-    - {name: phial-health, containerPort: {{ default 7172 $agent.healthPort }}, protocol: TCP}
-  livenessProbe:
-    httpGet: {path: /livez, port: phial-health}
-    initialDelaySeconds: 60
-    periodSeconds: 30
-    timeoutSeconds: 5
-    failureThreshold: 4
   lifecycle:
     preStop:
       # Announces the shutdown, so that your program becomes LEFT instead of DEAD.
@@ -104,8 +88,13 @@ probe, because that would delay your program. The template rejects unknown setti
     - {name: phial-agent-access, mountPath: /etc/phial/access, readOnly: true}
 {{- end -}}
 
-{{- define "phial.agent.port" -}}
-{{ default 7171 .agent.port }}
+{{/* The settings that an annotation can give too. */}}
+{{- define "phial.agent.options" -}}
+http tcp process workload profile zone interval timeout refused startLimit exitWait payload port poll
+{{- end -}}
+
+{{- define "phial.agent.nodes" -}}
+{{ default "tls://phial-agents.phial.svc.cluster.local:7443:8443" .agent.nodes }}
 {{- end -}}
 
 {{/* The agent's temporary files, token and CA. The kubelet renews the token, which the API server does not accept. */}}
@@ -116,28 +105,28 @@ probe, because that would delay your program. The template rejects unknown setti
   projected:
     sources:
       {{- with .agent.tokenSecret }}
-      - secret: {name: {{ . }}, items: [{key: token, path: token}]}
+      - secret: {name: {{ . }}, optional: true, items: [{key: token, path: token}]}
       {{- else }}
       - serviceAccountToken: {audience: phial, expirationSeconds: 3600, path: token}
       {{- end }}
-      {{- if hasPrefix "tls://" .agent.nodes }}
+      {{- if hasPrefix "tls://" (include "phial.agent.nodes" .) }}
       - downwardAPI:
-          items: [{path: ca.crt, fieldRef: {fieldPath: "metadata.annotations['phial.io/ca']"}}]
+          items: [{path: ca.crt, fieldRef: {fieldPath: "metadata.annotations['{{ default "phial.io/ca" .caAnnotation }}']"}}]
       {{- end }}
 {{- end -}}
 
 {{/*
 For the pod's annotations: the nodes' CA, because a pod cannot mount a ConfigMap of another namespace. Without the setting
-`ca`, Helm looks up the ConfigMap SERVICE-ca for tls://SERVICE.NAMESPACE. It never falls back to plain text.
+`ca`, Helm looks up the ConfigMap NAME-ca for tls://NAME-agents.NAMESPACE. It never falls back to plain text.
 */}}
 {{- define "phial.agent.annotations" -}}
-{{- if hasPrefix "tls://" .agent.nodes -}}
+{{- if hasPrefix "tls://" (include "phial.agent.nodes" .) -}}
 {{- $ca := .agent.ca -}}
-{{- $host := trimPrefix "tls://" .agent.nodes | splitList ":" | first | split "." -}}
+{{- $host := trimPrefix "tls://" (include "phial.agent.nodes" .) | splitList ":" | first | split "." -}}
 {{- if and (not $ca) $host._1 -}}
-{{- $ca = lookup "v1" "ConfigMap" $host._1 (print $host._0 "-ca") | dig "data" "ca.crt" "" -}}
+{{- $ca = lookup "v1" "ConfigMap" $host._1 (print (trimSuffix "-agents" $host._0) "-ca") | dig "data" "ca.crt" "" -}}
 {{- end -}}
-{{- $problem := printf "phial.agent: cannot look up the CA of %s: install the nodes first, or set ca to its PEM text" .agent.nodes -}}
+{{- $problem := printf "phial.agent: cannot look up the CA of %s: install the nodes first, or set ca to its PEM text" (include "phial.agent.nodes" .) -}}
 phial.io/ca: {{ required $problem $ca | quote }}
 {{- end -}}
 {{- end -}}
@@ -145,7 +134,7 @@ phial.io/ca: {{ required $problem $ca | quote }}
 {{/* For your program's container: the agent's address. */}}
 {{- define "phial.agent.env" -}}
 - name: PHIAL_AGENT_PORT
-  value: {{ include "phial.agent.port" . | quote }}
+  value: {{ default 7171 .agent.port | quote }}
 {{- end -}}
 
 {{/* For your program's container: delays shutdown so that the agent can announce it and peers can stop sending traffic. */}}

@@ -112,7 +112,6 @@ final class PodCluster implements AutoCloseable {
     agent = startInSandbox(web.container(web.manifests().agent()));
     // The agent has no start-up probe, so the kubelet starts the program at once.
     startProgram();
-    awaitProbe(PROGRAM, web.manifests().agent(), "livenessProbe");
   }
 
   private GenericContainer<?> attach(GenericContainer<?> container, Pod pod) {

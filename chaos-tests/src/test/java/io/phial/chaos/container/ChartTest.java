@@ -152,9 +152,7 @@ class ChartTest extends ChartClaims {
     JsonNode agent = web.agent();
     assertThat(agent.path("restartPolicy").asText()).isEqualTo("Always");
     // The agent must not keep the program from starting or from serving.
-    assertThat(agent.fieldNames()).toIterable().doesNotContain("startupProbe", "readinessProbe");
-    assertThat(Manifests.port(agent, agent.at("/livenessProbe/httpGet/port").asText()))
-        .isEqualTo(7172);
+    assertThat(agent.fieldNames()).toIterable().noneMatch(field -> field.endsWith("Probe"));
     assertThat(agent.at("/lifecycle/preStop/exec/command")).isNotEmpty();
     assertThat(web.pod().path("shareProcessNamespace").booleanValue()).isTrue();
     // The hooks start together, and the agent's hook must take effect before the program exits.
@@ -208,13 +206,39 @@ class ChartTest extends ChartClaims {
 
   @Test
   void shouldTellTheAgentItsZone() throws IOException {
-    assertThat(zone(web(CA)).at("/valueFrom/fieldRef/fieldPath").asText())
+    assertThat(
+            Manifests.named(web(CA).agent().path("env"), "POD_ZONE")
+                .at("/valueFrom/fieldRef/fieldPath")
+                .asText())
         .isEqualTo("metadata.labels['topology.kubernetes.io/zone']");
     assertThat(zone(web(CA, "phial: {zone: rack-7}")).path("value").asText()).isEqualTo("rack-7");
   }
 
   private static JsonNode zone(Manifests web) {
     return Manifests.named(web.agent().path("env"), "PHIAL_AGENT_ZONE");
+  }
+
+  @Test
+  void shouldInjectTheSidecarOfTheLibraryWhereThereArePolicies() throws IOException {
+    assertThat(Manifests.of(charts.nodes()).every("MutatingAdmissionPolicy")).isEmpty();
+    assertThat(charts.nodes("inject: {apiVersion: v1, enabled: false}")).doesNotContain("Mutating");
+    Manifests on = Manifests.of(charts.nodes("inject: {apiVersion: v1}"));
+    JsonNode policy = Manifests.named(on.every("MutatingAdmissionPolicy"), "agent.rel-phial.ns");
+    assertThat(policy.at("/spec/failurePolicy").asText()).isEqualTo("Ignore");
+    assertThat(policy.at("/spec/mutations").toString())
+        .contains(web(CA).agent().findValuesAsText("name"))
+        .contains("tls://rel-phial-agents.ns.svc", "phial.io/start-limit")
+        .doesNotContain("cel:");
+    // Otherwise the nodes themselves would get an agent.
+    assertThat(on.template().at("/metadata/annotations").fieldNames())
+        .toIterable()
+        .filteredOn(key -> key.startsWith("phial.io/"))
+        .allMatch(policy.at("/spec/matchConditions").toString()::contains);
+  }
+
+  @Test
+  void shouldRefuseAGroupThatThePodsTokenDoesNotCover() {
+    assertThatThrownBy(() -> web(CA, "phial: {group: shop}")).hasMessageContaining("WORKLOAD");
   }
 
   @Test

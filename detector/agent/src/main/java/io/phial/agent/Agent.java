@@ -69,6 +69,7 @@ final class Agent implements AutoCloseable {
             config.payload(),
             config.exitWait().toNanos(),
             System::nanoTime);
+    reporter.podEndsWhen(() -> PreStopHook.hasRun(config.endingFile()));
     this.failures =
         new FailedCheckReporter(this::sendDown, System.nanoTime() + config.startLimit().toNanos());
     this.peers =
@@ -104,10 +105,14 @@ final class Agent implements AutoCloseable {
   }
 
   private static Phial.Builder client(AgentConfig config, long incarnation) {
+    Phial.Builder builder =
+        plainClient(config).interval(config.interval()).incarnation(incarnation);
+    return config.profile().isEmpty() ? builder : builder.profile(config.profile());
+  }
+
+  /** Returns a client without the settings that a node might refuse. */
+  static Phial.Builder plainClient(AgentConfig config) {
     Phial.Builder builder = Phial.builder().credentials(config.credentials());
-    if (!config.profile().isEmpty()) {
-      builder.profile(config.profile());
-    }
     if (!config.zone().isEmpty()) {
       builder.zone(config.zone());
     }
@@ -118,8 +123,6 @@ final class Agent implements AutoCloseable {
         .id(config.id())
         .nodes(config.nodes().stream().map(NodeAddress::beats).toArray(String[]::new))
         .transport(Transport.TCP)
-        .interval(config.interval())
-        .incarnation(incarnation)
         .manual();
   }
 
@@ -232,6 +235,11 @@ final class Agent implements AutoCloseable {
    */
   @Override
   public void close() {
+    if (!config.endingFile().isEmpty()) {
+      // The kubelet stops a sidecar only with its pod, and may kill it 2 s later.
+      reporter.podEndsWhen(() -> true);
+      reporter.stop();
+    }
     teller.shutdownNow();
     failures.cancelStart(reporter.now(), System.nanoTime());
     reporter.ending();

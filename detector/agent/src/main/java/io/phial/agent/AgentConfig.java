@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  * @param healthBind numeric address of the health port
  * @param healthPort 0 for none
  * @param poll the time between background queries for the program's own group
+ * @param endingFile what the {@link PreStopHook} writes; empty unless the agent is a sidecar
  * @param credentials the token and the trusted certificates
  */
 record AgentConfig(
@@ -68,6 +69,7 @@ record AgentConfig(
     String healthBind,
     int healthPort,
     Duration poll,
+    String endingFile,
     Credentials credentials) {
   private static final String TOKEN = AgentOption.PREFIX + "TOKEN";
   private static final Pattern HTTP = Pattern.compile("(\\d{1,5})(/[!-~]{0,200})?");
@@ -118,7 +120,7 @@ record AgentConfig(
     Map<AgentOption, String> texts = new EnumMap<>(AgentOption.class);
     for (AgentOption option : AgentOption.values()) {
       String given = environment.get(option.environmentName());
-      texts.put(option, given == null ? option.defaultText() : given.strip());
+      texts.put(option, given == null || given.isBlank() ? option.defaultText() : given.strip());
     }
     for (int i = 0; i < flags.size(); i++) {
       String flag = flags.get(i);
@@ -142,6 +144,9 @@ record AgentConfig(
           texts.put(option.get(), text);
         }
       }
+    }
+    if (environment.containsKey(PreStopHook.VARIABLE)) {
+      PodIdentity.complete(texts, environment, problems);
     }
     return texts;
   }
@@ -194,10 +199,11 @@ record AgentConfig(
               AgentOption.PAYLOAD,
               "at most 64 printable characters without spaces",
               BeatLine::isPayload),
-          number(AgentOption.PORT, text(AgentOption.PORT), 0, 65535),
+          ownPort(AgentOption.PORT),
           valid(AgentOption.HEALTH_BIND, "a numeric address", ADDRESS.asMatchPredicate()),
-          number(AgentOption.HEALTH_PORT, text(AgentOption.HEALTH_PORT), 0, 65535),
+          ownPort(AgentOption.HEALTH_PORT),
           duration(AgentOption.POLL, "100ms", "1m"),
+          environment.getOrDefault(PreStopHook.VARIABLE, ""),
           credentials(environment));
     }
 
@@ -220,6 +226,18 @@ record AgentConfig(
         problems.add((isCa ? "--ca-file" : source) + ": " + e.getMessage());
         return Credentials.NONE;
       }
+    }
+
+    // The agent may start first, and would then keep the program from listening.
+    private int ownPort(AgentOption option) {
+      int port = number(option, text(option), 0, 65535);
+      String same = port + "(/.*)?";
+      if (port != 0
+          && (text(AgentOption.HTTP).matches(same) || text(AgentOption.TCP).matches(same))) {
+        refuse(option, "a port that the program does not use");
+        return 0;
+      }
+      return port;
     }
 
     private Duration startLimit(Duration interval) {
@@ -292,6 +310,7 @@ record AgentConfig(
           of(option, "a duration of " + min + " to " + max, Reader::parsed, Duration.ofSeconds(1));
       if (value.compareTo(parsed(min)) < 0 || value.compareTo(parsed(max)) > 0) {
         refuse(option, "a duration of " + min + " to " + max);
+        return Duration.ofSeconds(1);
       }
       return value;
     }

@@ -1,5 +1,7 @@
 package io.phial.agent;
 
+import io.phial.client.Phial;
+import io.phial.core.wire.FailedCheck;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
@@ -13,9 +15,9 @@ final class IdleFallback {
   private IdleFallback() {}
 
   /**
-   * Logs the problems and serves {@code /livez} for the given time.
+   * Logs and reports the problems, and serves {@code /livez} for the given time.
    *
-   * @param config the partly valid settings, used for the health port
+   * @param config the partly valid settings
    */
   static void stay(List<String> problems, AgentConfig config, PrintStream err, long millis)
       throws InterruptedException {
@@ -24,10 +26,38 @@ final class IdleFallback {
       if (server != null) {
         server.start();
       }
-      Thread.sleep(millis);
+      keepReporting(problems.get(0), config, err, millis);
     } catch (IOException e) {
       err.println("cannot open the health port either: " + e.getMessage());
-      Thread.sleep(millis);
+      keepReporting(problems.get(0), config, err, millis);
+    }
+  }
+
+  private static void keepReporting(
+      String problem, AgentConfig config, PrintStream err, long millis)
+      throws InterruptedException {
+    var unregistered = new RegistrationFailureLog(new Log(err), System.nanoTime());
+    long pauseMillis = FailedCheckReporter.REPEAT_NANOS / 1_000_000;
+    for (long waitedMillis = 0; waitedMillis < millis; waitedMillis += pauseMillis) {
+      report(problem, config, unregistered);
+      Thread.sleep(pauseMillis);
+    }
+  }
+
+  /** Lists a sidecar's program as DEAD, because nobody reads the log of a pod that looks well. */
+  static void report(String problem, AgentConfig config, RegistrationFailureLog unregistered) {
+    if (config.endingFile().isEmpty()) {
+      return;
+    }
+    // The query of a check may hold a secret.
+    String cause = "not watched: " + problem.replaceFirst("(?s)\\?.*", "");
+    try {
+      Phial phial = Agent.plainClient(config).connect();
+      if (!phial.down(new FailedCheck(FailedCheck.State.FAILED, 0, cause))) {
+        unregistered.see(phial.status(), System.nanoTime());
+      }
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      // The id or the list of nodes is itself the problem, and the log has that.
     }
   }
 

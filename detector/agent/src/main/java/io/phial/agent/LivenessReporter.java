@@ -2,6 +2,7 @@ package io.phial.agent;
 
 import io.phial.agent.WatchResult.State;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ final class LivenessReporter {
     SILENT,
     /** The agent has reported the program as gone. */
     GONE,
-    /** The program exited cleanly. */
+    /** The program exited after an announcement, or with its pod. */
     LEFT
   }
 
@@ -44,6 +45,7 @@ final class LivenessReporter {
   private volatile Phase phase = Phase.WAITING;
   private volatile boolean leaving;
   private volatile boolean ending;
+  private volatile BooleanSupplier isPodEnding = () -> false;
   private long birth;
   private volatile String detail = "not checked yet";
   private volatile long lives;
@@ -93,7 +95,15 @@ final class LivenessReporter {
 
   /** Takes no lock, so that health probes do not wait for a final message. */
   Now now() {
-    return new Now(phase, detail, leaving || ending, lives, sender);
+    return new Now(phase, detail, leaving || ending || isPodEnding.getAsBoolean(), lives, sender);
+  }
+
+  /**
+   * Says how to find out that the pod is ending. From then on, any failed check means LEFT: a
+   * program may answer 503 while it drains, or be killed together with the agent.
+   */
+  void podEndsWhen(BooleanSupplier condition) {
+    isPodEnding = condition;
   }
 
   /** Runs a full check. Call once per interval. */
@@ -155,6 +165,9 @@ final class LivenessReporter {
       if (beats && sender != null && phase == Phase.BEATING) {
         sender.beat("");
       }
+      return;
+    }
+    if (!seen.is(State.ALIVE) && leaveWithPod()) {
       return;
     }
     switch (seen.state()) {
@@ -219,7 +232,7 @@ final class LivenessReporter {
   private synchronized void settleExit(boolean restarted) {
     WatchResult seen = exit;
     HeartbeatSender open = sender;
-    if (seen == null || open == null) {
+    if (seen == null || open == null || leaveWithPod()) {
       return;
     }
     if (restarted || clock.getAsLong() - exitNanos >= exitWaitNanos) {
@@ -227,11 +240,25 @@ final class LivenessReporter {
       end(false, seen.detail());
       move(Phase.GONE, seen);
     } else if (ending) {
-      exit = null;
-      sender = null;
-      open.left(ENDED_WITH_POD);
-      move(Phase.LEFT, WatchResult.gone(ENDED_WITH_POD));
+      endWithPod(open);
     }
+  }
+
+  /** Reports LEFT if the pod is ending, and returns whether it did. */
+  private boolean leaveWithPod() {
+    HeartbeatSender open = sender;
+    if (open == null || !isPodEnding.getAsBoolean()) {
+      return false;
+    }
+    endWithPod(open);
+    return true;
+  }
+
+  private void endWithPod(HeartbeatSender open) {
+    exit = null;
+    sender = null;
+    open.left(ENDED_WITH_POD);
+    move(Phase.LEFT, WatchResult.gone(ENDED_WITH_POD));
   }
 
   private void end(boolean inOrder, String how) {
@@ -293,7 +320,7 @@ final class LivenessReporter {
   synchronized void stop() {
     stopped = true;
     HeartbeatSender open = sender;
-    if (open == null) {
+    if (open == null || leaveWithPod()) {
       return;
     }
     if (push != null || leaving) {

@@ -1,39 +1,30 @@
 package io.phial.agent;
 
+import java.io.File;
+import java.io.FileOutputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 
 /**
- * The agent's preStop hook. Notifies the agent that the pod is stopping, so the program's exit
- * counts as clean. It runs as a separate process because an HTTP hook cannot reach the loopback
- * interface.
+ * The sidecar's preStop hook, which tells the agent that its pod is ending. It writes a file,
+ * because that needs no port and also reaches an agent that is still starting.
  */
 public final class PreStopHook {
-  private static final int MILLIS = 3000;
+  /** Names the file. Only a sidecar has this variable. */
+  static final String VARIABLE = "PHIAL_AGENT_ENDING_FILE";
 
   private PreStopHook() {}
 
-  /** Exits with 0 if the agent accepted the request. */
+  /** Writes the file. */
   public static void main(String[] args) throws IOException {
-    String port = System.getenv(AgentOption.PORT.environmentName());
-    System.exit(tell(port == null ? AgentOption.PORT.defaultText() : port) ? 0 : 1);
+    new FileOutputStream(System.getenv(VARIABLE)).close();
   }
 
-  static boolean tell(String port) throws IOException {
-    try (Socket socket = new Socket()) {
-      socket.connect(
-          new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(port)), MILLIS);
-      socket.setSoTimeout(MILLIS);
-      socket
-          .getOutputStream()
-          .write(
-              "PUT /v1/ending HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
-                  .getBytes(StandardCharsets.US_ASCII));
-      byte[] status = socket.getInputStream().readNBytes(12);
-      return new String(status, StandardCharsets.US_ASCII).endsWith(" 200");
-    }
+  /** An older file does not count: the kubelet also runs the hook before it rebuilds a pod. */
+  static boolean hasRun(String file) {
+    long writtenMillis = file.isEmpty() ? 0 : new File(file).lastModified();
+    return writtenMillis > 0
+        && Instant.ofEpochMilli(writtenMillis)
+            .isAfter(ProcessHandle.current().info().startInstant().orElse(Instant.EPOCH));
   }
 }

@@ -126,7 +126,7 @@ class AgentTest {
         assertProblem(send("GET", port, "/v1/beat", ""), 405, "method must be PUT");
         assertThat(send("GET", port, "/v1/peers?grp=x", "").statusCode()).isEqualTo(400);
         assertThat(send("GET", port, "/v1/peers?group=never", "").statusCode()).isEqualTo(503);
-        assertThat(PreStopHook.tell(Integer.toString(port))).isTrue();
+        assertThat(send("PUT", port, "/v1/ending", "").statusCode()).isEqualTo(200);
       }
     }
   }

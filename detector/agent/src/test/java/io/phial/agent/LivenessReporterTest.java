@@ -317,4 +317,19 @@ class LivenessReporterTest {
     bothAlive(6);
     assertThat(drain()).containsExactly("1 gone exited", "2 beat ");
   }
+
+  @Test
+  void shouldLeaveWhenAProgramDrainsOrOutlivesTheAgentInAnEndingPod() {
+    reporter.podEndsWhen(() -> true);
+    bothAlive(5);
+    port.next = WatchResult.silent("answers 503");
+    reporter.look();
+    bothAlive(5);
+    reporter.stop();
+    assertThat(drain())
+        .filteredOn(line -> !line.contains("beat"))
+        .containsExactly(
+            "1 left ended with its pod, exit code unknown",
+            "2 left ended with its pod, exit code unknown");
+  }
 }

@@ -1,0 +1,333 @@
+package io.phial.chaos.kubernetes;
+
+import static io.phial.chaos.kubernetes.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Watches pods by annotation and with the library chart. */
+@OnKubernetes
+class SidecarIT {
+  private static final String VALUES =
+      "{replicas: 1, node: {config: {auth.kubernetes-delegates: shop/gateway, expect.ids: shop/cart min=2}}}";
+  private static final String ZONE = "topology.kubernetes.io/zone";
+  private static final String HTTP = "phial.io/http: 8080/hosts";
+  private static final String SERVE = "httpd -f -p 8080 -h /etc & trap exit TERM; wait";
+
+  private TestCluster cluster;
+
+  @BeforeAll
+  void install(@TempDir Path dir) throws Exception {
+    cluster = new TestCluster(dir);
+    assumeTrue(
+        cluster.kubectl("api-resources").contains("MutatingAdmissionPolicy"),
+        "the cluster has no MutatingAdmissionPolicy");
+    cluster.kubectl("label nodes -l !" + ZONE, ZONE + "=phial-test");
+    cluster.install(VALUES);
+    awaitCa();
+  }
+
+  private void awaitCa() throws Exception {
+    String ca = cluster.get("-n phial configmap/phial-ca").at("/data/ca.crt").asText().strip();
+    await(
+        "the CA in new pods",
+        () -> admitted(template(HTTP, "", ""), "{.metadata.annotations.*}").contains(ca));
+  }
+
+  @AfterEach
+  void removeWorkloads() throws Exception {
+    cluster.kubectl(
+        "-n shop delete deployments,statefulsets,daemonsets,cronjobs,jobs,pods --all --wait=false");
+  }
+
+  @AfterAll
+  void clean() throws Exception {
+    cluster.kubectl("label nodes -l " + ZONE + "=phial-test", ZONE + "-");
+    cluster.clean();
+  }
+
+  @Test
+  void shouldListADeploymentUnderItsWorkloadAndLetItsPodsLeave() throws Exception {
+    deploy("Deployment", "cart", "replicas: 2,", template(HTTP, "", SERVE));
+    for (JsonNode client : awaitClients("cart", "ALIVE", 2)) {
+      JsonNode pod = cluster.get("-n shop pod/" + podOf(client));
+      assertThat(client.path("machine")).isEqualTo(pod.at("/spec/nodeName"));
+      // Both are missing without PodTopologyLabelsAdmission.
+      assertThat(client.path("zone")).isEqualTo(pod.at("/metadata/labels").path(ZONE));
+      System.out.println(client);
+    }
+    assertThat(cluster.api("/v1/groups?prefix=shop/cart/").at("/total/live").asInt()).isEqualTo(2);
+    await("the minimum", () -> !isCartUnmet());
+
+    cluster.kubectl("-n shop scale deployment/cart --replicas 1");
+    awaitClients("cart", "LEFT", 1);
+    await("a missing replica", this::isCartUnmet);
+    cluster.kubectl("-n shop rollout restart deployment/cart");
+    awaitClients("cart", "LEFT", 2);
+    awaitClients("cart", "ALIVE", 1);
+    assertNeverDead("cart");
+  }
+
+  @Test
+  void shouldLetPodsLeaveHoweverTheyStop() throws Exception {
+    String ownHook = "name: app, lifecycle: {preStop: {exec: {command: ['true']}}},";
+    deploy(
+        "StatefulSet",
+        "hook",
+        "",
+        template("phial.io/process: httpd", "", SERVE).replace("name: app,", ownHook));
+    String brief = "terminationGracePeriodSeconds: 1, nodeName: " + cluster.machines().get(0) + ",";
+    deploy("DaemonSet", "killed", "", template(HTTP, brief, "exec httpd -f -p 8080 -h /etc"));
+    String drains =
+        "touch /tmp/hosts; httpd -f -p 8080 -h /tmp & trap 'rm /tmp/hosts; sleep 25' TERM; wait";
+    // Its id is too long, so the node must accept a shortened name.
+    cluster.apply(
+        pod("long".repeat(40), template(HTTP + ", phial.io/workload: drains", "", drains)));
+    List<String> workloads = List.of("hook", "killed", "drains");
+    for (String workload : workloads) {
+      awaitClients(workload, "ALIVE", 1);
+    }
+    removeWorkloads();
+    for (String workload : workloads) {
+      awaitClients(workload, "LEFT", 1);
+      assertNeverDead(workload);
+    }
+  }
+
+  @Test
+  void shouldOpenOneAlertForAReleaseThatCrashesFromItsStart() throws Exception {
+    deploy(
+        "Deployment",
+        "broken",
+        "replicas: 3,",
+        template(HTTP + ", phial.io/start-limit: 10s", "", "sleep 1; exit 1"));
+    await(
+        "alerts for all pods",
+        () -> alerts("broken").mapToInt(one -> one.path("count").asInt()).sum() == 3);
+    await("a reason", () -> alerts("broken").toList().toString().contains("never came up"));
+    System.out.println(alerts("broken").toList());
+    assertThat(alerts("broken")).singleElement().asString().contains("port 8080");
+  }
+
+  @Test
+  void shouldServeAndReportAWrongAnnotation() throws Exception {
+    cluster.apply(pod("typo", template("phial.io/htpp: 8080/", "", SERVE)));
+    cluster.apply(pod("clash", template(HTTP + ", phial.io/port: '8080'", "", SERVE)));
+    assertThat(awaitClients("typo", "DEAD", 1).toString()).contains("not watched", "phial.io/htpp");
+    assertThat(awaitClients("clash", "DEAD", 1).toString()).contains("not watched", "--port");
+    assertServes("typo");
+    assertServes("clash");
+  }
+
+  @Test
+  void shouldAdmitUnusualPods() throws Exception {
+    String both = HTTP + ", phial.io/process: httpd";
+    for (String spec :
+        List.of(
+            "hostPID: true, hostNetwork: true,",
+            "terminationGracePeriodSeconds: 0,",
+            "resources: {limits: {memory: 32Mi}},",
+            "initContainers: [{name: first, image: a}], volumes: [{name: own, emptyDir: {}}],")) {
+      assertThat(admitted(template(both, spec, ""), "{.spec.initContainers[0].name}"))
+          .as(spec)
+          .isEqualTo("phial-agent");
+    }
+    String second =
+        "containers: [{name: b, image: b, lifecycle: {postStart: {sleep: {seconds: 1}}}}, ";
+    assertThat(
+            admitted(template(both, "", "").replace("containers: [", second), "{..seconds}")
+                .split(" ", -1))
+        .containsExactlyInAnyOrder("1", "5", "5");
+    assertThat(admitted(template("phial.io/http: \"a\\0\"", "", ""), "{..env}"))
+        .contains("POD_WRONG_ANNOTATION")
+        .doesNotContain("u0000");
+    assertThat(admitted(template("other: a", "", ""), "{..initContainers}")).isEmpty();
+    assertThat(cluster.get("-n phial pod/phial-0").toString()).doesNotContain("phial-agent");
+  }
+
+  @Test
+  void shouldLetATokenSpeakOnlyForItsPod() throws Exception {
+    cluster.apply(pod("mine", template("", "", SERVE)));
+    cluster.apply(
+        "---\n{apiVersion: v1, kind: ServiceAccount, metadata: {namespace: shop, name: gateway}}");
+    String create = "-n shop create token --audience phial ";
+    String bound =
+        cluster.kubectl(create + "default --bound-object-kind Pod --bound-object-name mine");
+    assertThat(beat("shop/any/mine", bound)).isBetween(200, 204);
+    for (String id : List.of("shop/any/other", "shop/mine", "bank/any/mine")) {
+      assertThat(beat(id, bound)).isEqualTo(403);
+      assertThat(cluster.send("DELETE", "/v1/clients/" + id + "/beat", bound).statusCode())
+          .isEqualTo(403);
+      assertThat(cluster.send("POST", "/v1/sessions?id=" + id, bound).body())
+          .contains("beat right");
+    }
+    assertThat(beat("shop/any/mine", cluster.kubectl(create + "default"))).isEqualTo(403);
+    assertThat(beat("shop/device", cluster.kubectl(create + "gateway"))).isBetween(200, 204);
+  }
+
+  @Test
+  void shouldLetAJobFailAndClaimNoExitCode() throws Exception {
+    String fails = "httpd -p 8080 -h /etc; until [ -e /tmp/end ]; do sleep 1; done; exit 3";
+    // A CronJob names its Jobs like this.
+    cluster.apply(
+        "---\n{apiVersion: batch/v1, kind: Job, metadata: {namespace: shop, name: nightly-29971176},"
+            + " spec: {backoffLimit: 0, template: {"
+            + template(HTTP, "restartPolicy: Never,", fails)
+            + "}}}");
+    String pod = podOf(awaitClients("nightly", "ALIVE", 1).get(0));
+    cluster.kubectl("-n shop exec " + pod + " -c app -- touch /tmp/end");
+    cluster.kubectl("-n shop wait jobs --all --for condition=Failed --timeout 3m");
+    assertThat(awaitClients("nightly", "LEFT", 1).toString()).contains("exit code unknown");
+  }
+
+  @Test
+  void shouldWatchWithTheLibraryAndServeWithoutItsSecret(@TempDir Path dir) throws Exception {
+    Path charts = Path.of(TestCluster.CHART).getParent();
+    try (Stream<Path> files = Files.walk(charts)) {
+      for (Path file : files.skip(1).filter(one -> !one.endsWith("Chart.lock")).toList()) {
+        Files.copy(file, dir.resolve(charts.relativize(file)));
+      }
+    }
+    String web = dir.resolve("examples/web").toString();
+    cluster.helm("dependency build --skip-refresh", web);
+    String values =
+        cluster.file(
+            "{replicas: 1, phial: {http: 8080/hosts, process: httpd}, image: '"
+                + TestCluster.BUSYBOX
+                + "', command: [sh, -c, '"
+                + SERVE
+                + "']}");
+    cluster.helm("upgrade --install -n shop front", web, "-f", values);
+    cluster.helm(
+        "upgrade --install -n shop --set phial.tokenSecret=missing --wait lost", web, "-f", values);
+    assertThat(awaitClients("front", "ALIVE", 1).get(0).path("machine").asText())
+        .isIn(cluster.machines());
+    await(
+        "the agent's complaint",
+        () -> cluster.kubectl("-n shop logs deployment/lost -c phial-agent").contains("token"));
+    cluster.helm("uninstall -n shop front lost");
+    awaitClients("front", "LEFT", 1);
+    assertNeverDead("front");
+  }
+
+  @Test
+  void shouldServeWithoutNodesAndCa() throws Exception {
+    String ca = cluster.kubectl("-n phial get configmap/phial-ca -o yaml");
+    cluster.kubectl("-n phial scale statefulset/phial --replicas 0");
+    try {
+      cluster.apply(pod("early", template(HTTP, "", SERVE)));
+      cluster.kubectl("-n phial delete configmap/phial-ca");
+      await(
+          "pods without a CA",
+          () -> !admitted(template(HTTP, "", ""), "{.metadata}").contains("BEGIN"));
+      cluster.apply(pod("no-ca", template(HTTP, "", SERVE)));
+      assertServes("early");
+      assertServes("no-ca");
+    } finally {
+      cluster.kubectl("create -f", cluster.file(ca));
+      cluster.kubectl("-n phial scale statefulset/phial --replicas 1");
+      cluster.awaitPhial();
+      awaitCa();
+    }
+    awaitClients("early", "ALIVE", 1);
+    await(
+        "the agent's complaint",
+        () -> cluster.kubectl("-n shop logs no-ca -c phial-agent").contains("ca.crt"));
+  }
+
+  /** Returns the metadata and spec of a pod that meets the restricted level. */
+  private static String template(String annotations, String spec, String script) {
+    return """
+        metadata: {annotations: {ANNOTATIONS}},
+        spec: {SPEC
+          securityContext: {runAsNonRoot: true, runAsUser: 2000, seccompProfile: {type: RuntimeDefault}},
+          containers: [{name: app, image: "IMAGE", command: [sh, -c, "SCRIPT"],
+            securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]}
+        """
+        .replace("ANNOTATIONS", annotations)
+        .replace("SPEC", spec)
+        .replace("IMAGE", TestCluster.BUSYBOX)
+        .replace("SCRIPT", script);
+  }
+
+  private static String pod(String name, String template) {
+    return "---\n{apiVersion: v1, kind: Pod, "
+        + template.replace("metadata: {", "metadata: {namespace: shop, name: " + name + ", ")
+        + "}";
+  }
+
+  private void deploy(String kind, String name, String spec, String template) throws Exception {
+    cluster.apply(
+        """
+        apiVersion: apps/v1
+        kind: KIND
+        metadata: {namespace: shop, name: NAME}
+        spec: {SPEC selector: {matchLabels: {app: NAME}}, template: {TEMPLATE}}
+        """
+            .replace(
+                "TEMPLATE", template.replace("metadata: {", "metadata: {labels: {app: NAME}, "))
+            .replace("KIND", kind)
+            .replace("NAME", name)
+            .replace("SPEC", spec));
+  }
+
+  /**
+   * Returns part of a pod as the API server would store it, in a namespace without restrictions.
+   */
+  private String admitted(String template, String path) throws Exception {
+    String file = cluster.file(pod("dry", template).replace("shop", "default"));
+    return cluster.kubectl("create --dry-run=server -o jsonpath=" + path, "-f", file);
+  }
+
+  private void assertServes(String pod) throws Exception {
+    cluster.kubectl("-n shop wait --for condition=Ready --timeout 3m pod/" + pod);
+    cluster.kubectl(
+        "-n shop exec " + pod + " -c app -- sh -c",
+        "until wget -qO- 127.0.0.1:8080/hosts; do sleep 1; done");
+    assertThat(cluster.get("-n shop pod/" + pod).findValuesAsText("restartCount"))
+        .containsExactly("0", "0");
+  }
+
+  private List<JsonNode> awaitClients(String workload, String verdict, int count) throws Exception {
+    String path = "/v1/clients?prefix=shop/" + workload + "/&verdict=" + verdict;
+    await(count + " of " + path, () -> cluster.api(path).path("clients").size() == count);
+    return cluster.api(path).path("clients").valueStream().toList();
+  }
+
+  private void assertNeverDead(String workload) throws Exception {
+    for (String id : cluster.api("/v1/clients?prefix=shop/" + workload).findValuesAsText("id")) {
+      assertThat(cluster.api("/v1/clients/" + id).required("history").toString())
+          .doesNotContain("DEAD");
+    }
+  }
+
+  private Stream<JsonNode> alerts(String workload) throws Exception {
+    return cluster
+        .api("/v1/alerts")
+        .path("alerts")
+        .valueStream()
+        .filter(alert -> alert.path("group").asText().equals("shop/" + workload));
+  }
+
+  private boolean isCartUnmet() throws Exception {
+    return cluster.api("/v1/summary").required("unmet").toString().contains("shop/cart");
+  }
+
+  private int beat(String id, String token) throws Exception {
+    return cluster.send("PUT", "/v1/clients/" + id + "/beat?interval=1h", token).statusCode();
+  }
+
+  private static String podOf(JsonNode client) {
+    return client.path("id").asText().replaceFirst(".*/", "");
+  }
+}
