@@ -325,8 +325,9 @@ final class PeerStream {
     return peerEpoch;
   }
 
+  /** Returns the detour in use. An idle stream has none, as it cannot see its link come back. */
   @Nullable String relay() {
-    return relay;
+    return isIdle() ? null : relay;
   }
 
   /** Whether the stream needs no {@link #flush} until something is offered or arrives. */

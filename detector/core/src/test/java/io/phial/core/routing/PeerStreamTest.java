@@ -149,6 +149,20 @@ class PeerStreamTest {
   }
 
   @Test
+  void shouldShowNoDetourOnceItCarriesNothing() {
+    isCut = true;
+    a.relay = "c";
+    a.offer(0);
+    pass(3_000);
+    assertThat(a.stream.relay()).isEqualTo("c");
+    pass(15_000);
+    isCut = false;
+    pass(15_000);
+    assertThat(a.stream.relay()).isNull();
+    assertThat(b.stream.relay()).isNull();
+  }
+
+  @Test
   void shouldStartAgainWhenTheOtherEndDoes() {
     a.offer(0);
     b.offer(0);
