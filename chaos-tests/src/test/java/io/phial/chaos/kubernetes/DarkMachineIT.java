@@ -182,7 +182,7 @@ class DarkMachineIT {
   @Test
   @Order(4)
   void shouldTakeOutNothingWhenAnAgentIsFrozenOrKilled() throws Throwable {
-    String agent = " $(grep -lzx -e --name=" + worker + " /proc/[0-9]*/cmdline | cut -d/ -f3)";
+    String agent = " $(grep -lzx -e --nam[e]=" + worker + " /proc/[0-9]*/cmdline | cut -d/ -f3)";
     assertHarmless(
         () -> {
           cluster.on(worker, "kill -STOP" + agent);
