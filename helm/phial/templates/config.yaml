@@ -19,7 +19,7 @@
 {{- $_ := set $own "tls.key" "/etc/phial/tls/tls.key" -}}
 {{- end -}}
 {{- if .Values.darkMachines.enabled -}}
-{{- $_ := set $own "machines.account" (printf "%s:%s-machine" .Release.Namespace (include "phial.fullname" .)) -}}
+{{- $_ := set $own "machines.account" (printf "%s/%s-machine" .Release.Namespace (include "phial.fullname" .)) -}}
 {{- $_ := set $own "machines.dry-run" .Values.darkMachines.dryRun -}}
 {{- end -}}
 {{- if .Values.auth.open -}}

@@ -59,8 +59,7 @@ spec:
           args:
             - --nodes={{ include "phial.agentNodes" . }}
             - --group=_machines
-            - --name=$(MACHINE)
-            - --machine=$(MACHINE)
+            - --name=$(PHIAL_AGENT_POD_MACHINE)
             - --interval=250ms
             - --health-bind=$(ADDRESS)
             - --health-port=7172
@@ -69,7 +68,7 @@ spec:
             - --ca-file=/etc/phial/access/ca.crt
             {{- end }}
           env:
-            - {name: MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: PHIAL_AGENT_POD_MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports: [{name: health, containerPort: 7172, protocol: TCP}]
           livenessProbe:

@@ -47,7 +47,7 @@ rejects unknown settings. The phial chart builds its admission policy from these
       valueFrom: {fieldRef: {fieldPath: metadata.name}}
     - name: PHIAL_AGENT_HEALTH_BIND
       valueFrom: {fieldRef: {fieldPath: status.podIP}}
-    - name: POD_MACHINE
+    - name: PHIAL_AGENT_POD_MACHINE
       valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
     # A label that the pod lacks gives an empty variable.
     - name: POD_ZONE

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DarkMachineIT {
   private static final int RUNS = Integer.getInteger("phial.kube.runs", 10);
   private static final String VALUES =
-      "persistence: {enabled: true}\ntolerations: [{operator: Exists}]\ndarkMachines:\n  enabled: true\n";
+      "tolerations: [{operator: Exists}]\ndarkMachines:\n  enabled: true\n";
   private static final String AS_PHIAL = " --as system:serviceaccount:phial:phial";
   private static final String WORKLOAD =
       """
@@ -182,19 +182,18 @@ class DarkMachineIT {
   @Test
   @Order(4)
   void shouldTakeOutNothingWhenAnAgentIsFrozenOrKilled() throws Throwable {
-    String agent = " $(grep -lzx -e --nam[e]=" + worker + " /proc/[0-9]*/cmdline | cut -d/ -f3)";
     assertHarmless(
         () -> {
-          cluster.on(worker, "kill -STOP" + agent);
+          signalAgent("STOP");
           awaitAgent(worker, "DEAD");
           awaitRenewals(1);
-          cluster.on(worker, "kill -CONT" + agent);
+          signalAgent("CONT");
           awaitAgent(worker, "ALIVE");
           // The kubelet delays the second restart, so the agent stays away long enough.
           await(
               "the killed agent",
               () -> {
-                cluster.on(worker, "kill -KILL" + agent + " || true");
+                signalAgent("KILL");
                 return cluster.verdict("_machines/" + worker).equals("DEAD");
               });
         });
@@ -227,7 +226,7 @@ class DarkMachineIT {
             drop(machine, "-i eth0 -m statistic --mode random --probability 0.3");
           }
           // Longer, and Kubernetes itself may give up on a machine.
-          cluster.on(worker, "sleep 35");
+          cluster.on(worker, freezes());
         });
   }
 
@@ -237,7 +236,13 @@ class DarkMachineIT {
     String burn = "timeout 35 sh -c 'while :; do :; done'";
     assertHarmless(
         () ->
-            cluster.on(worker, "for i in $(seq $((8 * $(nproc)))); do " + burn + " & done; wait"));
+            cluster.on(
+                worker,
+                "for i in $(seq $((8 * $(nproc)))); do "
+                    + burn
+                    + " & done; "
+                    + freezes()
+                    + "; wait"));
   }
 
   @Test
@@ -258,6 +263,13 @@ class DarkMachineIT {
         });
   }
 
+  @Test
+  @Order(8)
+  void shouldShowAMachineWithoutAnAgent() throws Exception {
+    cluster.kubectl("-n phial delete daemonset phial-machine");
+    await("the problem", () -> cluster.api("/v1/summary").toString().contains("have no agent"));
+  }
+
   /** The dry run also shows how long Kubernetes takes without Phial. */
   @Test
   @Order(7)
@@ -274,6 +286,7 @@ class DarkMachineIT {
 
   /** Cuts a machine off until its pod has left the Service and one action is reported. */
   private void darken(String machine, String title, String report) throws Exception {
+    long startMillis = System.currentTimeMillis();
     int before = actions().size();
     AtomicInteger failed = new AtomicInteger();
     var clients = Executors.newScheduledThreadPool(16);
@@ -288,7 +301,7 @@ class DarkMachineIT {
           "--for=jsonpath={.endpoints[?(@.nodeName==\"" + machine + "\")].conditions.ready}=false");
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       await("the event", () -> actions().size() > before);
-      await("the alert", () -> alertOf(machine).contains(report));
+      await("the alert", () -> hasAlert(machine, report, startMillis));
       // The traffic goes on while kube-proxy follows, and the last attempts time out.
       cluster.on(machine, "sleep 3");
       System.out.printf(
@@ -375,14 +388,28 @@ class DarkMachineIT {
         .findValuesAsText("message");
   }
 
-  private String alertOf(String machine) throws Exception {
-    for (JsonNode alert : cluster.api("/v1/alerts").path("alerts")) {
-      if (alert.path("kind").asText().equals("MACHINE")
-          && alert.path("machine").asText().equals(machine)) {
-        return alert.path("reason").asText();
-      }
-    }
-    return "";
+  private boolean hasAlert(String machine, String report, long sinceMillis) throws Exception {
+    return cluster
+        .api("/v1/alerts")
+        .path("alerts")
+        .valueStream()
+        .filter(alert -> alert.path("machine").asText().equals(machine))
+        .filter(alert -> alert.path("openedAt").asLong() > sinceMillis)
+        .anyMatch(alert -> alert.path("reason").asText().contains(report));
+  }
+
+  private void signalAgent(String signal) throws Exception {
+    cluster.on(worker, signal(signal));
+  }
+
+  private String signal(String name) {
+    String ids = "grep -lszx -e --nam[e]=" + worker + " /proc/[0-9]*/cmdline | cut -d/ -f3";
+    return "kill -" + name + " $(" + ids + ") || true; ";
+  }
+
+  /** A script of 33 s in which the agent is DEAD three times, so that the safeguards must work. */
+  private String freezes() {
+    return "for i in 1 2 3; do sleep 4; " + signal("STOP") + "sleep 7; " + signal("CONT") + "done";
   }
 
   private JsonNode readiness(String app, String machine) throws Exception {

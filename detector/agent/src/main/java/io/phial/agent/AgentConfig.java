@@ -145,7 +145,8 @@ record AgentConfig(
         }
       }
     }
-    if (environment.containsKey(PreStopHook.VARIABLE)) {
+    if (environment.containsKey(PreStopHook.VARIABLE)
+        || environment.containsKey(PodIdentity.MACHINE)) {
       PodIdentity.complete(texts, environment, problems);
     }
     return texts;

@@ -10,6 +10,7 @@ import java.util.Map;
  * its owner, so the workload follows from the way in which controllers name their pods.
  */
 final class PodIdentity {
+  static final String MACHINE = "PHIAL_AGENT_POD_MACHINE";
   private static final int GENERATED_CHARS_MAX = 63;
   private static final String RANDOM = "[b-df-hj-np-tv-xz24-9]{5}$";
 
@@ -35,7 +36,7 @@ final class PodIdentity {
               environment.getOrDefault("KUBERNETES_JOB_NAME", ""));
     }
     String namespace = environment.getOrDefault("POD_NAMESPACE", "");
-    String machine = environment.getOrDefault("POD_MACHINE", "");
+    String machine = environment.getOrDefault(MACHINE, "");
     fill(texts, AgentOption.GROUP, PodIds.group(namespace, workload));
     fill(texts, AgentOption.MACHINE, PodIds.shortened(machine, ClientTraits.ZONE_CHARS_MAX));
     fill(texts, AgentOption.ZONE, environment.getOrDefault("POD_ZONE", ""));

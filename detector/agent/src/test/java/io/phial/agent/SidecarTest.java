@@ -68,7 +68,8 @@ class SidecarTest {
 
   @Test
   void shouldShortenLongNamesAndKeepThemApart() throws Exception {
-    environment.putAll(Map.of("POD_NAMESPACE", "n".repeat(63), "POD_MACHINE", "m".repeat(253)));
+    environment.putAll(
+        Map.of("POD_NAMESPACE", "n".repeat(63), "PHIAL_AGENT_POD_MACHINE", "m".repeat(253)));
     String set = "a".repeat(250);
     AgentConfig first = load(set + "-0");
     assertThat(first.machine()).hasSize(64);

@@ -124,15 +124,7 @@ final class ClientMonitor {
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
     var survey =
         new Survey(
-            vertx,
-            config,
-            bus,
-            shards,
-            queries,
-            gossip,
-            expectations,
-            expectationCounts,
-            machines::conditions);
+            vertx, config, bus, shards, queries, gossip, expectations, expectationCounts, machines);
     var saved = new SavedValue(vertx, config, warm, "alerts");
     alerts =
         new AlertService(

@@ -76,14 +76,15 @@ public final class AlertTable {
    * The present state of the cluster.
    *
    * @param wellNodes the nodes that are alive or have left in order
-   * @param hasMinimum whether a client is a member of a group with a minimum
+   * @param mayVanish whether nobody waits for a client once it is no longer listed, as in a group
+   *     with a minimum
    * @param isPartial true if something that is wrong may be missing
    */
   public record Present(
       Findings clients,
       List<Condition> conditions,
       Set<String> wellNodes,
-      Predicate<String> hasMinimum,
+      Predicate<String> mayVanish,
       boolean isPartial) {}
 
   /**
@@ -310,7 +311,7 @@ public final class AlertTable {
       String id = ids.next();
       State state = present.clients.watched().get(id);
       boolean isOver =
-          state == null ? entry.isRetired || present.hasMinimum.test(id) : state == State.WELL;
+          state == null ? entry.isRetired || present.mayVanish.test(id) : state == State.WELL;
       if (isOver && !present.isPartial) {
         ids.remove();
         watchedUsed.add(entry.share, -1);

@@ -13,11 +13,11 @@ import java.util.Set;
  * in milliseconds. Thread-safe.
  */
 public final class DarkMachineRules {
-  /** By this time after a machine's last beat, Kubernetes has reacted by itself. */
-  public static final long WINDOW_MILLIS = 120_000;
-
-  /** A node takes no action for this long after its start. Earlier actions are unknown to it. */
-  public static final long WARM_UP_MILLIS = 60_000;
+  /**
+   * By this time after a machine's last lease, Kubernetes has reacted by itself. A node also waits
+   * this long after its start, so it cannot repeat an action that it has not heard of.
+   */
+  public static final long WINDOW_MILLIS = 60_000;
 
   /** A kubelet renews its lease every 10 s. */
   private static final long LEASE_OVERDUE_MILLIS = 15_000;
@@ -31,7 +31,9 @@ public final class DarkMachineRules {
     /** The fault may be on Phial's side, and the next renewal will tell. */
     AWAITED,
     /** The kubelet has been silent as long as the agent. */
-    SILENT
+    SILENT,
+    /** Kubernetes has reacted by itself. */
+    EXPIRED
   }
 
   /** What one node found when it tried to connect to a kubelet. */
@@ -70,6 +72,9 @@ public final class DarkMachineRules {
    * @param mayBeCutOff whether the agent is part of a crowd, or the list of agents is partial
    */
   public static Lease judge(long leaseAgeMillis, long overdueMillis, boolean mayBeCutOff) {
+    if (leaseAgeMillis >= WINDOW_MILLIS) {
+      return Lease.EXPIRED;
+    }
     if (leaseAgeMillis < overdueMillis) {
       return Lease.VETO;
     }
@@ -83,7 +88,7 @@ public final class DarkMachineRules {
    */
   public static Optional<String> objection(
       List<Probe> probes, long uptimeMillis, int actions, int machines) {
-    if (uptimeMillis < WARM_UP_MILLIS) {
+    if (uptimeMillis < WINDOW_MILLIS) {
       return Optional.of("the deciding node has just started");
     }
     if (Collections.frequency(probes, Probe.LOST) < 2) {

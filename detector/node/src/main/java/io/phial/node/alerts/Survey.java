@@ -30,7 +30,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Asks all nodes what is wrong now, and answers that question for this node. Thread-safe. */
@@ -68,6 +67,15 @@ public final class Survey {
   /** The state of the cluster, and the answer of the node with the newest alerts. */
   record Result(AlertTable.Present present, String newestNode, long newestVersion) {}
 
+  /** What this node knows about the machines of Kubernetes. */
+  public interface Machines {
+    /** Returns the alerts about dark machines. */
+    List<Condition> conditions();
+
+    /** Returns whether a client is the agent of a machine that no longer exists. */
+    boolean isRemoved(String id);
+  }
+
   private final Vertx vertx;
   private final String selfId;
   private final NodeBus bus;
@@ -75,7 +83,7 @@ public final class Survey {
   private final MembershipSource members;
   private final Expectations expectations;
   private final ExpectationCounts counts;
-  private final Supplier<List<Condition>> machines;
+  private final Machines machines;
   private final Duration within;
   private final List<FailureScan> scans;
 
@@ -89,7 +97,7 @@ public final class Survey {
       MembershipSource members,
       Expectations expectations,
       ExpectationCounts counts,
-      Supplier<List<Condition>> machines) {
+      Machines machines) {
     this.machines = machines;
     this.vertx = vertx;
     this.selfId = config.node().id();
@@ -171,7 +179,7 @@ public final class Survey {
                       .orElse(0);
               var found = parts.stream().map(part -> part.result().findings()).toList();
               return new Answer(
-                  selfId, version, slots, Findings.sum(found), problems, machines.get());
+                  selfId, version, slots, Findings.sum(found), problems, machines.conditions());
             });
   }
 
@@ -229,7 +237,7 @@ public final class Survey {
             Findings.sum(answers.stream().map(Answer::clients).toList()),
             conditions,
             gossip.ids(MemberState.ALIVE, MemberState.LEFT),
-            expectations::hasMinimum,
+            id -> expectations.hasMinimum(id) || machines.isRemoved(id),
             isPartial);
     return answers.stream()
         .max(Comparator.comparingLong(Answer::version))

@@ -56,7 +56,8 @@ final class TokenClaims {
    */
   static Rights ofKubernetes(JsonObject claims, AuthSettings settings) {
     Rights account = ofServiceAccount(claims, settings.kubernetesDelegates());
-    if (!text(claims, "sub").equals("system:serviceaccount:" + settings.machineAccount())) {
+    if (!text(claims, "sub")
+        .equals("system:serviceaccount:" + settings.machineAccount().replace('/', ':'))) {
       return account;
     }
     List<String> own =

@@ -201,7 +201,7 @@ final class ValueTypes {
   }
 
   static ValueType<String> serviceAccount() {
-    return text("NAMESPACE:NAME", name -> name.matches("([a-z0-9-]{1,63}:[a-z0-9.-]{1,253})?"));
+    return text("NAMESPACE/ACCOUNT", name -> name.matches("([a-z0-9-]{1,63}/[a-z0-9.-]{1,253})?"));
   }
 
   /** A file path. Does not check that the file is readable. */

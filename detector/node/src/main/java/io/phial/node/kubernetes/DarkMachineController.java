@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DarkMachineController {
   private static final Logger LOG = LoggerFactory.getLogger(DarkMachineController.class);
-  private static final int ALERTS_MAX = 50;
+  private static final int ALERTS_MAX = 25;
 
   /**
    * An action is listed at least this long, so that its alert opens even if the machine is back.
@@ -43,8 +46,8 @@ final class DarkMachineController {
     /** Lets all nodes try a machine's kubelet. Blocks. */
     List<Probe> probe(String machine);
 
-    /** Calls {@link #onAction} on the others, so that the next deciding node does not repeat it. */
-    void announce(String machine, String text);
+    /** Calls {@link #onDecision} on the others, so that the next deciding node keeps to it. */
+    void announce(String machine, @Nullable Condition action);
   }
 
   /** A machine's agent, as its owner sees it. */
@@ -55,17 +58,16 @@ final class DarkMachineController {
   }
 
   /** What Phial did about a dark machine, or why it did nothing. */
-  private record Notice(String text, long atMillis) {}
+  private record Notice(Condition alert, long atMillis) {}
 
   private final MachineApi api;
   private final Peers peers;
   private final LongSupplier uptimeMillis;
-  private final Map<String, Notice> notices = new ConcurrentHashMap<>();
+  private final Map<String, Notice> actions = new ConcurrentHashMap<>();
+  private final Map<String, Notice> holds = new ConcurrentHashMap<>();
 
-  /** When Phial acted on the machines that are still away. */
-  private final Map<String, Long> actedAtMillis = new ConcurrentHashMap<>();
-
-  private final Set<String> vetoed = new HashSet<>();
+  /** Whether Phial acted, for each machine that it is done with until its agent is back. */
+  private final Map<String, Boolean> settled = new ConcurrentHashMap<>();
 
   DarkMachineController(MachineApi api, Peers peers, LongSupplier uptimeMillis) {
     this.api = api;
@@ -82,14 +84,10 @@ final class DarkMachineController {
     long listedAtMillis = uptimeMillis.getAsLong();
     Set<String> away = new HashSet<>(machines);
     away.removeIf(name -> agents.containsKey(name) && !agents.get(name).isSilent());
-    actedAtMillis.keySet().retainAll(away);
-    vetoed.retainAll(away);
-    notices.forEach(
-        (name, notice) -> {
-          if (!away.contains(name) && listedAtMillis - notice.atMillis > LISTED_MILLIS_MIN) {
-            notices.remove(name);
-          }
-        });
+    settled.keySet().retainAll(away);
+    Predicate<Notice> isOld = notice -> listedAtMillis - notice.atMillis > LISTED_MILLIS_MIN;
+    actions.entrySet().removeIf(one -> !isOut(one.getKey()) && isOld.test(one.getValue()));
+    holds.entrySet().removeIf(one -> !away.contains(one.getKey()) || isOld.test(one.getValue()));
     List<Long> silences =
         agents.values().stream().filter(Agent::isSilent).map(Agent::silenceMillis).toList();
     boolean isUndecided = isPartial;
@@ -105,7 +103,9 @@ final class DarkMachineController {
         try {
           examine(name, dueAtMillis, isPartial || isCrowd, machines.size());
         } catch (IOException e) {
-          hold(name, e.getMessage());
+          if (!peers.probe(name).contains(Probe.ANSWERED)) {
+            hold(name, e.getMessage());
+          }
         }
       }
     }
@@ -114,7 +114,11 @@ final class DarkMachineController {
 
   /** Returns whether Phial does nothing more about a machine until its agent is back. */
   boolean isSettled(String machine) {
-    return vetoed.contains(machine) || actedAtMillis.containsKey(machine);
+    return settled.containsKey(machine);
+  }
+
+  private boolean isOut(String machine) {
+    return settled.getOrDefault(machine, false);
   }
 
   private void examine(String machine, long dueAtMillis, boolean mayBeCutOff, int machines)
@@ -124,7 +128,7 @@ final class DarkMachineController {
     }
     List<Probe> probes = peers.probe(machine);
     if (probes.contains(Probe.ANSWERED)) {
-      notices.remove(machine);
+      holds.remove(machine);
       return;
     }
     // The lease and the majority may have changed during the probes.
@@ -133,9 +137,10 @@ final class DarkMachineController {
     }
     long nowMillis = uptimeMillis.getAsLong();
     Set<String> alsoDark =
-        actedAtMillis.entrySet().stream()
-            .filter(action -> nowMillis - action.getValue() < WINDOW_MILLIS)
+        actions.entrySet().stream()
+            .filter(action -> nowMillis - action.getValue().atMillis < WINDOW_MILLIS)
             .map(Map.Entry::getKey)
+            .filter(this::isOut)
             .collect(Collectors.toSet());
     Optional<String> objection =
         DarkMachineRules.objection(probes, nowMillis, alsoDark.size(), machines);
@@ -150,8 +155,8 @@ final class DarkMachineController {
       text += "; its Kubernetes event failed: " + e.getMessage();
     }
     LOG.warn("machine {} {}", machine, text);
-    onAction(machine, text);
-    peers.announce(machine, text);
+    // A chat hears only of new alerts, so each action has a key of its own.
+    decide(machine, alert("action:" + machine + ":" + nowMillis, machine, text));
   }
 
   private boolean isSuspected(String machine, long dueAtMillis, boolean mayBeCutOff)
@@ -162,39 +167,46 @@ final class DarkMachineController {
     long ageMillis = api.leaseAgeMillis(machine);
     Lease lease =
         DarkMachineRules.judge(ageMillis, uptimeMillis.getAsLong() - dueAtMillis, mayBeCutOff);
-    if (lease == Lease.VETO) {
-      LOG.info("machine {} is not dark: its kubelet has renewed its lease", machine);
-      vetoed.add(machine);
-      notices.remove(machine);
+    if (lease == Lease.VETO || lease == Lease.EXPIRED) {
+      LOG.info("machine {} is left to Kubernetes lease={} ageMs={}", machine, lease, ageMillis);
+      decide(machine, null);
     }
     return lease == Lease.SILENT;
   }
 
   private void hold(String machine, String why) {
-    String text = "may be dark, but Phial leaves its pods ready: " + why;
-    Notice before = notices.put(machine, new Notice(text, uptimeMillis.getAsLong()));
-    if (before == null || !before.text.equals(text)) {
-      LOG.warn("machine {} {}", machine, text);
+    Condition alert =
+        alert("dark:" + machine, machine, "seems dark, but Phial does not act: " + why);
+    Notice before = holds.put(machine, new Notice(alert, uptimeMillis.getAsLong()));
+    if (before == null || !before.alert.equals(alert)) {
+      LOG.warn("machine {} {}", machine, alert.reason());
     }
   }
 
-  /** Records an action of any node. */
-  void onAction(String machine, String text) {
-    actedAtMillis.put(machine, uptimeMillis.getAsLong());
-    notices.put(machine, new Notice(text, uptimeMillis.getAsLong()));
+  private void decide(String machine, @Nullable Condition action) {
+    onDecision(machine, action);
+    peers.announce(machine, action);
   }
 
-  /** Returns the alerts about dark machines, the latest actions first. */
+  /** Records that a node has acted on a machine or, without an action, leaves it alone. */
+  void onDecision(String machine, @Nullable Condition action) {
+    settled.merge(machine, action != null, Boolean::logicalOr);
+    holds.remove(machine);
+    if (action != null) {
+      actions.put(machine, new Notice(action, uptimeMillis.getAsLong()));
+    }
+  }
+
+  /** Returns the latest alerts about dark machines. */
   List<Condition> conditions() {
-    Map<String, Long> actions = Map.copyOf(actedAtMillis);
-    return notices.entrySet().stream()
-        .sorted(Comparator.comparingLong(one -> -actions.getOrDefault(one.getKey(), 0L)))
-        .limit(ALERTS_MAX)
-        .map(one -> condition(one.getKey(), one.getValue().text))
+    Comparator<Notice> latest = Comparator.comparingLong(Notice::atMillis).reversed();
+    return Stream.of(actions, holds)
+        .flatMap(all -> all.values().stream().sorted(latest).limit(ALERTS_MAX))
+        .map(Notice::alert)
         .toList();
   }
 
-  private static Condition condition(String machine, String text) {
-    return new Condition("machine:" + machine, Alert.Kind.MACHINE, MACHINES + machine, 1, text, 0);
+  private static Condition alert(String key, String machine, String text) {
+    return new Condition(key, Alert.Kind.MACHINE, MACHINES + machine, 1, text, 0);
   }
 }

@@ -8,9 +8,11 @@ import io.phial.core.machine.DarkMachineRules;
 import io.phial.core.machine.DarkMachineRules.Probe;
 import io.phial.core.registry.Verdict;
 import io.phial.core.report.Report;
+import io.phial.node.alerts.Survey;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.Json;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.gossip.MembershipSource;
@@ -39,13 +41,16 @@ import org.jspecify.annotations.Nullable;
  * Runs the {@link DarkMachineController} on threads of its own, and shows which machines it could
  * not protect. Does nothing unless {@code machines.account} is set. Thread-safe.
  */
-public final class DarkMachineService {
+public final class DarkMachineService implements Survey.Machines {
   private static final String PROBE = "machine-probe";
-  private static final String ACTION = "machine-action";
+  private static final String DECISION = "machine-decision";
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final long TICK_MILLIS = 250;
   private static final long IDLE_MILLIS = 15_000;
+  private static final long NEW_MACHINE_MILLIS = 120_000;
   private static final long REFRESH_MILLIS = 30_000;
+
+  record Decision(String node, String machine, @Nullable Condition action) {}
 
   private interface Task {
     void run() throws IOException;
@@ -99,7 +104,7 @@ public final class DarkMachineService {
         PROBE,
         name ->
             vertx.executeBlocking(() -> Buffer.buffer(probeHere(name.toString()).name()), false));
-    bus.listen(ACTION, body -> onAction(body.toString().split(" ", 3)));
+    bus.listen(DECISION, body -> onDecision(Json.decode(body.getBytes(), Decision.class)));
     repeat(this::refresh, REFRESH_MILLIS, "cannot list the machines of Kubernetes");
     repeat(this::tick, TICK_MILLIS, "cannot look for dark machines");
   }
@@ -114,14 +119,21 @@ public final class DarkMachineService {
     return problems.entrySet().stream().map(one -> one.getKey() + ": " + one.getValue()).toList();
   }
 
-  /** Returns the alerts about dark machines that this node knows of. */
+  @Override
   public List<Condition> conditions() {
     return controller == null ? List.of() : controller.conditions();
   }
 
-  private void onAction(String[] nodeMachineText) {
-    if (controller != null && !nodeMachineText[0].equals(config.node().id())) {
-      controller.onAction(nodeMachineText[1], nodeMachineText[2]);
+  @Override
+  public boolean isRemoved(String id) {
+    return machinesAtMillis >= 0
+        && id.startsWith(MACHINES)
+        && !machines.containsKey(id.substring(MACHINES.length()));
+  }
+
+  private void onDecision(Decision decision) {
+    if (controller != null && !decision.node.equals(config.node().id())) {
+      controller.onDecision(decision.machine, decision.action);
     }
   }
 
@@ -180,7 +192,7 @@ public final class DarkMachineService {
         var unused = reports.request(Report.Goodbye.retire(row.id()));
       }
     }
-    boolean isComplete = !list.partial() && uptimeMillis() > DarkMachineRules.WARM_UP_MILLIS;
+    boolean isComplete = !list.partial() && uptimeMillis() > DarkMachineRules.WINDOW_MILLIS;
     show(
         "some machines have no agent, so Phial would not notice if they went dark",
         (name, machine) ->
@@ -209,7 +221,7 @@ public final class DarkMachineService {
   private void show(String problem, BiPredicate<String, Machine> isAffected) {
     List<String> names =
         machines.entrySet().stream()
-            .filter(one -> one.getValue().readyMillis() > DarkMachineRules.WINDOW_MILLIS)
+            .filter(one -> one.getValue().readyMillis() > NEW_MACHINE_MILLIS)
             .filter(one -> isAffected.test(one.getKey(), one.getValue()))
             .map(Map.Entry::getKey)
             .toList();
@@ -252,8 +264,9 @@ public final class DarkMachineService {
     }
 
     @Override
-    public void announce(String machine, String text) {
-      bus.publish(ACTION, Buffer.buffer(config.node().id() + " " + machine + " " + text));
+    public void announce(String machine, @Nullable Condition action) {
+      bus.publish(
+          DECISION, Buffer.buffer(Json.encode(new Decision(config.node().id(), machine, action))));
     }
   }
 }

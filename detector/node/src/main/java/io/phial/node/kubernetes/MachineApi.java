@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /** Reads Kubernetes' machines, and marks their pods as not ready. All calls block. Thread-safe. */
@@ -28,6 +30,8 @@ final class MachineApi {
 
   /** After this time, the evidence is too old for further writes. */
   private static final long ACTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
+
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** A Node object. It has been ready, by Kubernetes' own account, for {@code readyMillis}. */
   record Machine(InetSocketAddress kubelet, long readyMillis) {}
@@ -99,23 +103,33 @@ final class MachineApi {
     }
     List<String> chosen = DarkMachineRules.removable(uids.keySet(), services.values());
     int done = 0;
-    String failure = "";
-    for (String pod : chosen) {
+    String failure = "the API server was too slow";
+    // The dark machine may have held an API server, or the leader of etcd.
+    var waiting = new ArrayDeque<>(chosen);
+    while (!waiting.isEmpty() && System.nanoTime() - startNanos < ACTION_NANOS_MAX) {
+      String pod = waiting.remove();
       try {
-        if (System.nanoTime() - startNanos > ACTION_NANOS_MAX) {
-          throw new IOException("the API server was too slow");
-        }
         markNotReady(pod, uids.get(pod), machine);
         done++;
       } catch (IOException e) {
-        failure = "; a write failed: " + e.getMessage();
+        failure = e.getMessage();
+        if (!Thread.currentThread().isInterrupted() && !isFinal(e)) {
+          waiting.add(pod);
+          LockSupport.parkNanos(RETRY_NANOS);
+        }
       }
     }
     int kept = uids.size() - chosen.size();
     return (isDryRun ? "dry run: Phial would mark " : "Phial marked ")
         + (done + " of its " + uids.size() + " ready pods as not ready")
         + (kept == 0 ? "" : "; kept as the last pod of a Service: " + kept)
-        + failure;
+        + (done == chosen.size() ? "" : "; writes failed: " + failure);
+  }
+
+  private static boolean isFinal(IOException e) {
+    return e instanceof KubernetesApi.RefusedException refused
+        && refused.status() < 500
+        && refused.status() != 429;
   }
 
   /** The uid protects a successor that has the same name on another machine. */

@@ -39,6 +39,11 @@ public final class FailureScan {
   /** A program that exits this soon after it was first listed has failed to start. */
   private static final long START_MILLIS_MAX = 120_000;
 
+  /**
+   * A machine's agent is DEAD after 2 s, only to start the probes. A dark machine alerts at once.
+   */
+  private static final long MACHINE_NANOS_MIN = 30 * Nanos.SECOND;
+
   /** The size of the tallies of all shards together. */
   private static final int TALLY_SIZE = 2_048;
 
@@ -94,6 +99,11 @@ public final class FailureScan {
 
   private State state(String id, int row) {
     Verdict verdict = loop.shard().verdict(row);
+    if (verdict == Verdict.DEAD
+        && id.startsWith(ClientIds.MACHINES)
+        && loop.shard().silenceNanos(row, System.nanoTime()) < MACHINE_NANOS_MIN) {
+      return State.UNSURE;
+    }
     if (verdict == Verdict.DEAD
         || loop.crashLoops().isLooping(id)
         || loop.failedRuns().ids().contains(id)
@@ -201,6 +211,7 @@ public final class FailureScan {
     boolean isApart =
         expectations.isExpectedClient(id) || (shard.jobs().contains(row) && hasReported(id));
     if (!watched.contains(id)
+        && state(id, row) == State.FAILING
         && (isApart
             || shard.hasNeverAnswered(row)
             || loop.crashLoops().isLooping(id)

@@ -245,7 +245,7 @@ class AccessControlTest {
   void shouldLetOnlyTheMachinesAccountSpeakForItsOwnMachine() {
     var settings =
         new AuthSettings(
-            List.of(), List.of(), List.of(), List.of(), "k", List.of(), false, "phial:machine");
+            List.of(), List.of(), List.of(), List.of(), "k", List.of(), false, "phial/machine");
     var bound =
         JsonObject.of("node", JsonObject.of("name", "m1"), "pod", JsonObject.of("name", "p"));
     var claims = JsonObject.of("aud", "phial", "exp", Integer.MAX_VALUE, "kubernetes.io", bound);
@@ -509,7 +509,7 @@ class AccessControlTest {
                 kubernetes,
                 List.of("shop/web", "lab/*"),
                 false,
-                "phial:machine"),
+                "phial/machine"),
             meters);
     await(auth.start());
   }

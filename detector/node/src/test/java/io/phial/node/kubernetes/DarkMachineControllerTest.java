@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,8 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   private boolean isDeciding = true;
   private boolean isPartial;
   private long uptimeMillis = 600_000;
+  private final AtomicInteger unavailable = new AtomicInteger();
+  private DarkMachineController other;
   private HttpServer server;
   private KubernetesApi api;
   private DarkMachineController controller;
@@ -56,6 +59,7 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
     server.start();
     String url = "http://localhost:" + server.getAddress().getPort();
     api = new KubernetesApi(url, Files.writeString(dir.resolve("t"), "t"), HttpClient.newBuilder());
+    other = new DarkMachineController(new MachineApi(api, false), this, () -> uptimeMillis);
     controller = new DarkMachineController(new MachineApi(api, false), this, () -> uptimeMillis);
   }
 
@@ -80,9 +84,41 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
 
   @Test
   void shouldNotRepeatTheActionOfAnotherNode() {
-    controller.onAction("m1", "is dark");
+    step();
+    controller = other;
     assertThat(step()).isEmpty();
     assertThat(alerts()).contains("is dark");
+  }
+
+  @Test
+  void shouldKeepTheVetoOfAnotherNodeWhenATakeoverShortensTheSilence() {
+    agents.put("m1", dead(20));
+    step();
+    controller = other;
+    agents.put("m1", dead(1));
+    assertThat(step()).isEmpty();
+  }
+
+  @Test
+  void shouldLeaveAMachineThatKubernetesHasGivenUp() {
+    leaseSeconds.put("m1", 300);
+    assertThat(step()).isEmpty();
+    assertThat(controller.conditions()).isEmpty();
+  }
+
+  @Test
+  void shouldRepeatAWriteWhileTheApiServerIsUnavailable() {
+    unavailable.set(2);
+    assertThat(step()).isEqualTo(ACTION);
+    assertThat(alerts()).contains("2 of its 2").doesNotContain("failed");
+  }
+
+  @Test
+  void shouldNotCallAnAnsweringMachineDarkWhenItsLeaseIsUnreadable() {
+    forbidden = "leases";
+    probes = List.of(ANSWERED);
+    step();
+    assertThat(controller.conditions()).isEmpty();
   }
 
   @Test
@@ -118,6 +154,13 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
     uptimeMillis = 59_000;
     assertThat(step()).isEmpty();
     assertThat(alerts()).contains("has just started");
+    String key = controller.conditions().get(0).key();
+    uptimeMillis = 61_000;
+    assertThat(step()).isEqualTo(ACTION);
+    assertThat(controller.conditions())
+        .singleElement()
+        .extracting(Condition::key)
+        .isNotEqualTo(key);
   }
 
   @Test
@@ -169,7 +212,7 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
     for (String read : List.of("leases", "endpointslices")) {
       forbidden = read;
       assertThat(step()).isEmpty();
-      assertThat(alerts()).contains("leaves its pods ready", read, "403");
+      assertThat(alerts()).contains("does not act", read, "403");
     }
     forbidden = "pods/a";
     assertThat(step()).containsExactly("pods/b/status", "events");
@@ -188,7 +231,9 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   }
 
   @Override
-  public void announce(String machine, String text) {}
+  public void announce(String machine, Condition action) {
+    other.onDecision(machine, action);
+  }
 
   private static Agent dead(int seconds) {
     return new Agent(Verdict.DEAD, seconds * 1_000L, 250);
@@ -207,8 +252,11 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   private void answer(HttpExchange exchange) throws IOException {
     String path = exchange.getRequestURI().getPath();
     JsonObject body = new JsonObject();
+    int status = 200;
     if (path.contains(forbidden)) {
-      body.put("message", "forbidden");
+      status = 403;
+    } else if (path.endsWith("/status") && unavailable.getAndDecrement() > 0) {
+      status = 503;
     } else if (!exchange.getRequestMethod().equals("GET")) {
       writes.add(path.replaceFirst(".*/namespaces/[a-z]+/", ""));
     } else if (path.contains("/leases/")) {
@@ -227,7 +275,7 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
       body.put("items", JsonArray.of(pod("a", "True")));
       body.put("metadata", JsonObject.of("continue", "more"));
     }
-    exchange.sendResponseHeaders(path.contains(forbidden) ? 403 : 200, 0);
+    exchange.sendResponseHeaders(status, 0);
     exchange.getResponseBody().write(body.encode().getBytes(UTF_8));
     exchange.close();
   }
