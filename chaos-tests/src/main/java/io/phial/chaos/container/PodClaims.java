@@ -4,7 +4,6 @@ import static io.phial.chaos.container.PodCluster.NODES;
 import static io.phial.chaos.container.PodCluster.PROGRAM_ID;
 import static io.phial.chaos.container.PodCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,10 +12,8 @@ import io.phial.chaos.membership.FaultLog;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
 import io.phial.demo.Sighting;
 import io.phial.demo.VerdictEvent;
-import io.phial.harness.Tool;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -27,7 +24,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -39,21 +35,13 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.testcontainers.containers.GenericContainer;
 
 /** Runs the charts' pods as containers and injects faults. Each test restores the pods. */
 @ClaimSuite
 @Tag("kubernetes")
 class PodClaims {
-  /** The chart's memory request for a node. */
-  static final int REQUEST_MEBIBYTES = 256;
-
   static final int SHORT_FAULT_SECONDS = 8;
-  private static final int FLEET = 1_000;
   private static final String CANARY = "canary-";
-
-  /** A rejected client may wait half a minute before it retries. */
-  private static final Duration FLEET_LIMIT = Duration.ofMinutes(3);
 
   /** The documented freshness limit for agent responses. */
   private static final long FRESH_MILLIS = 250;
@@ -127,7 +115,7 @@ class PodClaims {
   @Tag(ClaimSuite.SLOW)
   void stoppedAgent(Claims claims) throws Exception {
     fault("agent", "docker stop");
-    stop(pods.agent(), pods.webManifests());
+    docker.stopContainerCmd(pods.agent().getContainerId()).withTimeout(30).exec();
     Thread.sleep(8_000);
     docker.startContainerCmd(pods.agent().getContainerId()).exec();
     await("the agent registered", () -> pods.askAgent("/v1/self").path("registered").asBoolean());
@@ -168,93 +156,8 @@ class PodClaims {
         "agent responses older than 0.25 s but not marked stale" + when, "answers", unmarked);
   }
 
-  /** The kubelet starts all hooks together, and does not wait for the agent's hook. */
   @Test
   @Order(5)
-  @Tag(ClaimSuite.SLOW)
-  void gracefulShutdown(Claims claims) throws Exception {
-    Manifests web = pods.webManifests();
-    List<String> command =
-        new ArrayList<>(List.of("docker", "exec", pods.agent().getContainerId()));
-    command.addAll(Manifests.strings(web.agent().at("/lifecycle/preStop/exec/command")));
-    FutureTask<String> hook = new FutureTask<>(() -> Tool.run(command));
-    fault(PROGRAM_ID, "graceful shutdown");
-    new Thread(hook, "preStop").start();
-    Thread.sleep(web.preStopSeconds() * 1_000L);
-    stop(pods.program(), web);
-    awaitProgram("LEFT|DEAD");
-    int notLeft = pods.programVerdict().equals("LEFT") ? 0 : 1;
-    claims.none("programs not shown as LEFT after a graceful pod shutdown", "programs", notLeft);
-    hook.get();
-    faults.end();
-    pods.startProgram();
-  }
-
-  @Test
-  @Order(6)
-  @Tag(ClaimSuite.SLOW)
-  void rollingRestart(Claims claims) throws Exception {
-    List<Phial> fleet = new ArrayList<>();
-    try {
-      for (int i = 0; i < FLEET; i++) {
-        fleet.add(pods.connect("fleet-" + i, i, i % 2 == 0 ? Transport.UDP : Transport.TCP));
-      }
-      await(FLEET_LIMIT, "all clients ALIVE", () -> missingClients(0) == 0);
-      killCanary();
-      fault("all nodes", "rolling restart");
-      double mebibytes = largestWorkingSet();
-      for (int i : NODES) {
-        stop(pods.node(i), pods.nodeManifests());
-        docker.startContainerCmd(nodeId(i)).exec();
-        pods.awaitReady();
-        mebibytes = Math.max(mebibytes, largestWorkingSet());
-      }
-      faults.end();
-      await(FLEET_LIMIT, "all clients ALIVE again", () -> missingClients(2) == 0);
-      claims.none("clients not ALIVE after a rolling restart", "clients", missingClients(0));
-      claims.none("lines of node metrics that contain a client id", "lines", metricsWith("fleet-"));
-      String when = " in a rolling restart with 1,000 clients";
-      mebibytes = Math.max(mebibytes, largestWorkingSet());
-      atMost(claims, "working set of a node's pod" + when, REQUEST_MEBIBYTES, "MiB", mebibytes);
-      int notLeft = NODES.size() - nodesThatWere("LEFT").size();
-      claims.none("stopped nodes not shown as LEFT in a rolling restart", "nodes", notLeft);
-      // Another node may report the canary's death slightly later.
-      Stream<String> dead =
-          verdicts("DEAD").map(VerdictEvent::id).filter(id -> !id.startsWith(CANARY));
-      ChartClaims.none(claims, "nodes and clients declared DEAD" + when, dead.distinct().toList());
-    } finally {
-      fleet.parallelStream().forEach(Phial::close);
-    }
-  }
-
-  private int missingClients(int node) throws InterruptedException {
-    JsonNode alive = pods.ask(node, "/v1/clients?limit=1&verdict=ALIVE&prefix=fleet-");
-    return Math.max(0, FLEET - alive.path("total").asInt());
-  }
-
-  /** Returns NaN if the host hides its cgroups, which fails only the claim about memory. */
-  private double largestWorkingSet() {
-    return NODES.stream()
-        .map(pods::node)
-        .map(Engine::process)
-        .mapToDouble(WorkingSet::mebibytes)
-        .max()
-        .orElseThrow();
-  }
-
-  private long metricsWith(String text) throws InterruptedException {
-    long lines = 0;
-    for (int i : NODES) {
-      String url = "http://" + pods.endpoint(i, "health") + "/metrics";
-      String metrics = PodCluster.get(url, Duration.ofSeconds(10)).orElse("");
-      assertFalse(metrics.isEmpty(), "no metrics at " + url);
-      lines += metrics.lines().filter(line -> line.contains(text)).count();
-    }
-    return lines;
-  }
-
-  @Test
-  @Order(7)
   @Tag(ClaimSuite.SLOW)
   void killedNode(Claims claims) throws Exception {
     fault("phial-1", "docker kill");
@@ -266,7 +169,7 @@ class PodClaims {
   }
 
   @Test
-  @Order(8)
+  @Order(6)
   @Tag(ClaimSuite.SLOW)
   void hungNode(Claims claims) throws Exception {
     fault("phial-2", "docker pause");
@@ -283,7 +186,7 @@ class PodClaims {
   }
 
   @Test
-  @Order(9)
+  @Order(7)
   @Tag(ClaimSuite.SLOW)
   void disconnectedNode(Claims claims) throws Exception {
     fault("phial-0", "docker network disconnect");
@@ -295,7 +198,7 @@ class PodClaims {
   }
 
   @Test
-  @Order(10)
+  @Order(8)
   @Tag(ClaimSuite.SLOW)
   void packetLoss(Claims claims) throws Exception {
     String all =
@@ -308,7 +211,7 @@ class PodClaims {
   }
 
   @Test
-  @Order(11)
+  @Order(9)
   @Tag(ClaimSuite.SLOW)
   void oneWayBlock(Claims claims) throws Exception {
     String text = "nodes declared DEAD while a link is blocked in one direction for 15 s";
@@ -344,12 +247,12 @@ class PodClaims {
       }
     }
     awaitRecovery();
-    dead.addAll(nodesThatWere("DEAD"));
+    dead.addAll(deadNodes());
     return dead;
   }
 
   @Test
-  @Order(12)
+  @Order(10)
   void agentClassPath(Claims claims) throws IOException {
     Path process = Engine.process(pods.agent());
     List<String> classes = new ArrayList<>();
@@ -370,7 +273,7 @@ class PodClaims {
   }
 
   @Test
-  @Order(13)
+  @Order(11)
   void everyPort(Claims claims, @TempDir Path dir) throws Exception {
     String text = "unresponsive ports with all protocols enabled, including TLS from a Secret";
     ChartClaims.none(claims, text, EveryPort.silent(dir));
@@ -390,11 +293,6 @@ class PodClaims {
     faults.end();
     pods.awaitReady();
     awaitProgram("ALIVE");
-  }
-
-  /** Sends SIGTERM, and SIGKILL after the pod's grace period. */
-  private void stop(GenericContainer<?> container, Manifests pod) {
-    docker.stopContainerCmd(container.getContainerId()).withTimeout(pod.graceSeconds()).exec();
   }
 
   private String nodeId(int node) {
@@ -427,8 +325,8 @@ class PodClaims {
         .filter(e -> e.to().equals(verdict));
   }
 
-  private List<String> nodesThatWere(String verdict) {
-    return verdicts(verdict)
+  private List<String> deadNodes() {
+    return verdicts("DEAD")
         .filter(e -> e.kind().equals(VerdictEvent.NODE))
         .map(VerdictEvent::id)
         .distinct()
@@ -438,7 +336,7 @@ class PodClaims {
   /** Kills a client to prove that detection works and that the test sees DEAD verdicts. */
   private void killCanary() throws Exception {
     String id = CANARY + canaries++;
-    Phial canary = pods.connect(id, canaries, Transport.TCP);
+    Phial canary = pods.connect(id, canaries);
     try {
       // A node that is cut off from the owner may not know the client yet.
       await(

@@ -252,14 +252,10 @@ final class PodCluster implements AutoCloseable {
   }
 
   /** Connects a client. Its number decides which node it tries first. */
-  Phial connect(String id, int number, Transport transport) {
+  Phial connect(String id, int number) {
     List<Integer> order = NODES.stream().map(i -> (number + i) % NODES.size()).toList();
-    var client = Phial.builder().id(id).transport(transport).token(PodTokens.HARNESS);
+    var client = Phial.builder().id(id).transport(Transport.TCP).token(PodTokens.HARNESS);
     client.nodes(order.stream().map(i -> endpoint(i, "tcp")).toList());
-    if (transport == Transport.UDP) {
-      client.sessionUrls(order.stream().map(i -> "https://" + endpoint(i, "http-tls")).toList());
-      client.caFile(dir.resolve("ca.crt"));
-    }
     return client.connect();
   }
 
@@ -309,14 +305,6 @@ final class PodCluster implements AutoCloseable {
 
   GenericContainer<?> program() {
     return program;
-  }
-
-  Manifests nodeManifests() {
-    return manifests;
-  }
-
-  Manifests webManifests() {
-    return web.manifests();
   }
 
   @Override

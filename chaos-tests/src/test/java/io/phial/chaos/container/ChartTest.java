@@ -261,8 +261,7 @@ class ChartTest extends ChartClaims {
   @Test
   void shouldGiveANodeTheMemoryThatJavaMayTake() throws IOException {
     JsonNode resources = Manifests.of(charts.nodes()).container().path("resources");
-    assertThat(resources.at("/requests/memory").asText())
-        .isEqualTo(PodClaims.REQUEST_MEBIBYTES + "Mi");
+    assertThat(resources.at("/requests/memory").asText()).isEqualTo("256Mi");
     double limit = Integer.parseInt(resources.at("/limits/memory").asText().replace("Mi", ""));
     String options = Files.readString(Path.of("../image/node.jvm"));
     double heap = limit * number(options, "MaxRAMPercentage=") / 100;
