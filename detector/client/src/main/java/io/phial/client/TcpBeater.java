@@ -417,7 +417,13 @@ final class TcpBeater extends Beater {
     if ((late && hasty) || nowNanos - brokenNanos(nowNanos + 1) >= 0) {
       refusals = 0;
       unanswered(nowNanos);
-      out.disconnect();
+      if (statements.isPending()) {
+        out.disconnect();
+      } else {
+        // After a partition, the kernel would deliver the old beats and then the close. The client
+        // would be ALIVE, even if it has died meanwhile, and at once SUSPECT.
+        out.reset();
+      }
       moveOn(nowNanos);
       return;
     }

@@ -23,4 +23,9 @@ interface TcpBeaterActions {
 
   /** Closes the connection or cancels the attempt, without a callback. */
   void disconnect();
+
+  /** As {@link #disconnect}, and discards what the node has not received yet. */
+  default void reset() {
+    disconnect();
+  }
 }

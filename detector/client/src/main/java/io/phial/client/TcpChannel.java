@@ -270,6 +270,18 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   }
 
   @Override
+  public void reset() {
+    try {
+      if (socket != null) {
+        socket.setOption(StandardSocketOptions.SO_LINGER, 0);
+      }
+    } catch (IOException e) {
+      BeatLoop.report(e);
+    }
+    disconnect();
+  }
+
+  @Override
   public void disconnect() {
     wanted = -1;
     handshake = null;

@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,5 +127,25 @@ class PhialTest {
     assertThat(schedule.nextNanos()).isEqualTo(158);
     schedule.interval(30, 155);
     assertThat(schedule.nextNanos()).isEqualTo(158);
+  }
+
+  /** An orderly close would deliver the unanswered beats after a partition. */
+  @Test
+  @Timeout(60)
+  void shouldResetAConnectionThatItGivesUp() throws IOException {
+    try (ServerSocket node = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+      Phial phial =
+          Phial.builder()
+              .id("a")
+              .nodes("127.0.0.1:" + node.getLocalPort())
+              .transport(Transport.TCP)
+              .connect();
+      try (Socket silent = node.accept()) {
+        assertThatThrownBy(silent.getInputStream()::readAllBytes)
+            .isInstanceOf(SocketException.class);
+      } finally {
+        phial.abandon();
+      }
+    }
   }
 }
