@@ -665,7 +665,8 @@ public final class Owner {
             return;
           }
           long silenceMillis = isPlanned ? shard.silenceToHandOverMillis(row, nowNanos) : 0;
-          if (silenceMillis > 0) {
+          // Failed checks keep a DEAD client listed for longer than its record is stored.
+          if (silenceMillis > 0 || (isPlanned && shard.isDeadAndChecked(row))) {
             ClientRecord record = record(row, nowNanos);
             actions.save(
                 record.with(record.verdict(), List.of(), record.statedEpochMillis(), silenceMillis),
@@ -739,7 +740,7 @@ public final class Owner {
             spec.id(), nowNanos - Math.max(0, epochMillis - last.atEpochMillis()) * MILLI);
       }
       if (record.isOver()) {
-        // Its retention starts again, so the record must stay as long.
+        // The record must expire together with the row. One from a disk has no expiry yet.
         changed.add(spec.id());
       } else if (spec.terms().viaBroker()
           && last != null

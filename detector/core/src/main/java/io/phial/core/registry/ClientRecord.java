@@ -1,6 +1,9 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.SECOND;
+
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The stored state that lets another node take over a client. Written on state changes, and per
@@ -42,6 +45,9 @@ public record ClientRecord(
 
   /** The log of most records. */
   public static final byte[] NO_LOG = {};
+
+  /** The time for a new owner to learn that a client is expected, or that its checks go on. */
+  private static final long RETENTION_LEFT_NANOS_MIN = 60 * SECOND;
 
   /** Creates a record without any of the optional parts. */
   public ClientRecord(
@@ -134,5 +140,28 @@ public record ClientRecord(
   /** Returns whether the client is DEAD or LEFT. */
   public boolean isOver() {
     return verdict.isOver();
+  }
+
+  /**
+   * Returns how much longer a DEAD or LEFT client stays listed. The retention counts from the
+   * verdict, or from now if the history lacks that.
+   */
+  public long retentionLeftNanos(long usualNanos, long nowEpochMillis) {
+    long wholeNanos = spec.retentionNanos(verdict, usualNanos);
+    PastVerdict last = history.isEmpty() ? null : history.get(history.size() - 1);
+    if (last == null || last.verdict() != verdict) {
+      return wholeNanos;
+    }
+    long usedNanos =
+        TimeUnit.MILLISECONDS.toNanos(Math.max(0, nowEpochMillis - last.atEpochMillis()));
+    long nextCheckNanos = verdict == Verdict.DEAD && !spec.isJob() ? spec.intervalNanos() : 0;
+    return Math.max(
+        wholeNanos - usedNanos, Math.min(wholeNanos, RETENTION_LEFT_NANOS_MIN + nextCheckNanos));
+  }
+
+  /** Returns whether the last event says ALIVE. A handover makes a client UNKNOWN without one. */
+  boolean isPublishedAlive() {
+    boolean mayBeHandedOver = verdict == Verdict.UNKNOWN && !spec.isJob() && !history.isEmpty();
+    return (mayBeHandedOver ? history.get(history.size() - 1).verdict() : verdict) == Verdict.ALIVE;
   }
 }

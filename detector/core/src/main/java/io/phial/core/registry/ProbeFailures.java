@@ -36,6 +36,10 @@ final class ProbeFailures {
     }
   }
 
+  boolean contains(int row) {
+    return current(row) != null;
+  }
+
   boolean neverAnswered(int row) {
     Failure failure = current(row);
     return failure != null && failure.neverAnswered();

@@ -253,6 +253,12 @@ final class RegistrationHandler {
       long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
       long laterNanos = PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos;
       restoreEstimate(row, record, laterNanos - (spec.isJob() ? 0 : carriedNanos(row, record)));
+      if (record.isOver() && !spec.isJob() && record.lastSeenEpochMillis() > 0) {
+        // No verdict is due, so the client needs no grace and keeps its true silence.
+        long silenceNanos = Math.max(0, nowEpochMillis - record.lastSeenEpochMillis()) * 1_000_000;
+        long shiftNanos = clock.localNanos() - silenceNanos - judge.lastArrivalNanos(row);
+        judge.model(row).shift(records.page(row), records.at(row), shiftNanos);
+      }
       if (record.neverAnswered()) {
         judge.probes().put(row, RESTORED_CHECK, true);
       }
@@ -268,7 +274,7 @@ final class RegistrationHandler {
         judge.restored(row, Verdict.ALIVE, Evidence.BEAT, clock.localNanos());
         clients.set(row, RowFlags.UNHEARD, false);
       } else {
-        restoreVerdict(row, record);
+        restoreVerdict(row, record, nowEpochMillis);
       }
     }
     return row;
@@ -303,7 +309,7 @@ final class RegistrationHandler {
           to == Verdict.LEFT ? Evidence.GOODBYE : Evidence.BEAT,
           "node " + record.home() + " has a newer record of this job");
     } else {
-      restoreVerdict(row, record);
+      restoreVerdict(row, record, nowEpochMillis);
     }
   }
 
@@ -326,16 +332,19 @@ final class RegistrationHandler {
     return Math.min(BeatHandler.QUIET_NANOS_MAX / 1_000_000, millis) * 1_000_000;
   }
 
-  private void restoreVerdict(int row, ClientRecord record) {
+  private void restoreVerdict(int row, ClientRecord record, long nowEpochMillis) {
     Verdict verdict = record.verdict();
     // A published suspicion survives the takeover, so its end must be published too.
-    Evidence evidence = verdict == Verdict.ALIVE ? Evidence.TAKEOVER : Evidence.SILENCE;
+    Evidence evidence = record.isPublishedAlive() ? Evidence.TAKEOVER : Evidence.SILENCE;
     for (PastVerdict past : record.history()) {
       if (verdict == Verdict.DEAD && past.verdict() == Verdict.DEAD) {
         evidence = past.evidence();
       }
     }
     judge.restored(row, verdict, evidence, clock.localNanos());
+    if (verdict.isOver() && !judge.awaitsEndOfRun(row)) {
+      judge.recheck(row, record.retentionLeftNanos(options.deadRetentionNanos(), nowEpochMillis));
+    }
     // The record of a job has its last beat, so its verdict still holds.
     if (!judge.isJob(row) && (verdict == Verdict.ALIVE || verdict == Verdict.SUSPECT)) {
       change(row, Verdict.UNKNOWN, evidence, ClientReasonText.takeover(record.home(), verdict));

@@ -134,6 +134,11 @@ public final class Shard {
     registrations.probeFailed(spec, check);
   }
 
+  /** Returns whether a client is DEAD, and a check has failed since its last beat. */
+  public boolean isDeadAndChecked(int row) {
+    return verdict(row) == Verdict.DEAD && judge.probes().contains(row);
+  }
+
   /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
   public void keepListed(Set<String> ids) {
     judge.keepListed(ids);

@@ -113,7 +113,8 @@ final class RecordWriter {
               stages.add(map.deleteAsync(id).toCompletableFuture());
             } else if (change.isRetired()) {
               long nanos =
-                  record.spec().retentionNanos(record.verdict(), options.deadRetention().toNanos());
+                  record.retentionLeftNanos(
+                      options.deadRetention().toNanos(), System.currentTimeMillis());
               stages.add(
                   map.setAsync(id, seal.pack(record), nanos / 1_000_000, TimeUnit.MILLISECONDS)
                       .toCompletableFuture());
