@@ -8,6 +8,8 @@ ARG RUN_IMAGE=debian:12-slim
 FROM ${BUILD_IMAGE} AS runtime
 COPY image/make-runtime /make-runtime
 RUN ["/bin/sh", "/make-runtime", "/opt/phial/java"]
+COPY image/share-classes detector/agent/target/phial-agent.jar /
+RUN ["/bin/sh", "/share-classes", "/opt/phial/java", "/phial-agent.jar"]
 
 FROM ${RUN_IMAGE}
 COPY --from=runtime /opt/phial/java /opt/phial/java

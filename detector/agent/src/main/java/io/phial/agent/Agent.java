@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 /** Wires together the watches, the reporter, the watcher of peers and the two HTTP servers. */
 final class Agent implements AutoCloseable {
   private static final long GLANCE_MILLIS = 50;
+
+  /** Without a process to watch, a glance only shows that the thread is not stuck. */
+  private static final long IDLE_GLANCE_MILLIS = 20_000;
+
   private static final long STUCK_NANOS = 60_000_000_000L;
   private static final int GROUPS_MAX = 16;
   private static final int PEERS_MAX = 1_000;
@@ -176,9 +180,10 @@ final class Agent implements AutoCloseable {
         health == null ? 0 : health.port());
     long intervalMillis = config.interval().toMillis();
     tasks.add(watcher.scheduleAtFixedRate(this::look, 0, intervalMillis, TimeUnit.MILLISECONDS));
+    long glanceMillis = config.process().isEmpty() ? IDLE_GLANCE_MILLIS : GLANCE_MILLIS;
     tasks.add(
         watcher.scheduleWithFixedDelay(
-            this::glance, GLANCE_MILLIS, GLANCE_MILLIS, TimeUnit.MILLISECONDS));
+            this::glance, glanceMillis, glanceMillis, TimeUnit.MILLISECONDS));
     poller.execute(this::poll);
     // This follows the first check, so a program that is up already is never listed as starting.
     Runnable tell = () -> guarded(() -> failures.tell(reporter.now(), System.nanoTime()));
@@ -201,6 +206,10 @@ final class Agent implements AutoCloseable {
     turnNanos = System.nanoTime();
     // A machine is alive as long as its agent runs.
     guarded(config.id().startsWith(ClientIds.MACHINES) ? () -> reporter.push("") : reporter::look);
+    if (reporter.isExitWaiting()) {
+      var unused =
+          watcher.schedule(this::glance, config.exitWait().toNanos(), TimeUnit.NANOSECONDS);
+    }
     guarded(this::tellProblem);
   }
 

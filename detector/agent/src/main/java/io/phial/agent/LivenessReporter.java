@@ -308,6 +308,11 @@ final class LivenessReporter {
     settleExit(false);
   }
 
+  /** True while an exit is not reported yet. A {@link #glance} after the wait reports it. */
+  synchronized boolean isExitWaiting() {
+    return exit != null;
+  }
+
   /** True while the agent can observe the program's exit. */
   synchronized boolean isWatching() {
     return push == null && sender != null;

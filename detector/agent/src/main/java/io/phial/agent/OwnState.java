@@ -2,7 +2,9 @@ package io.phial.agent;
 
 import io.phial.client.watch.GroupState;
 import io.phial.client.watch.PhialWatcher;
+import io.phial.client.watch.WatchedClient;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -48,15 +50,24 @@ final class OwnState {
 
   /** Refreshes both and returns the time until the next call. */
   Duration poll() {
-    refreshSelf();
-    GroupState own = lastOfSelf();
-    boolean isListed = own != null && !own.clients().isEmpty();
+    boolean isListed;
     try {
-      GroupState state = group(config.group());
-      isListed &= state.total() > state.clients().size() || state.find(config.id()).isPresent();
+      GroupState all = group(config.group());
+      List<WatchedClient> own = all.find(config.id()).stream().toList();
+      if (!own.isEmpty() && !all.stale()) {
+        // A second request would cost a second TLS handshake.
+        self =
+            new Kept(
+                new GroupState(own, 1, false, false, all.age(), all.node()), System.nanoTime());
+        return config.poll();
+      }
+      isListed = all.total() > all.clients().size() || !own.isEmpty();
     } catch (CompletionException e) {
       isListed = false;
     }
+    refreshSelf();
+    GroupState last = lastOfSelf();
+    isListed &= last != null && !last.clients().isEmpty();
     return isListed || config.poll().compareTo(UNLISTED) < 0 ? config.poll() : UNLISTED;
   }
 

@@ -1,16 +1,16 @@
 package io.phial.agent;
 
 import io.phial.core.DurationText;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PortWatch implements ProgramWatch {
   private static final int STATUS_LINE_BYTES_MAX = 256;
+  private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] \\d{3}");
   private static final long CONFIRM_MILLIS = 100;
 
   // Short, because the same thread checks the process.
@@ -79,7 +80,7 @@ final class PortWatch implements ProgramWatch {
   /** Probes the port. Returns ABSENT if the connection is refused. */
   private WatchResult ask() {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    try (Socket socket = new Socket()) {
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) timeout.toMillis());
       if (path == null) {
@@ -115,32 +116,31 @@ final class PortWatch implements ProgramWatch {
     }
   }
 
-  // Check the deadline after each byte, so a slow response cannot exceed it.
+  // Check the deadline after each read, so a slow response cannot exceed it.
   private static String statusLine(Socket socket, long deadlineNanos) throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    InputStream in = socket.getInputStream();
-    while (line.size() < STATUS_LINE_BYTES_MAX) {
+    byte[] bytes = new byte[STATUS_LINE_BYTES_MAX];
+    String start = "";
+    while (start.length() < bytes.length && start.indexOf('\n') < 0) {
       long leftMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
       if (leftMillis <= 0) {
         throw new IOException("too slow");
       }
       socket.setSoTimeout((int) leftMillis);
-      int read = in.read();
-      if (read < 0 || read == '\n') {
+      int read = socket.getInputStream().read(bytes, start.length(), bytes.length - start.length());
+      if (read < 0) {
         break;
       }
-      line.write(read);
+      start = new String(bytes, 0, start.length() + read, StandardCharsets.ISO_8859_1);
     }
-    return line.toString(StandardCharsets.US_ASCII);
+    return start;
   }
 
   private WatchResult judge(String line) {
-    if (line.matches("HTTP/1\\.[01] [23]\\d\\d.*\\r?")) {
-      return WatchResult.alive("port " + port + " answers " + line.substring(9, 12), 0);
+    if (!STATUS_LINE.matcher(line).lookingAt()) {
+      return WatchResult.silent("port " + port + " did not send an HTTP response");
     }
-    if (line.matches("HTTP/1\\.[01] \\d{3}.*\\r?")) {
-      return WatchResult.silent("port " + port + " answers " + line.substring(9, 12));
-    }
-    return WatchResult.silent("port " + port + " did not send an HTTP response");
+    String detail = "port " + port + " answers " + line.substring(9, 12);
+    boolean isGood = line.charAt(9) == '2' || line.charAt(9) == '3';
+    return isGood ? WatchResult.alive(detail, 0) : WatchResult.silent(detail);
   }
 }

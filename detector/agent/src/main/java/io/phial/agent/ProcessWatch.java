@@ -1,6 +1,7 @@
 package io.phial.agent;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ final class ProcessWatch implements ProgramWatch {
   private static final int START_TIME = 19;
   private static final long PF_FORKNOEXEC = 0x40;
   private static final long TICK_NANOS = 10_000_000;
+  private static final WatchResult STILL_THERE = WatchResult.alive("has not exited", 0);
   private static final String FLAG = AgentOption.PROCESS.flag();
 
   private final Path proc;
@@ -30,6 +32,12 @@ final class ProcessWatch implements ProgramWatch {
   private final long ownPid;
   private @Nullable Seen seen;
   private long seenNanos;
+
+  /** The open stat file of {@link #seen}. It fails after the exit, even if the PID is reused. */
+  private @Nullable RandomAccessFile statFile;
+
+  /** Has room for the PID, the name and the state. */
+  private final byte[] statStart = new byte[96];
 
   /** A process, identified by PID and start time. A forked one still runs its parent's code. */
   private record Seen(long pid, long startTicks, String group, boolean forked) {}
@@ -50,14 +58,55 @@ final class ProcessWatch implements ProgramWatch {
   @Override
   public WatchResult look() {
     if (seen == null) {
-      seen = find(any -> true);
+      follow(find(any -> true));
       seenNanos = System.nanoTime();
     }
-    return glance();
+    return check();
   }
 
   @Override
   public WatchResult glance() {
+    if (!isStillThere()) {
+      return check();
+    }
+    seenNanos = System.nanoTime();
+    return STILL_THERE;
+  }
+
+  // Opening and splitting the file for each glance cost about a millicore more.
+  private boolean isStillThere() {
+    if (statFile == null) {
+      return false;
+    }
+    try {
+      statFile.seek(0);
+      int end = statFile.read(statStart) - 3;
+      while (end >= 0 && statStart[end] != ')') {
+        end--;
+      }
+      return end >= 0 && statStart[end + 2] != 'Z' && statStart[end + 2] != 'X';
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private void follow(@Nullable Seen next) {
+    seen = next;
+    try {
+      if (statFile != null) {
+        statFile.close();
+      }
+      statFile =
+          next == null
+              ? null
+              : new RandomAccessFile(proc.resolve(next.pid + "/stat").toFile(), "r");
+    } catch (IOException e) {
+      // Each glance is a full check then.
+      statFile = null;
+    }
+  }
+
+  private WatchResult check() {
     Seen known = seen;
     return known == null ? WatchResult.absent("no process " + name) : judge(known);
   }
@@ -70,7 +119,7 @@ final class ProcessWatch implements ProgramWatch {
             && !"ZX".contains(stat.get(STATE));
     if (!same) {
       Seen next = successorOf(known);
-      seen = next;
+      follow(next);
       return next == null
           ? WatchResult.gone("process " + known.pid + " (" + name + ") is gone")
           : judge(next);
@@ -147,7 +196,9 @@ final class ProcessWatch implements ProgramWatch {
   private List<String> stat(long pid) {
     String text = read(pid, "stat");
     int end = text.lastIndexOf(')');
-    return end < 0 ? List.of() : Arrays.asList(text.substring(end + 1).strip().split(" ", -1));
+    return end < 0
+        ? List.of()
+        : Arrays.asList(text.substring(end + 1).strip().split(" ", START_TIME + 2));
   }
 
   private String read(long pid, String file) {

@@ -32,6 +32,8 @@ class WatchesTest {
   }
 
   private void end(int pid) throws IOException {
+    // As in the kernel, a file that is still open gives nothing any more.
+    Files.writeString(proc.resolve(pid + "/stat"), "");
     for (String file : new String[] {"comm", "cmdline", "stat"}) {
       Files.delete(proc.resolve(Integer.toString(pid)).resolve(file));
     }
