@@ -78,7 +78,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 4
           resources:
-            requests: {cpu: 50m, memory: 64Mi}
+            requests: {cpu: 50m, memory: 40Mi}
             limits: {memory: 160Mi}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: access, mountPath: /etc/phial/access, readOnly: true}]

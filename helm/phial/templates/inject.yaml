@@ -8,7 +8,8 @@
 {{- $defaults := dict "port" "'0'" "exitWait" "(variables.sleeps ? '' : '10s')" }}
 {{- $known := list }}
 {{- range include "phial.agent.options" . | splitList " " }}
-{{- $key := print "phial.io/" (kebabcase .) }}
+{{- /* People would give their program's port to phial.io/port, and the agent would take it. */}}
+{{- $key := print "phial.io/" (eq . "port" | ternary "agent-port" (kebabcase .)) }}
 {{- $known = append $known $key }}
 {{- $_ := set $agent . (printf "cel:'%s' in variables.valid ? object.metadata.annotations['%s'] : %s" $key $key (get $defaults . | default "''")) }}
 {{- end }}
@@ -31,7 +32,9 @@ spec:
     - name: valid
       expression: >-
         object.metadata.annotations.filter(key,
-        key in {{ toJson $known }} && object.metadata.annotations[key].matches('^[ -~\\s]{0,256}$'))
+        key in {{ toJson $known }} && object.metadata.annotations[key].matches('^[ -~\\s]{0,256}$') &&
+        (key != 'phial.io/agent-port' || object.spec.containers.all(one,
+          one.?ports.orValue([]).all(port, string(port.containerPort) != object.metadata.annotations[key]))))
     - name: wrong
       expression: >-
         object.metadata.annotations.filter(key,

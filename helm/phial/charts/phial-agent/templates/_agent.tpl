@@ -71,7 +71,7 @@ rejects unknown settings. The phial chart builds its admission policy from these
     {{- if $agent.resources }}
     {{- toYaml $agent.resources | nindent 4 }}
     {{- else }}
-    requests: {cpu: 10m, memory: 96Mi}
+    requests: {cpu: 10m, memory: 40Mi}
     limits: {memory: 160Mi}
     {{- end }}
   securityContext:

@@ -122,7 +122,7 @@ class SidecarIT {
   @Test
   void shouldServeAndReportAWrongAnnotation() throws Exception {
     cluster.apply(pod("typo", template("phial.io/htpp: 8080/", "", SERVE)));
-    cluster.apply(pod("clash", template(HTTP + ", phial.io/port: '8080'", "", SERVE)));
+    cluster.apply(pod("clash", template(HTTP + ", phial.io/agent-port: '8080'", "", SERVE)));
     assertThat(awaitClients("typo", "DEAD", 1).toString()).contains("not watched", "phial.io/htpp");
     assertThat(awaitClients("clash", "DEAD", 1).toString()).contains("not watched", "--port");
     assertServes("typo");
@@ -151,6 +151,12 @@ class SidecarIT {
     assertThat(admitted(template("phial.io/http: \"a\\0\"", "", ""), "{..env}"))
         .contains("POD_WRONG_ANNOTATION")
         .doesNotContain("u0000");
+    for (String port : List.of("phial.io/port: '8080'", "phial.io/agent-port: '9090'")) {
+      String pod = template(port, "", "").replace("app,", "app, ports: [{containerPort: 9090}],");
+      assertThat(admitted(pod, "{..env}"))
+          .contains("POD_WRONG_ANNOTATION")
+          .doesNotContain("8080", "9090");
+    }
     assertThat(admitted(template("other: a", "", ""), "{..initContainers}")).isEmpty();
     assertThat(cluster.get("-n phial pod/phial-0").toString()).doesNotContain("phial-agent");
   }
