@@ -7,6 +7,12 @@ final class ConnectionTimeouts {
   private static final long CONNECT_NANOS_MIN = 1_000_000_000L;
   private static final long CONNECT_NANOS_MAX = RoundTripEstimator.PATIENCE_NANOS_MAX;
 
+  // A single address may be a load balancer that still sends some connections to a dead node. TCP's
+  // own retries go to the same node. With one of three dead, 1 client in 59,000 fails ten times.
+  private static final int QUICK_ATTEMPTS = 10;
+  private static final long QUICK_NANOS_MIN = 250_000_000L;
+  private static final long QUICK_STEP_NANOS = 50_000_000L;
+
   // The minimum TCP retransmission timeout. A lost segment delays all acks behind it.
   private static final long SEGMENT_REPEATED_NANOS = 200_000_000L;
 
@@ -19,8 +25,19 @@ final class ConnectionTimeouts {
   private static final long STATEMENT_NANOS = 2_000_000_000L;
 
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
+  private final boolean hasOneAddress;
   private long askedNanos;
   private boolean connecting;
+  private boolean hasConnected;
+
+  ConnectionTimeouts(int addresses) {
+    hasOneAddress = addresses == 1;
+  }
+
+  /** Whether the socket is not connected, and trying again is better than waiting. */
+  boolean retriesQuickly(int failed) {
+    return hasOneAddress && hasConnected && connecting && failed < QUICK_ATTEMPTS;
+  }
 
   /**
    * Records the start of a connection attempt and returns its timeout.
@@ -31,6 +48,9 @@ final class ConnectionTimeouts {
   long connectNanos(int failed, int nodes, long nowNanos) {
     askedNanos = nowNanos;
     connecting = true;
+    if (retriesQuickly(failed)) {
+      return Math.max(QUICK_NANOS_MIN + failed * QUICK_STEP_NANOS, roundTrip.patienceNanos());
+    }
     return failed > nodes
         ? CONNECT_NANOS_MAX
         : Math.max(CONNECT_NANOS_MIN, roundTrip.patienceNanos());
@@ -40,6 +60,7 @@ final class ConnectionTimeouts {
   void connected(long nowNanos) {
     if (connecting) {
       connecting = false;
+      hasConnected = true;
       roundTrip.took(nowNanos - askedNanos);
     }
   }

@@ -32,7 +32,7 @@ final class TcpBeater extends Beater {
   private final TcpBeaterActions out;
   private final Backoff backoff;
   private final UnacknowledgedBeats waiting = new UnacknowledgedBeats();
-  private final ConnectionTimeouts patience = new ConnectionTimeouts();
+  private final ConnectionTimeouts patience;
   private final RedirectPolicy hints = new RedirectPolicy();
   private final StringBuilder line = new StringBuilder();
 
@@ -63,6 +63,7 @@ final class TcpBeater extends Beater {
     super(options, listener, random);
     this.out = out;
     this.backoff = new Backoff(random);
+    this.patience = new ConnectionTimeouts(options.nodes().size());
     this.pace = new IntervalPolicy(options);
     this.declaration = new ClientDeclaration(options, pace);
   }
@@ -381,7 +382,13 @@ final class TcpBeater extends Beater {
     // A statement has time for few attempts, so it visits every node before it returns to one.
     boolean hurries = statements.isPending();
     tally.unregistered();
-    tally.redirect(hurries ? tally.after(tally.node()) : tally.next());
+    int next = hurries ? tally.after(tally.node()) : tally.next();
+    if (patience.retriesQuickly(attempts)) {
+      backoff.reset();
+      // The target of an earlier redirect may be long gone, so it gets only one of these attempts.
+      next = attempts > 2 ? 0 : next;
+    }
+    tally.redirect(next);
     state = State.PAUSING;
     dueNanos =
         nowNanos + backoff.nextNanos(retryAfterNanos, hurries ? 0 : schedule.intervalNanos());

@@ -26,6 +26,8 @@ class TcpBeaterTest {
   private final List<String> done = new ArrayList<>();
   private long now = Long.MAX_VALUE - SECOND;
   private TcpBeater beater;
+  private List<Endpoint> nodes =
+      List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
 
   @BeforeEach
   void start() {
@@ -42,7 +44,6 @@ class TcpBeaterTest {
   }
 
   private TcpBeater beater(long seed, boolean manual, long graceMillis) {
-    List<Endpoint> nodes = List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
     TcpBeaterActions outbox =
         new TcpBeaterActions() {
           @Override
@@ -77,6 +78,30 @@ class TcpBeaterTest {
         recorder,
         new SplittableRandom(seed),
         outbox);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "false, true"})
+  void shouldRetryItsOnlyAddressQuicklyAndThenBackOff(boolean isRefused, boolean wasRedirected) {
+    nodes = nodes.subList(0, 1);
+    beater = beater(1);
+    beater.start(now);
+    beater.onConnected(now);
+    bytes(wasRedirected ? "ACK\nMOVED 10.0.0.9:7\n" : "ACK\n");
+    beater.onDisconnected("closed", now);
+    assertThat(connectsWithin(4 * SECOND, isRefused)).isGreaterThanOrEqualTo(6);
+    assertThat(connectsWithin(60 * SECOND, isRefused)).isLessThan(80);
+  }
+
+  private long connectsWithin(long nanos, boolean isRefused) {
+    drain();
+    for (long end = now + nanos; now - end < 0; now += 10 * MILLI) {
+      beater.onWake(now);
+      if (isRefused) {
+        beater.onDisconnected("refused", now);
+      }
+    }
+    return drain().stream().filter("connect 0"::equals).count();
   }
 
   @Test
