@@ -217,7 +217,12 @@ final class ClientMonitor {
     machines.start();
     expectationCounts.start(vertx);
 
-    bus.listen(RESTORED, from -> routing.reload());
+    bus.listen(
+        RESTORED,
+        from -> {
+          warm.awaitClients(0);
+          routing.reload();
+        });
     pauseJudging(true);
     if (config.protocols().broker() != null) {
       shards.command((shard, now) -> shard.shard().broker().enable(now));

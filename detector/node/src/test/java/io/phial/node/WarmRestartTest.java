@@ -75,6 +75,24 @@ class WarmRestartTest {
   }
 
   @Test
+  void shouldGiveRestoredClientsAMinuteToReturn() throws Exception {
+    PhialNode first = node(Map.of());
+    await(first.start());
+    Phial client = connect("a", Transport.UDP, Duration.ofSeconds(2), first);
+    untilLast(first, "a", "ALIVE");
+    await(first.stop());
+    client.abandon();
+
+    long startMillis = System.currentTimeMillis();
+    PhialNode second = node(Map.of());
+    await(second.start());
+    until("a is back", () -> verdict(second, "a").equals("UNKNOWN"));
+    long leftMillis = json(second, "/v1/clients/a").path("deadInMs").asLong();
+    assertThat(System.currentTimeMillis() + leftMillis - startMillis).isGreaterThan(59_000);
+    await(second.stop());
+  }
+
+  @Test
   void shouldStartWithoutADamagedSnapshot() throws Exception {
     Files.write(directory.resolve("clients.snapshot"), new byte[] {1, 2, 3});
     Files.write(directory.resolve("nodes.snapshot"), new byte[100]);

@@ -453,6 +453,7 @@ public final class Owner {
       } else if (nowNanos - missingSinceNanos.computeIfAbsent(id, absent -> nowNanos)
               >= waitNanos + holdNanos
           && !shard.isSettling()
+          && !shard.awaitsReturn()
           && !isFenced(nowNanos)) {
         // If a quota refuses the id, the wait starts again.
         missingSinceNanos.remove(id);

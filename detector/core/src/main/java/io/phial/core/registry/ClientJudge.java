@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import io.phial.core.wire.FailedCheck;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -47,6 +48,9 @@ final class ClientJudge {
   /** When verdicts were last held back. */
   private long heldNanos;
 
+  /** Until this instant of the real clock, clients may be looking for a restarted cluster. */
+  private long returnDueNanos;
+
   ClientJudge(
       ShardOptions options,
       VerdictSink sink,
@@ -60,6 +64,7 @@ final class ClientJudge {
     this.wheel = wheel;
     this.clock = clock;
     this.heldNanos = clock.localNanos() - Long.MAX_VALUE / 4;
+    this.returnDueNanos = heldNanos;
     this.profiles = options.allProfiles();
     this.tenants = clients.tenants();
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
@@ -162,6 +167,33 @@ final class ClientJudge {
   /** Returns the time up to which all beats have arrived. Later deadlines must wait. */
   long horizonNanos() {
     return clock.localNanos() - holdNanos;
+  }
+
+  void awaitReturn(long untilNanos) {
+    returnDueNanos = later(returnDueNanos, untilNanos);
+  }
+
+  boolean awaitsReturn() {
+    return returnDueNanos - clock.nowNanos() > 0;
+  }
+
+  /** Whether neither the client nor its agent has reached this owner. A job has its own grace. */
+  private boolean mayBeSearching(int row) {
+    return clients.is(row, RowFlags.UNHEARD) && !isJob(row) && !probes.isReported(row);
+  }
+
+  /** Records a failed check. It ends the wait after a restart, and the usual grace starts. */
+  void onFailedCheck(int row, FailedCheck check, boolean isNew) {
+    boolean neverAnswered = isNew || probes.neverAnswered(row);
+    boolean endsWait = awaitsReturn() && verdict(row) == Verdict.UNKNOWN && mayBeSearching(row);
+    if (endsWait) {
+      long silenceNanos = Math.max(0, clock.localNanos() - lastArrivalNanos(row));
+      model(row).shift(records.page(row), records.at(row), silenceNanos);
+    }
+    probes.put(row, check, neverAnswered);
+    if (endsWait) {
+      arm(row);
+    }
   }
 
   /** Implements {@link Shard#onAccessNodeLost}. */
@@ -462,7 +494,9 @@ final class ClientJudge {
   long dueNanos(int row, Verdict verdict) {
     long usual = usualDueNanos(row, verdict);
     if (!isBehindBroker(row)) {
-      return usual;
+      return awaitsReturn() && mayBeSearching(row)
+          ? later(usual, returnDueNanos - clock.stalledNanos())
+          : usual;
     }
     Job job = clients.jobs().of(row);
     long last = job == null ? lastArrivalNanos(row) : job.lastNanos - clock.stalledNanos();

@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
  * verdicts. Holds at most one entry per checked client, and none for other clients.
  */
 final class ProbeFailures {
+  /** Stands in for the check of a restored client that has never answered. */
+  static final FailedCheck RESTORED =
+      new FailedCheck(State.STARTING, 0, "no check has succeeded yet");
+
   /** Applies while the client's last arrival is unchanged, so a beat need not remove it. */
   private record Failure(FailedCheck check, long lastArrivalNanos, boolean neverAnswered) {}
 
@@ -24,10 +28,8 @@ final class ProbeFailures {
     this.lastArrivalNanos = lastArrivalNanos;
   }
 
-  void put(int row, FailedCheck check, boolean isNew) {
-    byId.put(
-        clients.id(row),
-        new Failure(check, lastArrivalNanos.applyAsLong(row), isNew || neverAnswered(row)));
+  void put(int row, FailedCheck check, boolean neverAnswered) {
+    byId.put(clients.id(row), new Failure(check, lastArrivalNanos.applyAsLong(row), neverAnswered));
   }
 
   void remove(int row) {
@@ -43,6 +45,12 @@ final class ProbeFailures {
   boolean neverAnswered(int row) {
     Failure failure = current(row);
     return failure != null && failure.neverAnswered();
+  }
+
+  /** Whether a failed check has reached this shard since the client's last beat. */
+  boolean isReported(int row) {
+    Failure failure = current(row);
+    return failure != null && !failure.check().equals(RESTORED);
   }
 
   /** Adds the cause of a failed check, if there is one, to the reason of a verdict. */

@@ -7,8 +7,6 @@ import java.util.Objects;
 /** Adds clients to a shard, on registration or on takeover from a dead node. */
 final class RegistrationHandler {
   private static final int NONE = ClientTable.NONE;
-  private static final FailedCheck RESTORED_CHECK =
-      new FailedCheck(FailedCheck.State.STARTING, 0, "no check has succeeded yet");
 
   private final ShardOptions options;
   private final PauseAwareClock clock;
@@ -109,7 +107,7 @@ final class RegistrationHandler {
       judge.model(row).shift(records.page(row), records.at(row), waitNanos);
       judge.arm(row);
     }
-    judge.probes().put(row, check, known == NONE || isNextRun || judge.hasNeverCome(row));
+    judge.onFailedCheck(row, check, known == NONE || isNextRun || judge.hasNeverCome(row));
     if (isNextRun) {
       change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));
     }
@@ -260,7 +258,7 @@ final class RegistrationHandler {
         judge.model(row).shift(records.page(row), records.at(row), shiftNanos);
       }
       if (record.neverAnswered()) {
-        judge.probes().put(row, RESTORED_CHECK, true);
+        judge.probes().put(row, ProbeFailures.RESTORED, true);
       }
       // The record's number stops replays, but the client may have sent higher ones since. Without
       // a number, assume that it has used its session.

@@ -43,6 +43,9 @@ public final class Shard {
    */
   public static final long FAILOVER_USED_NANOS_MAX = 5_000_000_000L;
 
+  /** DNS and a JVM may each keep the old addresses of a restarted cluster for 30 s. */
+  private static final long RETURN_NANOS = 60_000_000_000L;
+
   private static final int DUE_PER_TICK = 20_000;
 
   private final PauseAwareClock clock;
@@ -421,6 +424,19 @@ public final class Shard {
    */
   public void holdVerdicts(long nanos) {
     judge.hold(nanos);
+  }
+
+  /**
+   * Says that the whole cluster restarted this long ago. Restored clients get a minute from then to
+   * find it, unless a check of them fails. Jobs keep their deadlines.
+   */
+  public void onClusterRestart(long agoNanos, long nowNanos) {
+    judge.awaitReturn(nowNanos + RETURN_NANOS - Math.max(0, agoNanos));
+  }
+
+  /** Returns whether clients may still be looking for the restarted cluster. */
+  public boolean awaitsReturn() {
+    return judge.awaitsReturn();
   }
 
   /**

@@ -68,6 +68,7 @@ public final class WarmRestart {
   private static final long ERA_MILLIS = 1_000;
   private static final long LOSS_SHOWN_HOURS = 24;
   private static final String ERA_MARK = "era";
+  private static final String RESTART_MARK = "restart";
 
   private final Vertx vertx;
   private final Shards clients;
@@ -203,6 +204,11 @@ public final class WarmRestart {
    * @return true if records were restored, so that all nodes should reload their slots
    */
   public Future<Boolean> revive() {
+    store
+        .readMark(RESTART_MARK)
+        .map(mark -> mark.map(WarmRestart::text).map(Long::parseLong))
+        .onSuccess(millis -> millis.ifPresent(at -> awaitClients(System.currentTimeMillis() - at)))
+        .onFailure(e -> LOG.warn("cannot read when the cluster restarted: {}", e.toString()));
     if (!enabled) {
       return Future.succeededFuture(false);
     }
@@ -259,7 +265,25 @@ public final class WarmRestart {
                     : store
                         .readRecords(all)
                         .andThen(read -> mergeHistories(records))
-                        .compose(held -> put(lacking(records, held), 0)));
+                        .compose(held -> announceAndPut(lacking(records, held))));
+  }
+
+  /** Gives clients time to find a cluster that restored its records this long ago. */
+  public void awaitClients(long agoMillis) {
+    long agoNanos = TimeUnit.MILLISECONDS.toNanos(agoMillis);
+    clients.command((loop, now) -> loop.shard().onClusterRestart(agoNanos, now));
+  }
+
+  // The mark is for nodes that start later. They take over clients that have not returned yet.
+  private Future<Boolean> announceAndPut(List<ClientRecord> records) {
+    if (records.isEmpty()) {
+      return put(records, 0);
+    }
+    awaitClients(0);
+    long millis = System.currentTimeMillis();
+    return store
+        .writeMark(RESTART_MARK, millis, bytes(Long.toString(millis)))
+        .compose(marked -> put(records, 0));
   }
 
   // The ports open first, so some clients have reconnected and written new records by now.

@@ -1,0 +1,94 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static io.phial.core.registry.Verdict.UNKNOWN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Report;
+import io.phial.core.wire.FailedCheck;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the minute in which clients may look for a restarted cluster. */
+class ClusterRestartTest {
+  private final ClusterFixture f = new ClusterFixture();
+
+  @BeforeEach
+  void restart() {
+    ClientRecord saved = new ClientRecord(tcp(1), "n1", ALIVE, 1, new byte[0]);
+    f.records.put(ID, saved);
+    f.n1.owner.restore(saved, null, 0, f.now);
+    f.n1.owner.shard().onClusterRestart(0, f.now);
+  }
+
+  private void assertDeadBetween(int fromSeconds, int toSeconds) {
+    f.pass(fromSeconds * 1_000);
+    assertThat(f.verdict()).isEqualTo(UNKNOWN);
+    f.pass((toSeconds - fromSeconds) * 1_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  private void down(FailedCheck.State state) {
+    f.n3.request(new Report.ProbeFailed(tcp(1), Caller.UNKNOWN, new FailedCheck(state, 0, "404")));
+  }
+
+  @Test
+  void shouldWaitAMinute() {
+    assertDeadBetween(59, 62);
+  }
+
+  @Test
+  void shouldWaitOnlyForTheRestOfTheMinuteAtTheNextOwner() {
+    f.pass(20_000);
+    f.n2.owner.shard().onClusterRestart(20 * SECOND, f.now);
+    f.kill(f.n1);
+    assertDeadBetween(35, 42);
+  }
+
+  @Test
+  void shouldNotSlowALaterTakeover() {
+    f.n2.owner.shard().onClusterRestart(61 * SECOND, f.now);
+    f.kill(f.n1);
+    assertDeadBetween(3, 15);
+  }
+
+  @Test
+  void shouldJudgeAsUsualOnceTheClientHasReturned() {
+    f.everySecond(5, f.n3.connect(tcp(1))::beat);
+    f.pass(20_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldTakeAReportedFailureAtOnce() {
+    down(FailedCheck.State.FAILED);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldStartTheUsualGraceAtTheFirstFailedCheck() {
+    f.pass(20_000);
+    f.everySecond(5, () -> down(FailedCheck.State.SILENT));
+    assertThat(f.verdict()).isEqualTo(UNKNOWN);
+    f.everySecond(15, () -> down(FailedCheck.State.SILENT));
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldWaitForAnExpectedClientWithoutARecord() {
+    String id = ClusterFixture.id(1);
+    Runnable expect = () -> f.n1.owner.expect(Set.of(id), Map.of(), SECOND, f.now);
+    f.everySecond(58, expect);
+    assertThat(f.n1.verdict(id)).isNull();
+    f.everySecond(5, expect);
+    assertThat(f.n1.verdict(id)).isEqualTo(DEAD);
+  }
+}
