@@ -45,11 +45,19 @@ auth:
     # Nodes fetch this with their own service-account token, so it must be the API server.
     jwksUrl: https://kubernetes.default.svc/openid/v1/jwks
 
-# The first install generates each Secret that you do not name, as <fullname>-gossip and so on. Upgrades and
-# `helm uninstall` keep them. Helm also stores generated and inline values in the release's own Secret.
+# What must exist: see docs/guides/expectations.md. A job can also have tz, grace and maxRun, or interval instead of cron.
+#   - {id: shop/web, min: 2}
+#   - {id: shop/backup, cron: "0 3 * * *", pingSecret: {name: phial-pings, key: backup}}
+expectations: []
+
+alerts:
+  # Who hears of alerts, such as "pager http://alertmanager.monitoring:9093": see docs/guides/alerting.md.
+  # To keep a secret URL out of your values, use secrets.alerts instead.
+  receivers: []
+
+# A Job creates each Secret that you do not give, as <fullname>-gossip and so on, unless it exists. Nothing replaces or
+# deletes them. Helm also stores inline values in the release's own Secret.
 secrets:
-  # Set false with Argo CD or `helm template`, which would generate new keys on every run. The chart then requires yours.
-  generate: true
   gossip:
     existingSecret: ""
     key: keys
@@ -67,7 +75,7 @@ secrets:
     existingSecret: ""
     key: keys
     value: ""            # jwks.json from `phial keygen --tokens`, or a PEM public key or certificate
-  # Who hears of alerts, one receiver per line: see docs/guides/alerting.md. You can also set alerts.receivers in node.config.
+  # Instead of alerts.receivers: a file with one receiver per line.
   alerts:
     existingSecret: ""   # none when empty
     key: receivers
@@ -113,11 +121,11 @@ services:
   websocket: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
   mqtt: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
 
-# Each node saves its client list so that it survives a restart of the whole cluster. By default, the list survives
-# container crashes. With a persistent volume, it also survives pod replacement. Decide before the first install:
-# to change a StatefulSet's volumes, you must delete it with --cascade=orphan.
+# Each node saves its clients, jobs, expectations and alerts on a volume. Without a storage class, set enabled: false;
+# replacing all pods together then loses that state. To change these values later, first delete the StatefulSet
+# with --cascade=orphan.
 persistence:
-  enabled: false
+  enabled: true
   size: 1Gi          # two copies of about 200 bytes per client; also limits the emptyDir
   storageClass: ""   # the cluster's default when empty
 

@@ -5,6 +5,5 @@ secrets:
   alerts: {existingSecret: my-receivers}
   webhooks: {existingSecret: my-webhooks}
   jwks: {existingSecret: my-jwks, key: jwks.json}
-  generate: false
 tls: {existingSecret: my-certificate}
 auth: {jwksUrls: ["https://login.example.com/keys"], kubernetes: {enabled: false}}

@@ -52,21 +52,6 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end -}}
 
-{{/* A Secret that outlives the release. If `found`, its present version, was made by somebody else, it is left alone. */}}
-{{- define "phial.secret" -}}
-{{- if or (not .found) (eq .root.Release.Name (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .found)) }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ .name }}
-  labels: {{- include "phial.labels" .root | nindent 4 }}
-  annotations: {helm.sh/resource-policy: keep}
-type: {{ default "Opaque" .type }}
-data: {{- toYaml .data | nindent 2 }}
-{{- end }}
-{{- end -}}
-
 {{- define "phial.image" -}}
 {{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
 {{- end -}}

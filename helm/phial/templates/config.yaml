@@ -30,6 +30,22 @@
 {{- $_ := set $own "auth.kubernetes-jwks" .Values.auth.kubernetes.jwksUrl -}}
 {{- end -}}
 {{- end -}}
+{{- range .Values.expectations -}}
+{{- $options := omit . "id" "pingSecret" -}}
+{{- with .pingSecret }}{{ $_ := set $options "secretFile" (printf "/etc/phial/pings/%s/%s" .name .key) }}{{ end -}}
+{{- if and (omit $options "min") (or .min (not (or .cron .interval))) -}}
+{{- fail (printf "expectations: the job %s needs cron or interval, and cannot have min" .id) -}}
+{{- end -}}
+{{- $line := .id -}}
+{{- range $name, $value := $options -}}
+{{- $line = printf (eq $name "cron" | ternary "%s %s='%v'" "%s %s=%v") $line (kebabcase $name) $value -}}
+{{- end -}}
+{{- $_ := set $own "expect.ids" (append (dig "expect.ids" (list) $own) $line) -}}
+{{- end -}}
+{{- with .Values.alerts.receivers -}}
+{{- if $.Values.secrets.alerts.existingSecret }}{{ fail "set alerts.receivers or secrets.alerts.existingSecret, not both" }}{{ end -}}
+{{- $_ := set $own "alerts.receivers" . -}}
+{{- end -}}
 {{- $defaults := dict "log.format" "json" -}}
 {{- range $name := list "tcp" "websocket" "mqtt" -}}
 {{- $service := get $.Values.services $name -}}

@@ -7,6 +7,8 @@
 {{- $keyFiles := dict "gossip" "keys" "clients" "secret" "webhooks" "secret" -}}
 {{- if not .Values.auth.open }}{{ $_ := set $keyFiles "jwks" "keys" }}{{ end -}}
 {{- if .Values.secrets.alerts.existingSecret }}{{ $_ := set $keyFiles "alerts" "receivers" }}{{ end -}}
+{{- $pings := list -}}
+{{- range .Values.expectations }}{{ with .pingSecret }}{{ $pings = append $pings . }}{{ end }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -156,6 +158,9 @@ spec:
             {{- if include "phial.tlsSecret" . }}
             - {name: tls, mountPath: /etc/phial/tls, readOnly: true}
             {{- end }}
+            {{- if $pings }}
+            - {name: pings, mountPath: /etc/phial/pings, readOnly: true}
+            {{- end }}
             - {name: data, mountPath: /var/lib/phial}
             - {name: tmp, mountPath: /tmp}
       volumes:
@@ -182,6 +187,15 @@ spec:
           secret:
             secretName: {{ . }}
             defaultMode: 0440
+        {{- end }}
+        {{- with $pings }}
+        - name: pings
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- range . }}
+              - secret: {name: {{ quote .name }}, items: [{key: {{ quote .key }}, path: {{ .name }}/{{ .key }}}]}
+              {{- end }}
         {{- end }}
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}

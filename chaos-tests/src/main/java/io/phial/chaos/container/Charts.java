@@ -40,33 +40,16 @@ final class Charts {
 
   /**
    * Unlike {@code helm template}, the library sends lookups to the user's current Kubernetes
-   * cluster. The copies find only the Secrets given to {@link #pretendInstalled}.
+   * cluster. The copies find nothing.
    */
   private static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> all = Files.walk(from)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
         Path target = to.resolve(from.relativize(file).toString());
         Files.createDirectories(target.getParent());
-        Files.writeString(
-            target,
-            Files.readString(file)
-                .replaceAll(
-                    "lookup \"v1\" \"Secret\" \\S+ (\\S+)",
-                    "dig $1 (dict) (\\$.Files.Get \"installed.yaml\" | fromYaml)")
-                .replace("lookup \"v1\"", "pick (dict)"));
+        Files.writeString(target, Files.readString(file).replace("lookup \"v1\"", "pick (dict)"));
       }
     }
-  }
-
-  /** Makes the node chart find these Secrets, as if {@code release} had installed them. */
-  void pretendInstalled(String release, List<JsonNode> secrets) throws IOException {
-    ObjectNode byName = Manifests.JSON.createObjectNode();
-    for (JsonNode secret : secrets) {
-      ObjectNode found = byName.putObject(Manifests.name(secret));
-      found.withObject("/metadata/annotations").put("meta.helm.sh/release-name", release);
-      found.set("data", secret.has("data") ? secret.get("data") : found.objectNode());
-    }
-    Files.writeString(dir.resolve("phial/installed.yaml"), byName.toString());
   }
 
   /** Returns a file of the node chart. */

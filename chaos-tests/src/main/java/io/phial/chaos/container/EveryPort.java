@@ -26,7 +26,7 @@ final class EveryPort {
   static List<String> silent(Path dir) throws Exception {
     Charts charts = new Charts(dir.resolve("charts"));
     String rendered = PodCluster.renderNodes(charts, charts.read("ci/all-protocols-values.yaml"));
-    Manifests manifests = Manifests.of(rendered + "\n---\n" + certificateSecret(dir));
+    Manifests manifests = Manifests.of(rendered + "\n---\n" + certificateSecret(dir)).withKeys();
     JsonNode spec = manifests.container();
     try (GenericContainer<?> node =
         new Pod(manifests, "phial-0", "127.0.0.1", dir).container(spec)) {
@@ -77,9 +77,9 @@ final class EveryPort {
     ObjectNode secret = Manifests.JSON.createObjectNode().put("kind", "Secret");
     secret.putObject("metadata").put("name", "phial-certificate");
     secret
-        .putObject("stringData")
-        .put("tls.key", Files.readString(key))
-        .put("tls.crt", Files.readString(certificate));
+        .putObject("data")
+        .put("tls.key", Files.readAllBytes(key))
+        .put("tls.crt", Files.readAllBytes(certificate));
     return secret.toString();
   }
 }

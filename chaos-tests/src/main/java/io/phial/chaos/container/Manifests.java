@@ -4,7 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.node.kubernetes.KeysJob;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -26,6 +30,29 @@ record Manifests(List<JsonNode> objects) {
   /** Parses a single document. */
   static JsonNode parse(String yaml) {
     return of(yaml).objects.get(0);
+  }
+
+  /** Adds the Secrets and the ConfigMap that the chart's Job creates. */
+  Manifests withKeys() throws IOException, InterruptedException {
+    List<JsonNode> all = new ArrayList<>(objects);
+    KeysJob.Namespace namespace =
+        (method, path, body) -> {
+          if (body != null) {
+            all.add(JSON.readTree(body.encode()));
+          }
+          return every("Secret").stream()
+              .filter(secret -> path.equals("secrets/" + name(secret)))
+              .map(secret -> new JsonObject(secret.toString()))
+              .findFirst()
+              .orElse(null);
+        };
+    try {
+      new KeysJob(first("Job").at("/spec/template/spec/containers/0/args/0").asText(), namespace)
+          .run();
+    } catch (GeneralSecurityException e) {
+      throw new IOException(e);
+    }
+    return new Manifests(all);
   }
 
   List<JsonNode> every(String kind) {

@@ -68,8 +68,10 @@ final class PodCluster implements AutoCloseable {
     // The tests reach the nodes by address, so the certificate must name them.
     String names = "tls: {extraNames: " + NODES.stream().map(this::address).toList() + "}";
     manifests =
-        Manifests.of(renderNodes(charts, PodTokens.values(), names, "image: {tag: " + tag + "}"));
-    JsonNode ca = manifests.first("ConfigMap").requiredAt("/data/ca.crt");
+        Manifests.of(renderNodes(charts, PodTokens.values(), names, "image: {tag: " + tag + "}"))
+            .withKeys();
+    JsonNode ca =
+        Manifests.named(manifests.every("ConfigMap"), "phial-ca").requiredAt("/data/ca.crt");
     Files.writeString(dir.resolve("ca.crt"), ca.asText());
     String values = "phial: {image: 'phial:" + tag + "', ca: " + ca + "}";
     String rendered =

@@ -4,3 +4,5 @@ image: {repository: phial, tag: dev}
 node: {config: {events.print: true}}
 # There is no API server. PodTokens issues the agent's token.
 auth: {kubernetes: {enabled: false}}
+# Nothing provides volumes.
+persistence: {enabled: false}

@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,7 +42,9 @@ class ChartTest extends ChartClaims {
         "prometheusRule: {enabled: true, disabled: [PhialDwon]} | disabled has PhialDwon",
         "replicas: many | replicas",
         "networkPolicy: {enabled: 'yes'} | networkPolicy",
-        "secrets: {generate: false} | existingSecret is required",
+        "expectations: [{id: a, mni: 2}] | 'mni'",
+        "expectations: [{id: a, grace: 1h}] | the job a needs cron or interval",
+        "{alerts: {receivers: [a]}, secrets: {alerts: {existingSecret: b}}} | not both",
         "node: {config: {webhooks.secret: abc}} | webhooks.secret is managed by the chart",
         "node: {config: {auth.open: true}} | auth.open is managed by the chart",
         "terminationGracePeriodSeconds: 20 | more than node.stopTimeout, 20s",
@@ -163,10 +164,10 @@ class ChartTest extends ChartClaims {
   }
 
   @Test
-  void shouldGenerateNewKeysAndKeepTheSigningKeyFromTheNodes() throws IOException {
+  void shouldGenerateNewKeysAndKeepTheSigningKeyFromTheNodes() throws Exception {
     String hook = "node: {config: {webhooks.urls: 'https://example.com/s3cret'}}";
-    Manifests one = Manifests.of(charts.nodes(hook));
-    Manifests other = Manifests.of(charts.nodes());
+    Manifests one = Manifests.of(charts.nodes(hook)).withKeys();
+    Manifests other = Manifests.of(charts.nodes()).withKeys();
 
     assertThat(one.every("Secret")).hasSize(7).doesNotContainAnyElementsOf(other.every("Secret"));
     assertThat(one.every("ConfigMap").toString()).doesNotContain("s3cret", "PRIVATE");
@@ -174,23 +175,33 @@ class ChartTest extends ChartClaims {
   }
 
   @Test
-  void shouldKeepItsSecretsInAnUpgradeAndLeaveThoseOfOthersAlone(@TempDir Path dir)
-      throws IOException {
-    Charts own = new Charts(dir);
-    String installed = own.nodes();
-    own.pretendInstalled("rel", Manifests.of(installed).every("Secret"));
-    assertThat(own.nodes()).isEqualTo(installed);
-
-    own.pretendInstalled("other", Manifests.of(installed).every("Secret"));
-    assertThat(Manifests.of(own.nodes()).every("Secret"))
+  void shouldRenderTheSameEveryTimeAndNoKey() throws IOException {
+    String first = charts.nodes();
+    assertThat(charts.nodes()).isEqualTo(first);
+    assertThat(Manifests.of(first).every("Secret"))
         .map(Manifests::name)
         .containsExactly("rel-phial-config");
   }
 
   @Test
-  void shouldRenderTheSameEveryTimeWithExistingSecrets() throws IOException {
-    String own = charts.read("ci/existing-secrets-values.yaml");
-    assertThat(charts.nodes(own)).isEqualTo(charts.nodes(own));
+  void shouldRenameTheJobWhenItsPodChanges() throws IOException {
+    assertThat(Manifests.name(Manifests.of(charts.nodes("image: {tag: next}")).first("Job")))
+        .isNotEqualTo(Manifests.name(Manifests.of(charts.nodes()).first("Job")));
+  }
+
+  @Test
+  void shouldPassExpectationsAndReceiversToTheNodes() throws IOException {
+    assertThat(charts.nodes(charts.read("ci/expectations-values.yaml")))
+        .contains("- shop/web min=2", "cron='0 3,15 * * 1-5' grace=30m max-run=2h", "- pager http");
+    assertThat(charts.nodes("expectations: [{id: a, interval: 1h, pingSecret: {name: s, key: k}}]"))
+        .contains("secret-file=/etc/phial/pings/s/k", "mountPath: /etc/phial/pings,", "path: s/k");
+  }
+
+  @Test
+  void shouldRenderTheCronJobExample() throws IOException {
+    assertThat(charts.lints("examples/cronjob", "{}")).isTrue();
+    String rendered = charts.render("examples/cronjob", "backup", "shop");
+    assertThat(StrictReader.problem(Manifests.parse(rendered))).isEmpty();
   }
 
   @Test

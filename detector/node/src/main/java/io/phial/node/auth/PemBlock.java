@@ -5,11 +5,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** One block of a PEM file (RFC 7468). */
-record PemBlock(String label, String base64) {
+public record PemBlock(String label, String base64) {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z ]+)-----([^-]+)-----END \\1-----");
 
-  static PemBlock of(String label, byte[] bytes) {
+  /** Encodes the bytes of a key or certificate. */
+  public static PemBlock of(String label, byte[] bytes) {
     return new PemBlock(label, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes));
   }
 
@@ -25,7 +26,8 @@ record PemBlock(String label, String base64) {
     return Base64.getMimeDecoder().decode(base64);
   }
 
-  String text() {
+  /** Returns the block as it stands in a file. */
+  public String text() {
     return "-----BEGIN " + label + "-----\n" + base64 + "\n-----END " + label + "-----\n";
   }
 
