@@ -1,0 +1,108 @@
+package io.phial.chaos.kubernetes;
+
+import static io.phial.chaos.kubernetes.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the CronJob example, with its expectation and a receiver in the chart's values. */
+@OnKubernetes
+class CronJobIT {
+  private static final String ID = "shop/backup";
+  private static final String VALUES =
+      """
+      replicas: 1
+      expectations:
+        - id: shop/backup
+          cron: "* * * * *"
+          grace: 40s
+          maxRun: 5m
+          pingSecret: {name: phial-pings, key: backup}
+        - {id: store/web, min: 2}
+      alerts:
+        receivers: ["chat http://chat.shop.svc.cluster.local:8080/cgi-bin/post format=text"]
+      """;
+  private static final String CHAT =
+      """
+      apiVersion: v1
+      kind: Pod
+      metadata: {name: chat, namespace: shop, labels: {app: chat}}
+      spec:
+        terminationGracePeriodSeconds: 1
+        securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+        containers:
+          - name: chat
+            image: BUSYBOX
+            securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+            command:
+              - sh
+              - -ec
+              - |
+                mkdir /tmp/cgi-bin
+                echo '#!/bin/sh
+                head -c $CONTENT_LENGTH >&2; echo >&2; printf "Content-Length: 0\\r\\n\\r\\n"' >/tmp/cgi-bin/post
+                chmod +x /tmp/cgi-bin/post
+                exec httpd -f -p 8080 -h /tmp
+      """;
+  private TestCluster cluster;
+
+  @BeforeAll
+  void install(@TempDir Path dir) throws Exception {
+    cluster = new TestCluster(dir);
+    String secret = "--from-file=backup=" + cluster.file(UUID.randomUUID().toString());
+    for (String namespace : List.of("phial", "shop")) {
+      cluster.kubectl("create secret generic phial-pings -n " + namespace, secret);
+    }
+    cluster.apply(CHAT.replace("BUSYBOX", TestCluster.BUSYBOX));
+    cluster.kubectl("-n shop expose pod/chat --port 8080");
+    cluster.install(VALUES);
+  }
+
+  @Test
+  void shouldReportAFailureASuccessAndAMissedRun() throws Exception {
+    schedule("echo disk full; exit 3");
+    cluster.kubectl("-n shop create job by-hand --from cronjob/backup");
+    await("the failure", () -> state().matches("(?s)DEAD .*exit code 3.*disk full.*"));
+    cluster.kubectl("-n shop wait --for condition=failed --timeout 4m job/by-hand");
+    await("the job's alert", () -> chat().contains(ID));
+
+    schedule("echo all saved");
+    await("a scheduled success", () -> state().matches("(?s)ALIVE .*all saved.*"));
+
+    cluster.helm("uninstall backup -n shop --cascade orphan");
+    await("a missed run", () -> state().startsWith("DEAD missed its run"));
+    await("the group's alert", () -> chat().contains("store/web"));
+    assertThat(chat()).contains("exit code 3").doesNotContain("does not accept alerts");
+  }
+
+  private void schedule(String script) throws Exception {
+    // A statically linked busybox may be unable to resolve names.
+    String address = cluster.get("-n phial service/phial-agents").at("/spec/clusterIP").asText();
+    String values =
+        "{schedule: '* * * * *', image: '%s', command: [sh, -c, '%s'], phial: {url: 'http://%s:8080'}}"
+            .formatted(TestCluster.BUSYBOX, script, address);
+    cluster.helm(
+        "upgrade --install backup ../helm/examples/cronjob -n shop -f", cluster.file(values));
+  }
+
+  private String state() throws Exception {
+    JsonNode job = cluster.api("/v1/clients/" + ID);
+    return job.path("verdict").asText() + " " + job.path("reason").asText() + job.path("payload");
+  }
+
+  private String chat() throws Exception {
+    return cluster.kubectl("-n shop logs chat");
+  }
+
+  @AfterAll
+  void clean() throws Exception {
+    cluster.clean();
+  }
+}
