@@ -40,14 +40,19 @@ final class Charts {
 
   /**
    * Unlike {@code helm template}, the library sends lookups to the user's current Kubernetes
-   * cluster. The copies find nothing.
+   * cluster. The copies find nothing. The library also omits hooks, so the copies make them
+   * ordinary objects.
    */
   private static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> all = Files.walk(from)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
         Path target = to.resolve(from.relativize(file).toString());
         Files.createDirectories(target.getParent());
-        Files.writeString(target, Files.readString(file).replace("lookup \"v1\"", "pick (dict)"));
+        Files.writeString(
+            target,
+            Files.readString(file)
+                .replace("lookup \"v1\"", "pick (dict)")
+                .replace("\"helm.sh/hook\"", "\"hook\""));
       }
     }
   }
