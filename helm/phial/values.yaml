@@ -143,7 +143,8 @@ minReadySeconds: 5
 probes:
   startup: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 90}
   liveness: {periodSeconds: 30, timeoutSeconds: 25, failureThreshold: 6}
-  readiness: {periodSeconds: 3, timeoutSeconds: 5, failureThreshold: 3}
+  # A frozen node still accepts connections. It must leave the Services before the grace of its agents ends.
+  readiness: {periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 2}
 
 # Takes the pods of a machine without power or network out of their Services: see docs/guides/dark-machines.md.
 # It adds an agent to each machine, and gives the nodes rights in the whole cluster.

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Takes Phial's pods away from running agents. */
 @OnKubernetes
@@ -92,20 +94,29 @@ class RestartIT {
     }
   }
 
-  /** The pod stays in the Service until three probes have failed, so connections to it hang. */
-  @Test
+  /** The pod stays in the Service until its probes have failed, so connections to it hang. */
+  @ParameterizedTest
+  @CsvSource({
+    "iptables -I INPUT -j DROP; iptables -I OUTPUT -j DROP, iptables -F",
+    "kill -STOP $NODE, kill -CONT $NODE"
+  })
   @Order(2)
-  void shouldFailOverWhenAPodInTheServiceGoesDark() throws Exception {
+  void shouldFailOverWhenAPodInTheServiceIsDarkOrFrozen(String fault, String repair)
+      throws Exception {
+    cluster.awaitPhial();
+    await("three nodes in the view", () -> cluster.api("/v1/view").path("nodes").size() == 3);
     long startMillis = thaw();
     String pod = podWithAgents();
-    inNetworkOf(pod, "iptables -I INPUT -j DROP; iptables -I OUTPUT -j DROP");
+    inNetworkOf(pod, fault);
     long darkMillis = System.currentTimeMillis();
     try {
+      cluster.kubectl("-n phial wait --for condition=Ready=False --timeout 2m pod/" + pod);
+      System.out.println("unready after " + (System.currentTimeMillis() - darkMillis) + " ms");
       for (String id : ids) {
         await("a new beat of " + id, () -> hasBeatenSince(id, darkMillis));
       }
     } finally {
-      inNetworkOf(pod, "iptables -F");
+      inNetworkOf(pod, repair);
     }
     assertThat(deaths(logs(), startMillis)).isEmpty();
   }
@@ -139,8 +150,8 @@ class RestartIT {
     JsonNode pod = cluster.get("-n phial pod/" + name);
     String script =
         """
-        file=$(grep -lszx PHIAL_NODE_ADVERTISE=%s /proc/[0-9]*/environ | head -1)
-        nsenter --net="$(dirname "$file")/ns/net" sh -ec '%s'
+        export NODE=$(grep -lszx PHIAL_NODE_ADVERTISE=%s /proc/[0-9]*/environ | head -1 | cut -d/ -f3)
+        nsenter --net=/proc/$NODE/ns/net sh -ec '%s'
         """
             .formatted(pod.at("/status/podIP").asText(), commands);
     return cluster.on(pod.at("/spec/nodeName").asText(), script);
