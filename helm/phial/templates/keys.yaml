@@ -81,6 +81,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 1
+  activeDeadlineSeconds: 900
   ttlSecondsAfterFinished: 600
   template: {{- $pod | nindent 4 }}
 {{- end }}
@@ -88,8 +89,9 @@ spec:
 {{- define "phial.keysPod" -}}
 {{- $values := .root.Values -}}
 metadata:
-  labels: {{- merge (dict) .labels $values.podLabels | toYaml | nindent 4 }}
-  annotations: {{ toJson $values.podAnnotations }}
+  # A mesh's proxy could keep the Job from ever completing.
+  labels: {{- merge (dict "sidecar.istio.io/inject" "false") .labels $values.podLabels | toYaml | nindent 4 }}
+  annotations: {{ merge (dict "linkerd.io/inject" "disabled") $values.podAnnotations | toJson }}
 spec:
   restartPolicy: Never
   serviceAccountName: {{ .name }}

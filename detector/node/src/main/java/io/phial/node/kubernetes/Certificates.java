@@ -78,6 +78,17 @@ final class Certificates {
     return missing;
   }
 
+  /** Returns whether the text is a chain or a self-signed certificate. */
+  static boolean includesIssuer(String pem) throws GeneralSecurityException {
+    var in = new ByteArrayInputStream(pem.getBytes(UTF_8));
+    return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
+        .map(X509Certificate.class::cast)
+        .anyMatch(
+            one ->
+                one.getBasicConstraints() >= 0
+                    || one.getIssuerX500Principal().equals(one.getSubjectX500Principal()));
+  }
+
   private static boolean isIp(String host) {
     return host.matches("[0-9.]+|.*:.*");
   }

@@ -137,6 +137,10 @@ public final class KeysJob {
   private void publishCa(JsonObject tls) throws IOException, GeneralSecurityException {
     boolean hasCa = !tls.getJsonObject("data").getString("ca.crt", "").isEmpty();
     String ca = requireEntry(tls, hasCa ? "ca.crt" : "tls.crt");
+    if (!hasCa && !Certificates.includesIssuer(ca)) {
+      throw new GeneralSecurityException(
+          "add the entry ca.crt to the Secret of tls.existingSecret, or agents would refuse the next renewal of its certificate");
+    }
     JsonObject map = object("ConfigMap", prefix + "ca", JsonObject.of("ca.crt", ca));
     String path = "configmaps/" + prefix + "ca";
     if (namespace.send("GET", path, null) == null) {

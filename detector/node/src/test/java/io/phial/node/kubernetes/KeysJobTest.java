@@ -75,6 +75,9 @@ class KeysJobTest {
     run();
     assertThat(data("p-ca").getString("ca.crt")).isEqualTo(entry("p-tls", "ca.crt"));
     data("p-tls").remove("ca.crt");
+    assertThatThrownBy(this::run).hasMessageContaining("add the entry ca.crt");
+    String chain = entry("p-tls", "tls.crt") + data("p-ca").getString("ca.crt");
+    data("p-tls").put("tls.crt", Base64.getEncoder().encodeToString(chain.getBytes(UTF_8)));
     run();
     assertThat(data("p-ca").getString("ca.crt")).isEqualTo(entry("p-tls", "tls.crt"));
     plan.getJsonArray("hosts").add("new.example");
