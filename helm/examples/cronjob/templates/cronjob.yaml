@@ -24,16 +24,22 @@ spec:
                 - -c
                 - |
                   report() {
-                    for pause in 0 1 2 4 8; do
+                    for pause in $3; do
                       sleep $pause
                       timeout 10 wget -qO /dev/null --post-data "$2" "$PHIAL_URL/ping/$PING_SECRET/$1" && return
                     done
                     echo "NOT WATCHED: $PHIAL_URL did not take the report" >&2
                   }
-                  report start ""
-                  { "$@" 2>&1; echo $? >/tmp/code; } | tee /tmp/log
-                  read -r code </tmp/code || code=1
-                  report "$code" "$(tail -c 1024 /tmp/log)"
+                  report start "" "0 1"
+                  mkfifo /tmp/output
+                  tee /tmp/log </tmp/output &
+                  "$@" >/tmp/output 2>&1 &
+                  job=$!
+                  # Pass SIGTERM on, so that a drain or a deadline is reported too.
+                  trap 'kill $job' TERM
+                  while wait $job; code=$?; kill -0 $job 2>/dev/null; do :; done
+                  sleep 1  # for tee
+                  report "$code" "$(tail -c 1024 /tmp/log)" "0 1 2 4 8"
                   exit "$code"
                 - job
               args: {{ toJson .Values.command }}
