@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DarkMachineIT {
   private static final int RUNS = Integer.getInteger("phial.kube.runs", 10);
   private static final String VALUES =
-      "tolerations: [{operator: Exists}]\ndarkMachines:\n  enabled: true\n";
+      "node: {config: {alerts.close-after: 5s}}\ntolerations: [{operator: Exists}]\ndarkMachines:\n  enabled: true\n";
   private static final String AS_PHIAL = " --as system:serviceaccount:phial:phial";
   private static final String WORKLOAD =
       """
@@ -158,6 +158,14 @@ class DarkMachineIT {
   }
 
   @Test
+  @Order(1)
+  void shouldRetireTheAgentOfAMachineThatNoLongerExists() throws Exception {
+    assertThat(cluster.put("/v1/clients/_machines/gone/beat?interval=1s").statusCode())
+        .isEqualTo(200);
+    awaitAgent("gone", "LEFT");
+  }
+
+  @Test
   @Order(2)
   void shouldTakeOutThePodsOfADarkMachineButNotTheLastOfAService() throws Exception {
     for (int run = 0; run < RUNS; run++) {
@@ -182,11 +190,14 @@ class DarkMachineIT {
   @Test
   @Order(4)
   void shouldTakeOutNothingWhenAnAgentIsFrozenOrKilled() throws Throwable {
+    long startMillis = System.currentTimeMillis();
     assertHarmless(
         () -> {
           signalAgent("STOP");
           awaitAgent(worker, "DEAD");
-          awaitRenewals(1);
+          await("its own alert", () -> hasAlert(worker, "silent for", startMillis));
+          assertThat(cluster.api("/v1/clients/_machines/" + worker).path("silenceMs").asLong())
+              .isGreaterThan(30_000);
           signalAgent("CONT");
           awaitAgent(worker, "ALIVE");
           // The kubelet delays the second restart, so the agent stays away long enough.

@@ -135,6 +135,10 @@ final class TestCluster {
     return JSON.readTree(send("GET", path, token).body());
   }
 
+  HttpResponse<String> put(String path) throws Exception {
+    return send("PUT", path, token);
+  }
+
   HttpResponse<String> send(String method, String path, String bearer) throws Exception {
     return http.send(
         HttpRequest.newBuilder(URI.create(url + path))
