@@ -30,9 +30,9 @@ class ClusterRestartTest {
   }
 
   private void assertDeadBetween(int fromSeconds, int toSeconds) {
-    f.pass(fromSeconds * 1_000);
+    f.pass(fromSeconds * 1_000L);
     assertThat(f.verdict()).isEqualTo(UNKNOWN);
-    f.pass((toSeconds - fromSeconds) * 1_000);
+    f.pass((toSeconds - fromSeconds) * 1_000L);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
