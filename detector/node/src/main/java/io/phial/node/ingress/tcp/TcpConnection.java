@@ -61,6 +61,7 @@ final class TcpConnection extends ClientConnection
   private boolean silent;
   // When the client was redirected. Null for most clients.
   private @Nullable Long movedNanos;
+  private boolean isNodeLeaving;
   private long heardNanos;
   private long dueNanos;
   private int tick;
@@ -336,6 +337,7 @@ final class TcpConnection extends ClientConnection
   void move(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
     if (!ended && canMove && !choice.isEmpty()) {
+      isNodeLeaving = true;
       redirect(choice.get(0));
       send(true);
     }
@@ -558,7 +560,9 @@ final class TcpConnection extends ClientConnection
     // A close after a redirect is not a failure. If the client never reconnects, its silence shows
     // that.
     boolean moving = movedNanos != null && System.nanoTime() - movedNanos < MOVING_NANOS_MAX;
-    reportClosed(moving ? Cause.REDIRECTED : Cause.LOST);
+    // All clients of a leaving node reconnect together, so they get the grace of a takeover.
+    Cause move = isNodeLeaving ? Cause.RELEASED : Cause.REDIRECTED;
+    reportClosed(moving ? move : Cause.LOST);
   }
 
   private void close() {

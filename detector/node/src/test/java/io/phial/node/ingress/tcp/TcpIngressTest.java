@@ -273,6 +273,8 @@ class TcpIngressTest {
     assertThat(plain.line()).isEqualTo("PONG");
     plain.close();
     Await.until(() -> sink.calls.get(sink.calls.size() - 1), "lost stray");
+    able.close();
+    Await.until(() -> sink.calls.get(sink.calls.size() - 1), "released able");
   }
 
   @Test
