@@ -1,9 +1,9 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The stored state that lets another node take over a client. Written on state changes, and per
@@ -152,8 +152,8 @@ public record ClientRecord(
     if (last == null || last.verdict() != verdict) {
       return wholeNanos;
     }
-    long usedNanos =
-        TimeUnit.MILLISECONDS.toNanos(Math.max(0, nowEpochMillis - last.atEpochMillis()));
+    long usedMillis = Math.max(0, nowEpochMillis - last.atEpochMillis());
+    long usedNanos = Math.min(usedMillis, wholeNanos / MILLI) * MILLI;
     long nextCheckNanos = verdict == Verdict.DEAD && !spec.isJob() ? spec.intervalNanos() : 0;
     return Math.max(
         wholeNanos - usedNanos, Math.min(wholeNanos, RETENTION_LEFT_NANOS_MIN + nextCheckNanos));
