@@ -9,6 +9,7 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
+import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.PodIds;
@@ -228,7 +229,11 @@ public final class FailureScan {
   private void add(Tally tally, String id, boolean isApart) {
     int row = loop.shard().rowOf(id);
     String machine = loop.shard().machine(row);
-    if (!isApart && !machine.isEmpty() && PodIds.hasWorkload(id) && failsToStart(id, row)) {
+    boolean isPod =
+        !machine.isEmpty()
+            && PodIds.hasWorkload(id)
+            && loop.shard().spec(row).transport() == Transport.TCP;
+    if (!isApart && isPod && failsToStart(id, row)) {
       tally.addFailedStart(id, machine);
     } else if (!id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
       tally.add(id, machine, isApart);
