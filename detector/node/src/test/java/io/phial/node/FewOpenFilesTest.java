@@ -31,6 +31,8 @@ class FewOpenFilesTest {
             "-c",
             "ulimit -n " + FILES + " && exec \"$0\" \"$@\"",
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "@../../image/node.jvm",
+            "--enable-native-access=ALL-UNNAMED", // as in the manifest of the jar
             "-Xmx128m",
             "-XX:TieredStopAtLevel=1",
             "-XX:ActiveProcessorCount=2",
