@@ -13,6 +13,7 @@
   <name>Phial client SDK</name>
 
   <properties>
+    <module.name>io.phial.client</module.name>
     <surefire.rerun>1</surefire.rerun>
   </properties>
 

@@ -13,10 +13,17 @@
   <name>Phial core</name>
 
   <properties>
+    <module.name>io.phial.core</module.name>
     <surefire.jit.level>4</surefire.jit.level>
   </properties>
 
   <dependencies>
+    <dependency>
+      <!-- Annotations only. PhiAccrualDetector brings no dependency along. -->
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <!-- Only nodes read cron expressions, so the SDK and the agent do without it. -->
       <groupId>com.cronutils</groupId>

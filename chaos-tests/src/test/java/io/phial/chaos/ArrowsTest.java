@@ -28,7 +28,7 @@ class ArrowsTest {
     layeredArchitecture()
         .consideringOnlyDependenciesInAnyPackage("io.phial..")
         .layer("core")
-        .definedBy("io.phial.core..")
+        .definedBy("io.phial", "io.phial.core..")
         .layer("client")
         .definedBy("io.phial.client..")
         .optionalLayer("testkit")
@@ -66,7 +66,8 @@ class ArrowsTest {
         .allMatch(
             c ->
                 c.getPackageName()
-                    .matches("io\\.phial\\.(core|client|agent|node|harness|demo|chaos|testkit).*"));
+                    .matches(
+                        "io\\.phial(\\.(core|client|spring|agent|node|harness|demo|chaos|testkit).*)?"));
   }
 
   @Test

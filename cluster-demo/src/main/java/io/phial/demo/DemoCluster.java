@@ -4,7 +4,7 @@ import static io.phial.demo.VerdictEvent.CLIENT;
 import static io.phial.demo.VerdictEvent.NODE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.harness.ChildProcess;
 import io.phial.harness.Cluster;

@@ -2,9 +2,9 @@ package io.phial.demo;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;

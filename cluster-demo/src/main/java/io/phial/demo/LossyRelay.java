@@ -1,7 +1,7 @@
 package io.phial.demo;
 
 import io.netty.channel.Channel;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;

@@ -1,6 +1,6 @@
 package io.phial.demo;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 
 /**
  * The ports of one node on loopback.

@@ -1,6 +1,6 @@
 package io.phial.demo;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.harness.ChildProcess;
 import io.phial.harness.Cluster;
 import io.phial.harness.Poll;

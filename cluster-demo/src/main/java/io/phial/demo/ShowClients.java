@@ -1,10 +1,10 @@
 package io.phial.demo;
 
 import io.netty.channel.Channel;
+import io.phial.Endpoint;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.demo.Faults.Kind;
 import io.phial.demo.Faults.State;

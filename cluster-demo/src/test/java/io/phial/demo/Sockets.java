@@ -1,6 +1,6 @@
 package io.phial.demo;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -1,6 +1,6 @@
 package io.phial.chaos.bench;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.node.cli.StopSignals;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;

@@ -1,6 +1,6 @@
 package io.phial.chaos.bench;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.demo.JavaCommand;

@@ -1,9 +1,9 @@
 package io.phial.chaos.bench;
 
+import io.phial.Endpoint;
 import io.phial.client.access.Credentials;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.Endpoint;
 import io.phial.node.config.Durations;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.phial.chaos.bench;
 
+import io.phial.Endpoint;
 import io.phial.client.ConnectionStatusListener;
-import io.phial.core.wire.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.phial.chaos.bench;
 
+import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Tickets;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,9 +1,9 @@
 package io.phial.chaos.bench;
 
+import io.phial.Endpoint;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
-import io.phial.core.wire.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,11 +3,11 @@ package io.phial.chaos.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.chaos.job.ClusterSuite;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
 import io.phial.demo.ClientRow;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoNode;

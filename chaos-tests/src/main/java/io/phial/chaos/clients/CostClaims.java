@@ -3,10 +3,10 @@ package io.phial.chaos.clients;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.phial.Endpoint;
 import io.phial.chaos.job.Scrape;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
-import io.phial.core.wire.Endpoint;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;

@@ -3,8 +3,8 @@ package io.phial.chaos.clients;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.phial.Endpoint;
 import io.phial.chaos.bench.BenchLauncher;
-import io.phial.core.wire.Endpoint;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoException;
 import io.phial.harness.ChildProcess;

@@ -3,13 +3,13 @@ package io.phial.chaos.clients;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.phial.Endpoint;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
 import io.phial.chaos.sim.ClientRun;
 import io.phial.chaos.sim.ClientRun.Outcome;
 import io.phial.client.Phial;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.wire.Endpoint;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;

@@ -1,10 +1,10 @@
 package io.phial.chaos.job;
 
+import io.phial.Endpoint;
 import io.phial.chaos.input.Attack;
 import io.phial.chaos.input.Malformed;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.core.wire.AesGcmSeal;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.NodeInfo;

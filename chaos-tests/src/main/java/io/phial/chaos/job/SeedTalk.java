@@ -2,7 +2,7 @@ package io.phial.chaos.job;
 
 import static io.phial.demo.VerdictEvent.CLIENT;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.demo.NodePorts;

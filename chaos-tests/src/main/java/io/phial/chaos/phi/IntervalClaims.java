@@ -2,10 +2,10 @@ package io.phial.chaos.phi;
 
 import static io.phial.chaos.phi.VirtualShard.SECOND;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -3,6 +3,8 @@ package io.phial.chaos.phi;
 import static io.phial.chaos.phi.VirtualShard.MILLI;
 import static io.phial.chaos.phi.VirtualShard.SECOND;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.chaos.phi.VirtualShard.Beater;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
@@ -10,8 +12,6 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

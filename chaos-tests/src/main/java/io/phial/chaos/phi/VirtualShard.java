@@ -1,11 +1,11 @@
 package io.phial.chaos.phi;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.phial.chaos.qos;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.io.IOException;
 import java.io.Writer;
 import java.net.DatagramPacket;

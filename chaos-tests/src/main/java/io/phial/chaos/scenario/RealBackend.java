@@ -1,11 +1,11 @@
 package io.phial.chaos.scenario;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.Endpoint;
 import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.scenario.Scenario.Clients;
 import io.phial.chaos.scenario.Scenario.Kind;
 import io.phial.chaos.scenario.Scenario.Step;
-import io.phial.core.wire.Endpoint;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
 import io.phial.harness.Member;

@@ -2,11 +2,11 @@ package io.phial.chaos.security;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.phial.Endpoint;
 import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.clients.Program;
 import io.phial.chaos.job.Scrape;
 import io.phial.chaos.prove.Claims;
-import io.phial.core.wire.Endpoint;
 import io.phial.demo.JavaCommand;
 import io.phial.demo.VerdictEvent;
 import io.phial.harness.ChildProcess;

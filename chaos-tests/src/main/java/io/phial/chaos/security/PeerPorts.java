@@ -2,9 +2,9 @@ package io.phial.chaos.security;
 
 import com.hazelcast.config.Config;
 import com.hazelcast.core.Hazelcast;
+import io.phial.Endpoint;
 import io.phial.core.wire.AesGcmSeal;
 import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.GossipRefusalReply;

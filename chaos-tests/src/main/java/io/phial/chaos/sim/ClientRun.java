@@ -2,11 +2,11 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
+import io.phial.Verdict;
 import io.phial.chaos.sim.Network.Host;
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.client.Phial;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
 import java.time.Duration;
 import java.util.ArrayList;

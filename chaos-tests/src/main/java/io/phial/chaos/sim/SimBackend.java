@@ -4,6 +4,7 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 import static io.phial.chaos.sim.Scheduler.nanos;
 
+import io.phial.Verdict;
 import io.phial.chaos.scenario.Backend;
 import io.phial.chaos.scenario.Playback;
 import io.phial.chaos.scenario.Scenario;
@@ -15,7 +16,6 @@ import io.phial.client.Phial;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictSink;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,6 +3,8 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.History;
@@ -15,8 +17,6 @@ import io.phial.chaos.sim.Network.Rule;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

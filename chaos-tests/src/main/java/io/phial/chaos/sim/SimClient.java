@@ -1,9 +1,9 @@
 package io.phial.chaos.sim;
 
+import io.phial.Endpoint;
 import io.phial.chaos.sim.Network.Host;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
-import io.phial.core.wire.Endpoint;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;

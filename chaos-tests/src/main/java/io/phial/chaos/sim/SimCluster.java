@@ -5,12 +5,12 @@ import static io.phial.core.member.MemberState.DEAD;
 import static io.phial.core.member.MemberState.UNREACHABLE;
 import static java.util.Objects.requireNonNull;
 
+import io.phial.Endpoint;
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.member.MemberState;
 import io.phial.core.wire.AccusationKind;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.GossipedNodeState;

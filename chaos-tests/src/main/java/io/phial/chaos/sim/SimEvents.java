@@ -3,11 +3,11 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
+import io.phial.Verdict;
 import io.phial.chaos.check.History;
 import io.phial.core.owner.Takeover;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
-import io.phial.core.registry.Verdict;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -2,6 +2,7 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
+import io.phial.Transport;
 import io.phial.chaos.sim.Network.Host;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalPreferences;
@@ -12,7 +13,6 @@ import io.phial.core.registry.Profiles;
 import io.phial.core.registry.SessionAllocator;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Transport;
 import io.phial.core.registry.VerdictSink;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.ClientTraits;

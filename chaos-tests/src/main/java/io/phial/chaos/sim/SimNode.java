@@ -3,12 +3,12 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
+import io.phial.Endpoint;
 import io.phial.core.member.FrameSizes;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.Membership;
 import io.phial.core.member.MembershipActions;
 import io.phial.core.member.ProbeResult;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.NodeInfo;

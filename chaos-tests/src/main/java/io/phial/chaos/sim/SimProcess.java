@@ -3,6 +3,7 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
+import io.phial.Verdict;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
@@ -12,7 +13,6 @@ import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Verdict;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.view.SlotOwners;

@@ -2,14 +2,14 @@ package io.phial.chaos.watcher;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.chaos.job.ClusterSuite;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.client.Phial;
 import io.phial.client.watch.ClientChange;
 import io.phial.client.watch.PhialWatcher;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
-import io.phial.core.wire.Endpoint;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoNode;
 import io.phial.demo.Sighting;

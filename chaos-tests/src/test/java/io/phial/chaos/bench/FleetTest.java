@@ -3,8 +3,8 @@ package io.phial.chaos.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Endpoint;
 import io.phial.chaos.bench.FleetOptions.Protocol;
-import io.phial.core.wire.Endpoint;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.events.EventJournal;

@@ -9,11 +9,11 @@ import static io.phial.core.member.MemberState.SUSPECT;
 import static io.phial.core.member.MemberState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Endpoint;
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.member.MemberState;
-import io.phial.core.wire.Endpoint;
 import java.util.List;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;

@@ -1,12 +1,13 @@
 package io.phial.agent;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
+import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.FailedCheck;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -77,8 +78,9 @@ final class Agent implements AutoCloseable {
     this.failures =
         new FailedCheckReporter(this::sendDown, System.nanoTime() + config.startLimit().toNanos());
     this.peers =
-        PhialWatcher.builder()
-            .credentials(config.credentials())
+        config
+            .credentials()
+            .applyTo(PhialWatcher.builder())
             .ageMax(OwnState.FRESH)
             .groupsMax(GROUPS_MAX)
             .clientsMax(PEERS_MAX)
@@ -101,7 +103,7 @@ final class Agent implements AutoCloseable {
 
   private boolean sendDown(FailedCheck check) {
     Phial phial = client(config, incarnation.get()).connect();
-    boolean isTold = phial.down(check);
+    boolean isTold = FailedChecks.report(phial, check);
     if (!isTold) {
       unregistered.see(phial.status(), System.nanoTime());
     }
@@ -116,7 +118,7 @@ final class Agent implements AutoCloseable {
 
   /** Returns a client without the settings that a node might refuse. */
   static Phial.Builder plainClient(AgentConfig config) {
-    Phial.Builder builder = Phial.builder().credentials(config.credentials());
+    Phial.Builder builder = config.credentials().applyTo(Phial.builder());
     if (!config.zone().isEmpty()) {
       builder.zone(config.zone());
     }

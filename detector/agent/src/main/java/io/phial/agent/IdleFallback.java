@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.core.wire.FailedCheck;
 import java.io.IOException;
@@ -53,7 +54,7 @@ final class IdleFallback {
     String cause = "not watched: " + problem.replaceFirst("(?s)\\?.*", "");
     try {
       Phial phial = Agent.plainClient(config).connect();
-      if (!phial.down(new FailedCheck(FailedCheck.State.FAILED, 0, cause))) {
+      if (!FailedChecks.report(phial, new FailedCheck(FailedCheck.State.FAILED, 0, cause))) {
         unregistered.see(phial.status(), System.nanoTime());
       }
     } catch (IllegalArgumentException | IllegalStateException e) {

@@ -3,8 +3,8 @@ package io.phial.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
-import io.phial.core.wire.Endpoint;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 package io.phial.bench;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
 import io.phial.core.registry.VerdictSink;
 import java.util.Arrays;

@@ -3,11 +3,11 @@ package io.phial.client;
 import static io.phial.core.Bounds.check;
 import static io.phial.core.Nanos.MILLI;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.core.DurationText;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.Endpoint;
 import java.util.List;
 
 /**

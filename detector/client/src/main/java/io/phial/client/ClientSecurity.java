@@ -2,9 +2,9 @@ package io.phial.client;
 
 import static io.phial.core.Bounds.check;
 
+import io.phial.Transport;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.NodeList;
-import io.phial.core.registry.Transport;
 import org.jspecify.annotations.Nullable;
 
 /**

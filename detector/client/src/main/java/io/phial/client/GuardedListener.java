@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.time.Duration;
 import java.util.function.Consumer;
 

@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -2,16 +2,16 @@ package io.phial.client;
 
 import static io.phial.core.Bounds.check;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.Statement.Kind;
+import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
 import io.phial.core.DurationText;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.FailedCheck;
 import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.time.Instant;
@@ -251,18 +251,6 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Reports that the watched program fails its check, and stops this client. This lists the program
-   * without a beat. Use a new client for each report, and repeat it while the check fails.
-   *
-   * @return true if the cluster has the report
-   * @throws IllegalStateException if the client does not use manual beats
-   */
-  public boolean down(FailedCheck check) {
-    requireManual();
-    return state(Statement.of(Kind.FAILED_CHECK, check.encode()));
-  }
-
-  /**
    * Like {@link #close}, with a reason and a result.
    *
    * @param how as in {@link #gone(String)}, or empty; only TCP carries it
@@ -291,7 +279,7 @@ public final class Phial implements AutoCloseable {
     return state(Statement.silence(Kind.HANDOVER, limit::toMillis));
   }
 
-  private void requireManual() {
+  void requireManual() {
     if (!manual) {
       throw new IllegalStateException("this method requires manual beats, id=" + id);
     }
@@ -367,6 +355,10 @@ public final class Phial implements AutoCloseable {
     private long runMillisMax;
 
     private Builder() {}
+
+    private Credentials credentials() {
+      return Credentials.of(this);
+    }
 
     /** Sets the client id: 1 to 128 printable ASCII characters without spaces. Required. */
     public Builder id(String value) {
@@ -525,7 +517,7 @@ public final class Phial implements AutoCloseable {
               + (profile.isEmpty() ? "" : "profile=" + profile + "&")
               + (zone.isEmpty() ? "" : "zone=" + zone + "&")
               + (machine.isEmpty() ? "" : "machine=" + machine + "&");
-      Builder each = builder().id(id).credentials(credentials()).listener(listener).manual();
+      Builder each = credentials().applyTo(builder()).id(id).listener(listener).manual();
       each.nodes = nodes;
       each.incarnation = incarnation == null ? Incarnations.next(id) : incarnation;
       return new JobRun(each::connect, schedule).begin();

@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which redirects a TCP client follows. Not thread-safe. */

@@ -3,9 +3,9 @@ package io.phial.client;
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 import static io.phial.core.Nanos.MILLI;
 
+import io.phial.Endpoint;
 import io.phial.client.Statement.Kind;
 import io.phial.client.access.AccessProblems;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.IntervalLine;
 import java.util.random.RandomGenerator;

@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 
 /** The socket operations that a {@link TcpBeater} needs. */
 interface TcpBeaterActions {

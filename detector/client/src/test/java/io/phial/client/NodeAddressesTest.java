@@ -2,7 +2,7 @@ package io.phial.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.Semaphore;

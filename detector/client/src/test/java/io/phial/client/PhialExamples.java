@@ -1,7 +1,7 @@
 package io.phial.client;
 
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import java.time.Duration;
 import java.util.List;
 

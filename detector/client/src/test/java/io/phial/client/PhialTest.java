@@ -3,8 +3,8 @@ package io.phial.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

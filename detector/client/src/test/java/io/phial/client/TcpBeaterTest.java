@@ -2,9 +2,9 @@ package io.phial.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.Statement.Kind;
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.phial.client;
 
-import io.phial.core.registry.Transport;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.Endpoint;
 import java.util.List;
 
 /** Builds the options that tests of the state machines need. */

@@ -2,10 +2,10 @@ package io.phial.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.Transport;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionMasterSecret;
 import java.util.ArrayDeque;

@@ -2,8 +2,8 @@ package io.phial.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.core.wire.RegistrationMessage;
 import java.io.IOException;
 import java.net.DatagramPacket;

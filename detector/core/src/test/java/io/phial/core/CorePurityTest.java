@@ -39,7 +39,7 @@ class CorePurityTest {
     return Stream.of(
         noPackage("io.vertx..", "return what is to be done through an outbox; node does it"),
         noPackage("com.hazelcast..", "the view comes in as a value from node"),
-        noPackage("java.net..", "use io.phial.core.wire.Endpoint, which never resolves"),
+        noPackage("java.net..", "use io.phial.Endpoint, which never resolves"),
         noPackage("java.nio.channels..", "frames come in as bytes and leave by an outbox"),
         noPackage("java.util.concurrent..", "core is single writer; node owns the threads"),
         noPackage("java.util.logging..", "publish an event; node logs it"),

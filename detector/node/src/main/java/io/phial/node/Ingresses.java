@@ -3,8 +3,8 @@ package io.phial.node;
 import static io.phial.core.Nanos.SECOND;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Endpoint;
 import io.phial.core.Secret;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.api.HttpApi;

@@ -1,7 +1,7 @@
 package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.AdminApi;

@@ -12,8 +12,8 @@ import static io.phial.node.NodeFixture.untilLast;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
 import io.phial.node.config.LogFormat;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;

@@ -4,9 +4,9 @@ import static io.phial.node.NodeFixture.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.member.MemberState;
 import io.phial.core.registry.Evidence;
-import io.phial.core.registry.Verdict;
 import io.phial.node.api.SummaryAnswer;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -5,9 +5,9 @@ import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Transport;
 import io.phial.client.Phial;
 import io.phial.client.access.Credentials;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.config.ConfigOverride;
 import io.vertx.core.json.JsonObject;

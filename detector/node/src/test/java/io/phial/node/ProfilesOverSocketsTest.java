@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.node.config.NodeConfig;
 import java.net.DatagramPacket;

@@ -6,11 +6,12 @@ import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
+import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.client.access.Credentials;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.client.watch.WatcherStatus;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.FailedCheck;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
@@ -113,10 +114,10 @@ class ProtectedClientsTest {
     FailedCheck check = new FailedCheck(FailedCheck.State.FAILED, 0, "never came up: 404");
     Phial.Builder agent = client("shop/broken", Transport.TCP, "localhost").manual();
     Phial stranger = agent.tokenFile(write("other", token("bank/", HOUR_MILLIS))).connect();
-    assertThat(stranger.down(check)).isFalse();
+    assertThat(FailedChecks.report(stranger, check)).isFalse();
     assertThat(NodeFixture.told(node, "shop/broken")).isEmpty();
     agent.tokenFile(write("own", token("shop/", HOUR_MILLIS)));
-    until("a confirmation", () -> agent.connect().down(check));
+    until("a confirmation", () -> FailedChecks.report(agent.connect(), check));
     untilLast(node, "shop/broken", "DEAD");
     assertThat(NodeFixture.told(node, "shop/broken")).containsExactly("UNKNOWN DEAD");
   }
@@ -176,8 +177,9 @@ class ProtectedClientsTest {
     List<String> warnings = new CopyOnWriteArrayList<>();
     AtomicBoolean isDown = new AtomicBoolean();
     Phial.Builder builder =
-        client(id, transport, "localhost")
-            .credentials(Credentials.warningTo(warnings::add).withCaFile(certificate))
+        Credentials.warningTo(warnings::add)
+            .withCaFile(certificate)
+            .applyTo(client(id, transport, "localhost"))
             .tokenSupplier(
                 () -> {
                   if (isDown.get()) {

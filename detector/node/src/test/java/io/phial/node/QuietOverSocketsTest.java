@@ -10,9 +10,9 @@ import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
 import java.net.Socket;

@@ -10,9 +10,10 @@ import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Transport;
+import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.client.access.Credentials;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.FailedCheck;
 import io.phial.node.cli.Main;
 import java.io.IOException;
@@ -131,7 +132,8 @@ class ReportedFailuresTest {
   @Test
   void shouldOpenOneAlertForReplicasThatFailToStartOneByOne() throws Exception {
     var never = new FailedCheck(FailedCheck.State.FAILED, 0, "never came up: 404");
-    client("shop/cart/a", Transport.TCP).machine("m1").zone("z1").manual().connect().down(never);
+    FailedChecks.report(
+        client("shop/cart/a", Transport.TCP).machine("m1").zone("z1").manual().connect(), never);
     until("an alert", () -> json(node, "/v1/alerts").toString().contains("never came up: 404"));
     Phial brief = client("shop/cart/b", Transport.TCP).machine("m2").connect();
     untilLast(node, "shop/cart/b", "ALIVE");
@@ -202,8 +204,8 @@ class ReportedFailuresTest {
     AtomicInteger checks = new AtomicInteger();
     List<String> log = new CopyOnWriteArrayList<>();
     Phial phial =
-        client(id, transport)
-            .credentials(Credentials.warningTo(log::add))
+        Credentials.warningTo(log::add)
+            .applyTo(client(id, transport))
             .healthyWhen(() -> checks.incrementAndGet() > 0 && healthy.get(), Duration.ofSeconds(1))
             .connect();
     until("two checks", () -> checks.get() >= 2);
@@ -254,7 +256,7 @@ class ReportedFailuresTest {
       Phial.Builder builder = Phial.builder().id(id).nodes("127.0.0.1:" + port);
       builder = id.endsWith("profile") ? builder.profile("service") : builder;
       builder.transport(Transport.valueOf(id.substring(0, 3)));
-      builder.credentials(Credentials.warningTo(ignored -> {}));
+      Credentials.warningTo(ignored -> {}).applyTo(builder);
       clients.add(builder.healthyWhen(() -> false, Duration.ofMillis(10)).connect());
     }
     for (int run = 0; run < 2; run++) {

@@ -11,9 +11,9 @@ import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.phial.Transport;
 import io.phial.client.Phial;
 import io.phial.core.placement.Slots;
-import io.phial.core.registry.Transport;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.Socket;

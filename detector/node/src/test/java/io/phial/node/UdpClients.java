@@ -1,7 +1,7 @@
 package io.phial.node;
 
+import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

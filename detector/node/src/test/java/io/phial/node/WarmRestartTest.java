@@ -9,8 +9,8 @@ import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
 import io.phial.node.cli.CommandLineFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -52,6 +52,16 @@ public final class Credentials {
     return new Credentials(null, null, log, new AtomicBoolean());
   }
 
+  /** Returns what a builder has been given. */
+  public static Credentials of(CredentialsBuilder<?> builder) {
+    return builder.current();
+  }
+
+  /** Replaces a builder's token and CA file, so that several clients can share them. */
+  public <B extends CredentialsBuilder<B>> B applyTo(CredentialsBuilder<B> builder) {
+    return builder.credentials(this);
+  }
+
   /** Logs a warning. */
   public void warn(String text) {
     warning.accept(text);

@@ -51,15 +51,13 @@ public abstract class CredentialsBuilder<B extends CredentialsBuilder<B>> {
     return credentials(credentials.withCaFile(value));
   }
 
-  /** Replaces the token and the CA file, so that several clients can share them. */
   @SuppressWarnings("unchecked") // B is the type of this builder.
-  public B credentials(Credentials value) {
+  B credentials(Credentials value) {
     credentials = value;
     return (B) this;
   }
 
-  /** Returns what has been set. */
-  protected final Credentials credentials() {
+  Credentials current() {
     return credentials;
   }
 }

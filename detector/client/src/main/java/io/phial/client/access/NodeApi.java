@@ -1,6 +1,6 @@
 package io.phial.client.access;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;

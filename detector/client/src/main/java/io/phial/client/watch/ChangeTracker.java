@@ -1,6 +1,6 @@
 package io.phial.client.watch;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.phial.client.watch;
 
+import io.phial.Verdict;
 import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.NodeApi;
 import io.phial.client.access.NodeList;
-import io.phial.core.registry.Verdict;
 import java.io.BufferedInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;

@@ -2,9 +2,10 @@ package io.phial.client.watch;
 
 import static io.phial.core.Bounds.check;
 
+import io.phial.Verdict;
+import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
-import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientIds;
 import java.time.Duration;
 import java.util.List;
@@ -24,8 +25,9 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>Thread-safe. No method waits for the network or for a listener, and all threads are daemons. A
- * prefix selects ids as in {@link ClientIds#hasPrefix}. An invalid argument causes an {@link
- * IllegalArgumentException}, and use after {@link #close} an {@link IllegalStateException}.
+ * prefix selects whole path segments: {@code shop/web} selects {@code shop/web/0}, but not {@code
+ * shop/webhooks}. An invalid argument causes an {@link IllegalArgumentException}, and use after
+ * {@link #close} an {@link IllegalStateException}.
  *
  * <ol>
  *   <li>Listeners get each change once, from the moment the watcher first reaches a node. When that
@@ -201,9 +203,10 @@ public final class PhialWatcher implements AutoCloseable {
       if (nodes.isEmpty()) {
         throw new IllegalArgumentException("nodes must not be empty");
       }
-      NodeRequests requests = new NodeRequests(NodeList.ofApis(nodes), credentials());
+      Credentials credentials = Credentials.of(this);
+      NodeRequests requests = new NodeRequests(NodeList.ofApis(nodes), credentials);
       var watcher = new PhialWatcher(new WatchedGroups(requests, ageMax, groupsMax, clientsMax));
-      credentials().useUntil(watcher.closed);
+      credentials.useUntil(watcher.closed);
       return watcher;
     }
   }

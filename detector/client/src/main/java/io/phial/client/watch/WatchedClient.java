@@ -1,6 +1,6 @@
 package io.phial.client.watch;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

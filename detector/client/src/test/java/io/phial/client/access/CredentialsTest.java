@@ -3,9 +3,9 @@ package io.phial.client.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Transport;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
-import io.phial.core.registry.Transport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;

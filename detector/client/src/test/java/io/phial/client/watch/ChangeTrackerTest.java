@@ -2,7 +2,7 @@ package io.phial.client.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.phial.core.member;
 
+import io.phial.Endpoint;
 import io.phial.core.TokenBucket;
 import io.phial.core.wire.AccusationKind;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.GossipedNodeState;

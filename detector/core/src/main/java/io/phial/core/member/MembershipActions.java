@@ -1,6 +1,6 @@
 package io.phial.core.member;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
 

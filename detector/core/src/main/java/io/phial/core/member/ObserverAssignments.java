@@ -1,6 +1,6 @@
 package io.phial.core.member;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.phial.core.member;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.GossipedNodeState;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.RosterSyncEntry;

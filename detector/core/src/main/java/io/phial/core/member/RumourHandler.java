@@ -1,7 +1,7 @@
 package io.phial.core.member;
 
+import io.phial.Endpoint;
 import io.phial.core.wire.AccusationKind;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.GossipedNodeState;
 import io.phial.core.wire.NodeInfo;

@@ -3,6 +3,7 @@ package io.phial.core.owner;
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
+import io.phial.Verdict;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
@@ -12,7 +13,6 @@ import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.SharedCapacity;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
 import io.phial.core.registry.VerdictSink;
 import io.phial.core.report.Caller;

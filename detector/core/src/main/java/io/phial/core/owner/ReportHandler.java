@@ -3,13 +3,13 @@ package io.phial.core.owner;
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.owner.Precedence.Weight;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Profiles;
 import io.phial.core.registry.SessionAllocator;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.core.report.Message;

@@ -3,13 +3,13 @@ package io.phial.core.owner;
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
+import io.phial.Verdict;
 import io.phial.core.owner.Owner.SlotState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
+
 /** Counts a shard's beats and the verdicts that they refute. Keeps nothing per client. */
 final class BeatCounter {
   private final long[] judgedByProfile = new long[ClientSpec.PROFILE_MAX + 1];

@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import static io.phial.core.Nanos.MILLI;
 
+import io.phial.Verdict;
 import java.util.function.IntConsumer;
 
 /**

@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.FailedCheck;
 import java.util.Map;
@@ -428,6 +429,14 @@ final class ClientJudge {
     return isOutOfSight(row) ? ClientReasonText.outOfSight(clients.is(row, RowFlags.UNHEARD)) : "";
   }
 
+  private static boolean mayChange(Verdict from, Verdict to) {
+    return switch (from) {
+      case UNKNOWN, ALIVE, SUSPECT -> to != from;
+      case DEAD -> to == Verdict.ALIVE || to == Verdict.LEFT;
+      case LEFT -> to == Verdict.ALIVE || to == Verdict.UNKNOWN;
+    };
+  }
+
   private boolean isAtCeiling(int row, Verdict verdict) {
     return (verdict == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).get(row);
   }
@@ -596,7 +605,7 @@ final class ClientJudge {
     Evidence before = RowFlags.evidence(records.flags(row));
     boolean isNextRun =
         from == to && (evidence == Evidence.REPORTED || to == Verdict.DEAD) && isJob(row);
-    if (!from.mayBecome(to) && !isNextRun) {
+    if (!mayChange(from, to) && !isNextRun) {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
     ArrivalModel model = model(row);

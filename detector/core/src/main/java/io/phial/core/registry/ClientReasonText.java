@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
 import io.phial.core.DurationText;
 import java.util.Locale;
 

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
+
 /**
  * A client's state at one moment.
  *

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,6 +6,7 @@ import static io.phial.core.wire.WirePrimitives.readString;
 import static io.phial.core.wire.WirePrimitives.writeNumber;
 import static io.phial.core.wire.WirePrimitives.writeString;
 
+import io.phial.Transport;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.MalformedFrameException;

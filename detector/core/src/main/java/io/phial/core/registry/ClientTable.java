@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.Transport;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;

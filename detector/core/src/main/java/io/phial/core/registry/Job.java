@@ -3,6 +3,7 @@ package io.phial.core.registry;
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
+import io.phial.Verdict;
 import io.phial.core.DurationText;
 import org.jspecify.annotations.Nullable;
 

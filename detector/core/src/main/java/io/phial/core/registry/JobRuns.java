@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import static io.phial.core.Nanos.SECOND;
 
+import io.phial.Verdict;
 import io.phial.core.DurationText;
 import java.util.Objects;
 

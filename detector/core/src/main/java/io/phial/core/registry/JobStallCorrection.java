@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
 import java.util.Objects;
 
 /** Keeps the deadlines of jobs in place when a stall stops the clock of the timing wheel. */

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
+
 /**
  * One entry of a client's history. Immutable.
  *

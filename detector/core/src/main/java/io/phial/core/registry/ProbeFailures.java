@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
 import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.FailedCheck.State;
 import java.util.HashMap;

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.FailedCheck;
 import java.util.Objects;

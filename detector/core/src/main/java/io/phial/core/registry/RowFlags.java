@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
+
 /** The 20 state bits of a client record. */
 final class RowFlags {
   /** No beat has arrived since the takeover. */

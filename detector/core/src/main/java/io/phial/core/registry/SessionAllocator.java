@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
 import io.phial.core.placement.Slots;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.core.wire.Tickets;

@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.FailedCheck;
 import java.util.Collection;

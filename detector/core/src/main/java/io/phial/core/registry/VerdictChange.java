@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Verdict;
+
 /**
  * A change of one client's verdict with its evidence. Immutable.
  *

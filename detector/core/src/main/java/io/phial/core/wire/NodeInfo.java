@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import io.phial.Endpoint;
 import org.jspecify.annotations.Nullable;
 
 /**

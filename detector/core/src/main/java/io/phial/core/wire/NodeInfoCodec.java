@@ -2,6 +2,7 @@ package io.phial.core.wire;
 
 import static io.phial.core.Bounds.check;
 
+import io.phial.Endpoint;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

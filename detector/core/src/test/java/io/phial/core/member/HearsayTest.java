@@ -2,8 +2,8 @@ package io.phial.core.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Endpoint;
 import io.phial.core.wire.AccusationKind;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.GossipedNodeState;
 import io.phial.core.wire.NodeInfo;

@@ -3,7 +3,7 @@ package io.phial.core.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.Rumour;
 import java.util.ArrayList;

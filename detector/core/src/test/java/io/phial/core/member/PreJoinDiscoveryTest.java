@@ -2,7 +2,7 @@ package io.phial.core.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
 import java.util.ArrayList;

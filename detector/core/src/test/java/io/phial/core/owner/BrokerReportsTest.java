@@ -1,5 +1,8 @@
 package io.phial.core.owner;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.LEFT;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
@@ -7,19 +10,16 @@ import static io.phial.core.owner.ClusterFixture.http;
 import static io.phial.core.owner.ClusterFixture.job;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
-import static io.phial.core.registry.Verdict.LEFT;
 import static io.phial.core.report.Reply.APPLIED;
 import static io.phial.core.report.Reply.Status.REPLACED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.Schedule;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import java.util.List;

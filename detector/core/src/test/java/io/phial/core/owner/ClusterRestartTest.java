@@ -1,11 +1,11 @@
 package io.phial.core.owner;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.tcp;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
-import static io.phial.core.registry.Verdict.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.ClientRecord;

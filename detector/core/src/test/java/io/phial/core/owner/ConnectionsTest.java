@@ -1,23 +1,23 @@
 package io.phial.core.owner;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.LEFT;
+import static io.phial.Verdict.SUSPECT;
+import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
-import static io.phial.core.registry.Verdict.LEFT;
-import static io.phial.core.registry.Verdict.SUSPECT;
-import static io.phial.core.registry.Verdict.UNKNOWN;
 import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;

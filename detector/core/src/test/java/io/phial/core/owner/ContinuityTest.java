@@ -1,17 +1,17 @@
 package io.phial.core.owner;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.LEFT;
+import static io.phial.Verdict.SUSPECT;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.tcp;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
-import static io.phial.core.registry.Verdict.LEFT;
-import static io.phial.core.registry.Verdict.SUSPECT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.owner.ClusterFixture.Store;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.wire.FailedCheck;

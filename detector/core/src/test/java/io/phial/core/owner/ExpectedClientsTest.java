@@ -1,14 +1,14 @@
 package io.phial.core.owner;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;

@@ -1,12 +1,12 @@
 package io.phial.core.owner;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.LEFT;
+import static io.phial.Verdict.SUSPECT;
+import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
-import static io.phial.core.registry.Verdict.LEFT;
-import static io.phial.core.registry.Verdict.SUSPECT;
-import static io.phial.core.registry.Verdict.UNKNOWN;
 import static io.phial.core.report.Report.Run.Step.FAILURE;
 import static io.phial.core.report.Report.Run.Step.LOG;
 import static io.phial.core.report.Report.Run.Step.START;

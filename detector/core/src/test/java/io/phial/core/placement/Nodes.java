@@ -1,6 +1,6 @@
 package io.phial.core.placement;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -7,6 +7,7 @@ import static io.phial.core.registry.ShardFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.phial.Verdict;
 import org.junit.jupiter.api.Test;
 
 class BeatStatisticsTest {

@@ -3,6 +3,8 @@ package io.phial.core.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.MalformedFrameException;
 import java.nio.ByteBuffer;

@@ -7,6 +7,7 @@ import static io.phial.core.registry.ShardFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.phial.Verdict;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import org.junit.jupiter.api.Test;
 
 class CommonCauseDelaysTest {

@@ -1,11 +1,13 @@
 package io.phial.core.registry;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.SUSPECT;
 import static io.phial.core.registry.ShardFixture.SECOND;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
-import static io.phial.core.registry.Verdict.SUSPECT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 

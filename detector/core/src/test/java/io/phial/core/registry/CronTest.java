@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
+import io.phial.Verdict;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;

@@ -3,6 +3,7 @@ package io.phial.core.registry;
 import static io.phial.core.registry.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,10 +1,10 @@
 package io.phial.core.registry;
 
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.SUSPECT;
+import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.registry.ShardFixture.SECOND;
-import static io.phial.core.registry.Verdict.ALIVE;
-import static io.phial.core.registry.Verdict.DEAD;
-import static io.phial.core.registry.Verdict.SUSPECT;
-import static io.phial.core.registry.Verdict.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,8 @@ package io.phial.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.wire.FailedCheck;
 import java.util.ArrayList;
 import java.util.List;

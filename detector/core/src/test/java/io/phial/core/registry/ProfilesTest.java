@@ -3,6 +3,7 @@ package io.phial.core.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Verdict;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

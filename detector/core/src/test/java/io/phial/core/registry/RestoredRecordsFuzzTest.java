@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
 import io.phial.testkit.Fuzz;
 import java.util.List;
 import net.jqwik.api.ForAll;

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,6 +3,8 @@ package io.phial.core.registry;
 import static io.phial.core.registry.ShardFixture.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;

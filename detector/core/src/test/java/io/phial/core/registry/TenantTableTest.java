@@ -4,6 +4,7 @@ import static io.phial.core.registry.ShardFixture.SECOND;
 import static io.phial.core.registry.ShardFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;

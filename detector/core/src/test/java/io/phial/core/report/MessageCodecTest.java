@@ -3,9 +3,9 @@ package io.phial.core.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.wire.FailedCheck;

@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import io.phial.Endpoint;
 import io.phial.testkit.Fuzz;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,7 @@ package io.phial.core.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Endpoint;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import java.io.IOException;
 import java.io.InputStream;

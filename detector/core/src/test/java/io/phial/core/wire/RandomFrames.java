@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import io.phial.Endpoint;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;

@@ -1,10 +1,10 @@
 package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.phial.Transport;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
-import io.phial.core.registry.Transport;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

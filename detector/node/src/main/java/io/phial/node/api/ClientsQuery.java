@@ -1,6 +1,6 @@
 package io.phial.node.api;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;

@@ -1,6 +1,6 @@
 package io.phial.node.api;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;

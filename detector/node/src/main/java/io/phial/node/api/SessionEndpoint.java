@@ -1,8 +1,8 @@
 package io.phial.node.api;
 
 import io.netty.util.NetUtil;
+import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.RegistrationMessage.Hello;

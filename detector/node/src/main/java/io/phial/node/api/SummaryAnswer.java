@@ -1,8 +1,8 @@
 package io.phial.node.api;
 
+import io.phial.Verdict;
 import io.phial.core.member.Member;
 import io.phial.core.registry.BeatStatistics;
-import io.phial.core.registry.Verdict;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

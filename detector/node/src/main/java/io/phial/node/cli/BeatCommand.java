@@ -1,12 +1,12 @@
 package io.phial.node.cli;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
 import io.phial.core.DurationText;
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.phial.node.cli;
 
+import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.AddressCharacterException;
-import io.phial.core.wire.Endpoint;
 import io.phial.node.config.Durations;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +69,7 @@ final class ClientOptions {
     for (String node : endpoints) {
       read("--nodes", "host:port", node.replaceFirst("^tls://", ""), Endpoint::parse);
     }
-    builder.credentials(access.credentials(spec.commandLine()));
+    access.credentials(spec.commandLine()).applyTo(builder);
     try {
       if (grace != null) {
         builder.grace(duration("--grace", grace));

@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import io.phial.node.api.ClientsQuery;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.phial.node.config;
 
+import io.phial.Endpoint;
 import io.phial.core.Secret;
 import io.phial.core.registry.Profile;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.phial.node.config;
 
 import io.netty.util.NetUtil;
+import io.phial.Endpoint;
 import io.phial.core.Secret;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.phial.node.events;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Verdict;
 import io.phial.core.owner.Takeover;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
-import io.phial.core.registry.Verdict;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Url;
 import io.phial.node.gossip.GossipLoop;

@@ -1,6 +1,6 @@
 package io.phial.node.gossip;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetClient;

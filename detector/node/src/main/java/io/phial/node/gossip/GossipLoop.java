@@ -2,6 +2,7 @@ package io.phial.node.gossip;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
+import io.phial.Endpoint;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberOptions;
@@ -10,7 +11,6 @@ import io.phial.core.member.Membership;
 import io.phial.core.member.MembershipActions;
 import io.phial.core.member.PreJoinDiscovery;
 import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;

@@ -1,8 +1,8 @@
 package io.phial.node.gossip;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Endpoint;
 import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;

@@ -2,9 +2,9 @@ package io.phial.node.gossip;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.netty.channel.Channel;
+import io.phial.Endpoint;
 import io.phial.core.FairShares;
 import io.phial.core.member.ProbeResult;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.MalformedFrameException;

@@ -2,8 +2,8 @@ package io.phial.node.gossip;
 
 import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
+import io.phial.Endpoint;
 import io.phial.core.member.ProbeResult;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.GossipBandwidthLimit;

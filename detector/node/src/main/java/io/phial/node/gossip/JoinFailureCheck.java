@@ -1,8 +1,8 @@
 package io.phial.node.gossip;
 
+import io.phial.Endpoint;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.gossip.MisconfigurationReport.Cause;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package io.phial.node.gossip;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;
 import java.util.LinkedHashMap;

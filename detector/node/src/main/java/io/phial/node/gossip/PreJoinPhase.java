@@ -1,7 +1,7 @@
 package io.phial.node.gossip;
 
+import io.phial.Endpoint;
 import io.phial.core.member.PreJoinDiscovery;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;

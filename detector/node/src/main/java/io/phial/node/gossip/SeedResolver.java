@@ -1,7 +1,7 @@
 package io.phial.node.gossip;
 
 import io.netty.util.NetUtil;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

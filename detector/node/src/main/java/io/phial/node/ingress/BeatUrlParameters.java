@@ -1,9 +1,9 @@
 package io.phial.node.ingress;
 
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;

@@ -3,12 +3,12 @@ package io.phial.node.kubernetes;
 import static io.phial.core.machine.DarkMachineRules.WINDOW_MILLIS;
 import static io.phial.core.wire.ClientIds.MACHINES;
 
+import io.phial.Verdict;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.machine.DarkMachineRules;
 import io.phial.core.machine.DarkMachineRules.Lease;
 import io.phial.core.machine.DarkMachineRules.Probe;
-import io.phial.core.registry.Verdict;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -3,10 +3,10 @@ package io.phial.node.kubernetes;
 import static io.phial.core.wire.ClientIds.MACHINES;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.phial.Verdict;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.machine.DarkMachineRules;
 import io.phial.core.machine.DarkMachineRules.Probe;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Report;
 import io.phial.node.alerts.Survey;
 import io.phial.node.api.ClientRow;

@@ -1,7 +1,7 @@
 package io.phial.node.owner;
 
+import io.phial.Endpoint;
 import io.phial.core.member.Member;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.NodeInfoCodec;

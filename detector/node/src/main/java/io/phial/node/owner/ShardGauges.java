@@ -1,9 +1,9 @@
 package io.phial.node.owner;
 
+import io.phial.Verdict;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Verdict;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;

@@ -4,6 +4,7 @@ import static io.phial.core.Nanos.MILLI;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Verdict;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
@@ -11,7 +12,6 @@ import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;

@@ -2,12 +2,12 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Verdict;
 import io.phial.core.FairShares;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientIds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

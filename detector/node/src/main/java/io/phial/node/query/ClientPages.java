@@ -1,12 +1,12 @@
 package io.phial.node.query;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;

@@ -1,11 +1,11 @@
 package io.phial.node.query;
 
+import io.phial.Verdict;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Verdict;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;

@@ -1,5 +1,7 @@
 package io.phial.node.query;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.Nanos;
 import io.phial.core.alert.Findings;
 import io.phial.core.alert.Findings.Explanation;
@@ -9,8 +11,6 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.PodIds;
 import io.phial.node.api.ClientRow;

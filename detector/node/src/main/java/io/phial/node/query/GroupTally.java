@@ -1,6 +1,6 @@
 package io.phial.node.query;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;

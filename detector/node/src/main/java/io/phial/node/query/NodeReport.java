@@ -1,8 +1,8 @@
 package io.phial.node.query;
 
+import io.phial.Verdict;
 import io.phial.core.member.Member;
 import io.phial.core.registry.BeatStatistics;
-import io.phial.core.registry.Verdict;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;

@@ -2,8 +2,8 @@ package io.phial.node.store;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.NetUtil;
+import io.phial.Endpoint;
 import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ViewStoreKind;

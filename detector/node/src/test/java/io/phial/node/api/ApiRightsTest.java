@@ -2,7 +2,7 @@ package io.phial.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import io.phial.node.NodeFixture;
 import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Rights;

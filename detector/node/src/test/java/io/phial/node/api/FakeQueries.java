@@ -1,13 +1,13 @@
 package io.phial.node.api;
 
+import io.phial.Endpoint;
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.auth.Rights;
 import io.vertx.core.Future;

@@ -3,7 +3,7 @@ package io.phial.node.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.phial.core.registry.Verdict;
+import io.phial.Verdict;
 import io.phial.node.config.NodeConfig;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.events.EventJournal;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.phial.Endpoint;
 import io.phial.core.Secret;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import java.io.IOException;
 import java.nio.file.Files;

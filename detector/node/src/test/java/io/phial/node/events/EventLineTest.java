@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.phial.Endpoint;
+import io.phial.Verdict;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 import io.phial.core.registry.Evidence;
-import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

@@ -4,7 +4,7 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.net.InetAddress;

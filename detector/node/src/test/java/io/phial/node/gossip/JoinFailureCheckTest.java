@@ -3,9 +3,9 @@ package io.phial.node.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Endpoint;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
-import io.phial.core.wire.Endpoint;
 import io.phial.node.owner.ShardsFixture;
 import java.util.Arrays;
 import java.util.List;

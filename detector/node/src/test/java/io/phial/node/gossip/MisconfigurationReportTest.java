@@ -3,7 +3,7 @@ package io.phial.node.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.node.owner.ShardsFixture;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.phial.node.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.HashMap;

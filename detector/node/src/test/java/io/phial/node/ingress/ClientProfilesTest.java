@@ -3,13 +3,13 @@ package io.phial.node.ingress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.Profiles;
 import io.phial.core.registry.Schedule;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Reply;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.ConfigLoader;

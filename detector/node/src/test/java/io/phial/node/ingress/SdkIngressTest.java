@@ -3,10 +3,10 @@ package io.phial.node.ingress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Endpoint;
+import io.phial.Transport;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.ingress.tcp.TcpIngress;
 import io.phial.node.ingress.udp.UdpIngress;

@@ -2,7 +2,7 @@ package io.phial.node.ingress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.Transport;
+import io.phial.Transport;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.phial.Verdict;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.machine.DarkMachineRules.Probe;
-import io.phial.core.registry.Verdict;
 import io.phial.node.kubernetes.DarkMachineController.Agent;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -2,9 +2,9 @@ package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
 import io.phial.core.Nanos;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;

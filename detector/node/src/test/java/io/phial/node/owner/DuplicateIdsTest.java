@@ -3,9 +3,9 @@ package io.phial.node.owner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Transport;
 import io.phial.core.Nanos;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;

@@ -4,10 +4,10 @@ import static io.phial.node.owner.ShardsFixture.tcp;
 import static io.phial.node.owner.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;

@@ -4,9 +4,9 @@ import static io.phial.node.owner.ShardsFixture.tcp;
 import static io.phial.node.owner.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.node.store.RecordingStore;

@@ -4,11 +4,11 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.node.store.SharedValueDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

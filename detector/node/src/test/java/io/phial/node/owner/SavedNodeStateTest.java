@@ -2,7 +2,7 @@ package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import java.io.IOException;

@@ -3,10 +3,10 @@ package io.phial.node.owner;
 import static io.phial.node.owner.ShardsFixture.idOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,6 +1,9 @@
 package io.phial.node.owner;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Endpoint;
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.Nanos;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
@@ -13,8 +16,6 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.core.report.Message;
@@ -23,7 +24,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.core.wire.StreamPacket;

@@ -3,13 +3,13 @@ package io.phial.node.owner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Transport;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Report;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.store.RecordingStore;

@@ -2,8 +2,8 @@ package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Verdict;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;

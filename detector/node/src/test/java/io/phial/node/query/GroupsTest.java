@@ -2,6 +2,7 @@ package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
@@ -9,7 +10,6 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
-import io.phial.core.registry.Verdict;
 import io.phial.core.wire.FailedCheck;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.GroupsAnswer;

@@ -2,10 +2,10 @@ package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
-import io.phial.core.registry.Verdict;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.api.TraceAnswer;

@@ -7,9 +7,9 @@ import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Verdict;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;

@@ -2,7 +2,7 @@ package io.phial.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.Endpoint;
+import io.phial.Endpoint;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 

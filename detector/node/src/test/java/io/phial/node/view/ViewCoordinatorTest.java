@@ -3,11 +3,11 @@ package io.phial.node.view;
 import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Endpoint;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.gossip.GossipLoop;

@@ -3,8 +3,8 @@ package io.phial.node.ingress.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;

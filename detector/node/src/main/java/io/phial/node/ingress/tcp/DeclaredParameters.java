@@ -1,7 +1,7 @@
 package io.phial.node.ingress.tcp;
 
+import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;

@@ -2,8 +2,8 @@ package io.phial.node.ingress.udp;
 
 import static io.phial.core.Nanos.MILLI;
 
+import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;

@@ -1,4 +1,4 @@
-package io.phial.core.registry;
+package io.phial;
 
 /** The transport that carries a client's beats. */
 public enum Transport {

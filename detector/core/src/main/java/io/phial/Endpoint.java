@@ -1,11 +1,13 @@
-package io.phial.core.wire;
+package io.phial;
 
 import static io.phial.core.Bounds.check;
 
+import io.phial.core.wire.AddressCharacterException;
+
 /**
- * A numeric network address with a port. Immutable; never resolved, so creating one cannot block.
+ * A host and a port. Immutable; never resolved, so creating one cannot block.
  *
- * @param host an IPv4 or IPv6 literal, never a name
+ * @param host a name, or an IPv4 or IPv6 literal; nodes exchange only literals
  * @param port 1 to 65535
  */
 public record Endpoint(String host, int port) {

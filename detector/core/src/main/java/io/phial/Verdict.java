@@ -1,4 +1,4 @@
-package io.phial.core.registry;
+package io.phial;
 
 /** The cluster's assessment of a client. */
 public enum Verdict {
@@ -19,15 +19,5 @@ public enum Verdict {
   /** Returns whether this is DEAD or LEFT, which silence cannot change. */
   public boolean isOver() {
     return this == DEAD || this == LEFT;
-  }
-
-  boolean mayBecome(Verdict to) {
-    return switch (this) {
-      case UNKNOWN -> to != UNKNOWN;
-      case ALIVE -> to != ALIVE;
-      case SUSPECT -> to != SUSPECT;
-      case DEAD -> to == ALIVE || to == LEFT;
-      case LEFT -> to == ALIVE || to == UNKNOWN;
-    };
   }
 }
