@@ -21,12 +21,14 @@ public final class Main {
   /**
    * Runs benchmarks.
    *
-   * @param args {@code compare [--fastest]}, {@code worst}, or the arguments of JMH
+   * @param args {@code compare [--fastest]}, {@code worst}, {@code replay}, or the arguments of JMH
    */
   public static void main(String[] args) throws RunnerException, IOException {
     String command = String.join(" ", args);
     if (command.equals("worst")) {
       WorstOperation.run();
+    } else if (command.equals("replay")) {
+      new Replay().run();
     } else if (command.equals("compare")) {
       compare(1_000, "cassandra", "phial", "hazelcast", "pekko");
     } else if (command.equals("compare --fastest")) {

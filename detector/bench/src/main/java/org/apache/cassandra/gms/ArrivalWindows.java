@@ -34,6 +34,11 @@ public final class ArrivalWindows {
     return new ArrivalWindow(size);
   }
 
+  /** Returns the value that Cassandra compares with its phi_convict_threshold. */
+  public static double phi(Object window, long nanos) {
+    return ((ArrivalWindow) window).phi(nanos) / Math.log(10);
+  }
+
   /** Records a beat, and returns the suspicion at a later time as Cassandra computes it. */
   public static double beat(Object window, long nanos, long laterNanos) {
     ((ArrivalWindow) window).add(nanos, null);
