@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,6 +49,19 @@ class PagesTest {
         assertThat(anchors(target)).as("link in " + page).contains(link.group(2));
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "sdk, node/src/test/java/io/phial/node/SdkExamplesTest",
+    "phi-detector, core/src/test/java/io/phial/PhiAccrualDetectorTest"
+  })
+  void shouldShowOnlyCompiledExamples(String page, String test) throws IOException {
+    String source = Files.readString(Path.of("../detector", test + ".java"));
+    String text = Files.readString(Path.of("../docs/reference", page + ".md"));
+    assertThat(Pattern.compile("(?s)```java(.*?)```").matcher(text).results())
+        .isNotEmpty()
+        .allSatisfy(block -> assertThat(source).containsIgnoringWhitespaces(block.group(1)));
   }
 
   private static List<String> anchors(Path page) throws IOException {
