@@ -69,6 +69,7 @@
     <kubernetes-model.version>27.0.0</kubernetes-model.version>
     <selenium.version>4.53.0</selenium.version>
     <axe.version>4.11.1</axe.version>
+    <jedis.version>8.0.2</jedis.version>
     <jmh.version>1.37</jmh.version>
     <jol.version>0.17</jol.version>
 

@@ -85,7 +85,7 @@ public final class Cluster implements AutoCloseable {
       throws IOException, InterruptedException {
     ports = PortBlock.reserve(size * Member.PORTS, new SplittableRandom());
     if (isolation != Isolation.PROCESSES) {
-      lab = NetLab.open(size);
+      lab = NetLab.open(size, true);
       lab.namespaces().forEach(name -> warden.atExit("ip netns del " + name));
     }
     for (int i = 0; i < size; i++) {
@@ -117,19 +117,6 @@ public final class Cluster implements AutoCloseable {
     clients.removeIf(other -> !other.isRunning());
     clients.add(client);
     return client;
-  }
-
-  /**
-   * Lets this process open sockets to members in namespaces. It must have a network namespace of
-   * its own, as after {@code unshare --net}, because all clusters use the same addresses.
-   *
-   * @throws IllegalStateException with {@link Isolation#PROCESSES}
-   */
-  public synchronized void connectThisProcess() throws IOException, InterruptedException {
-    if (lab == null) {
-      throw new IllegalStateException("with Isolation.PROCESSES, the members are on loopback");
-    }
-    lab.connectThisProcess();
   }
 
   /** Returns all members in order. */
@@ -228,10 +215,28 @@ public final class Cluster implements AutoCloseable {
     return fault;
   }
 
-  /** Drops all packets between two groups of members. */
+  /** Drops all packets between two groups of members. This process still reaches both. */
   public Fault partition(Collection<Member> one, Collection<Member> other, Duration timeToLive)
       throws IOException, InterruptedException {
     return cut("partition " + one + " from " + other, one, other, true, timeToLive);
+  }
+
+  /**
+   * Drops all packets between this process and some members. Together with {@link #partition}, this
+   * puts the test's clients on one side.
+   */
+  public synchronized Fault partitionClients(Collection<Member> from, Duration timeToLive)
+      throws IOException, InterruptedException {
+    if (from.isEmpty()) {
+      throw new IllegalArgumentException("from must have a member, was empty");
+    }
+    String address = lab == null ? "" : lab.ownAddress();
+    List<NetLab.Rule> rules = new ArrayList<>();
+    for (Member member : from) {
+      rules.add(new NetLab.Rule(member.host(), List.of("-s", address)));
+      rules.add(new NetLab.Rule(member.host(), "OUTPUT", List.of("-d", address)));
+    }
+    return filter("partition clients from " + from, rules, (a, b) -> false, timeToLive);
   }
 
   /** Drops the packets from one member to another, but not those in the other direction. */
@@ -310,7 +315,7 @@ public final class Cluster implements AutoCloseable {
     if (delay.toMillis() < 1) {
       throw new IllegalArgumentException("delay must be at least 1 ms, was " + delay);
     }
-    Delay link = new Delay(member, new Host(lab == null ? "" : lab.hub(), 0), warden);
+    Delay link = new Delay(member, new Host(lab == null ? "" : lab.hub(), 0, ""), warden);
     String amount = " by " + delay.toMillis() + " ms";
     return strain("delay " + member, amount, timeToLive, () -> link.add(delay), link::remove);
   }

@@ -20,6 +20,16 @@ public record Event(long atMillis, Kind kind, String subject, String text) {
     /** An observer doubts the subject. */
     SUSPECT,
     /** An observer has given the subject up. */
-    DEAD
+    DEAD,
+    /** A write was acknowledged. */
+    SUCCEEDED,
+    /** A write was refused. */
+    FAILED,
+    /** A write may or may not have taken effect. */
+    UNKNOWN,
+    /** A write was acknowledged, but no member has it in the end. */
+    LOST,
+    /** The subject says that it leads. */
+    LEADER
   }
 }

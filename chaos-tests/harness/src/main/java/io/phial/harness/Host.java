@@ -8,13 +8,9 @@ import java.util.List;
  *
  * @param namespace its name for {@code ip netns}
  * @param number 1 for the first
+ * @param address its address in the lab's network
  */
-public record Host(String namespace, int number) {
-  /** Its address in the lab's network. */
-  public String address() {
-    return NetLab.NETWORK + number;
-  }
-
+public record Host(String namespace, int number, String address) {
   /** Wraps a command to run on this host. The program keeps the wrapper's process id. */
   public List<String> command(List<String> program) {
     List<String> command = new ArrayList<>(List.of("ip", "netns", "exec", namespace));

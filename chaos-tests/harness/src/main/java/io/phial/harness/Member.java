@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -57,7 +58,7 @@ public final class Member {
     return name;
   }
 
-  /** Returns the IPv4 address to listen on. */
+  /** Returns the IPv4 address to listen on. The test can open sockets to it. */
   public String address() {
     return host == null ? "127.0.0.1" : host.address();
   }
@@ -70,6 +71,11 @@ public final class Member {
   /** Returns the file with the program's standard output and error. */
   public Path log() {
     return cluster.directory().resolve(name + ".log");
+  }
+
+  /** Creates and returns a directory for the program's data, which survives its restarts. */
+  public Path directory() throws IOException {
+    return Files.createDirectories(cluster.directory().resolve(name));
   }
 
   /** Starts a program without waiting for it. Faults restart it with the same command. */
@@ -406,24 +412,27 @@ public final class Member {
     }
   }
 
-  /** Describes the process, and its adapter's last answer or the end of its log. */
+  /** Describes the process, and its adapter's last answer or both ends of its log. */
   String state() {
     ChildProcess child = process;
     if (child == null) {
       return name + " was not started";
     }
     Integer code = child.exitCode();
-    return code == null ? name + " runs" + lastPoll : name + " exited with " + code + lastLogLine();
+    return code == null ? name + " runs" + lastPoll : name + " exited with " + code + logEnds();
   }
 
-  private String lastLogLine() {
+  /** A program explains a wrong flag in its first line, and a crash in its last. */
+  private String logEnds() {
     // This character set decodes any bytes.
     try (Stream<String> lines = Files.lines(log(), StandardCharsets.ISO_8859_1)) {
-      return lines
-          .filter(line -> !line.isBlank())
-          .reduce((a, b) -> b)
-          .map(line -> ": " + line)
-          .orElse("");
+      Iterator<String> rest = lines.map(String::strip).filter(line -> !line.isEmpty()).iterator();
+      String first = rest.hasNext() ? ": " + rest.next() : "";
+      String last = "";
+      while (rest.hasNext()) {
+        last = " [...] " + rest.next();
+      }
+      return first + last;
     } catch (IOException | UncheckedIOException e) {
       return "";
     }

@@ -17,9 +17,6 @@ import java.util.stream.Stream;
  * thread-safe.
  */
 public final class NetLab implements AutoCloseable {
-  /** The first three parts of every address. */
-  static final String NETWORK = "10.77.0.";
-
   /** The maximum number of hosts. */
   public static final int HOSTS_MAX = 50;
 
@@ -27,6 +24,8 @@ public final class NetLab implements AutoCloseable {
 
   private final String label;
   private final List<Host> hosts = new ArrayList<>();
+
+  private String network = "10.77.0.";
 
   private NetLab(String label) {
     this.label = label;
@@ -53,12 +52,19 @@ public final class NetLab implements AutoCloseable {
   }
 
   /**
-   * Creates a fully connected network.
+   * Creates a fully connected network with the addresses 10.77.0.1, 10.77.0.2 and so on.
    *
    * @param count 1 to {@value #HOSTS_MAX}
    * @throws IOException if setup fails, after cleaning up
    */
   public static NetLab open(int count) throws IOException, InterruptedException {
+    return open(count, false);
+  }
+
+  /**
+   * Like {@link #open(int)}. A linked lab has addresses of its own, which this process can reach.
+   */
+  static NetLab open(int count, boolean isLinked) throws IOException, InterruptedException {
     if (count < 1 || count > HOSTS_MAX) {
       throw new IllegalArgumentException("count must be 1 to 50, was " + count);
     }
@@ -66,7 +72,7 @@ public final class NetLab implements AutoCloseable {
     NetLab lab =
         new NetLab("phial-" + ProcessHandle.current().pid() + "-" + LABS.incrementAndGet());
     try {
-      lab.build(count);
+      lab.build(count, isLinked);
     } catch (IOException | InterruptedException | RuntimeException e) {
       lab.close();
       throw e;
@@ -74,13 +80,16 @@ public final class NetLab implements AutoCloseable {
     return lab;
   }
 
-  private void build(int count) throws IOException, InterruptedException {
+  private void build(int count, boolean isLinked) throws IOException, InterruptedException {
     String hub = hub();
     Tool.run("ip", "netns", "add", hub);
     Tool.run("ip", "-n", hub, "link", "add", "br0", "type", "bridge");
     Tool.run("ip", "-n", hub, "link", "set", "br0", "up");
+    if (isLinked) {
+      link();
+    }
     for (int i = 1; i <= count; i++) {
-      Host host = new Host(label + "-h" + i, i);
+      Host host = new Host(label + "-h" + i, i, network + i);
       String name = host.namespace();
       Tool.run("ip", "netns", "add", name);
       hosts.add(host);
@@ -96,11 +105,32 @@ public final class NetLab implements AutoCloseable {
   }
 
   /** Adds a link from this process's namespace to the bridge. It goes when the lab closes. */
-  void connectThisProcess() throws IOException, InterruptedException {
-    Tool.run("ip", "link", "add", "lab", "type", "veth", "peer", "name", "v0", "netns", hub());
-    Tool.run("ip", "-n", hub(), "link", "set", "v0", "master", "br0", "up");
-    Tool.run("ip", "addr", "add", NETWORK + "254/24", "dev", "lab");
-    Tool.run("ip", "link", "set", "lab", "up");
+  private void link() throws IOException, InterruptedException {
+    String refusal = "all have routes";
+    for (int n = 1; n < 256; n++) {
+      network = "10.77." + n + ".";
+      if (Tool.run("ip", "route", "show", "table", "all").contains(network)) {
+        continue;
+      }
+      // The kernel gives a name to one link only, so parallel tests cannot take the same network.
+      String link = "phial-lab" + n;
+      try {
+        Tool.run("ip", "link", "add", link, "type", "veth", "peer", "name", "v0", "netns", hub());
+      } catch (IOException e) {
+        refusal = e.toString();
+        continue;
+      }
+      Tool.run("ip", "-n", hub(), "link", "set", "v0", "master", "br0", "up");
+      Tool.run("ip", "addr", "add", ownAddress() + "/24", "dev", link);
+      Tool.run("ip", "link", "set", link, "up");
+      return;
+    }
+    throw new IOException("no free network in 10.77.0.0/16: " + refusal);
+  }
+
+  /** Returns the address of this process in a linked lab. */
+  String ownAddress() {
+    return network + 254;
   }
 
   String hub() {
@@ -168,8 +198,12 @@ public final class NetLab implements AutoCloseable {
     Tool.run("ip", "-n", hub(), "link", "set", "v" + host.number(), in ? "up" : "down");
   }
 
-  /** A firewall rule that drops the matching inbound packets of a host. */
-  record Rule(Host at, List<String> match) {
+  /** A firewall rule that drops the matching packets of a host, by default the inbound ones. */
+  record Rule(Host at, String chain, List<String> match) {
+    Rule(Host at, List<String> match) {
+      this(at, "INPUT", match);
+    }
+
     void add() throws IOException, InterruptedException {
       run("-A");
     }
@@ -179,7 +213,7 @@ public final class NetLab implements AutoCloseable {
     }
 
     private void run(String verb) throws IOException, InterruptedException {
-      List<String> command = new ArrayList<>(List.of("iptables", "-w", verb, "INPUT"));
+      List<String> command = new ArrayList<>(List.of("iptables", "-w", verb, chain));
       command.addAll(match);
       command.addAll(List.of("-j", "DROP"));
       Tool.run(at.command(command));

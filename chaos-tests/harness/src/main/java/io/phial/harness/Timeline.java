@@ -9,7 +9,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The faults of a cluster and what its members said about each other. It measures the quality of
@@ -38,8 +37,6 @@ public final class Timeline {
   private record Pair(Member observer, Member subject) {}
 
   private record Change(Opinion opinion, long atNanos) {}
-
-  private record Line(long atNanos, String text) {}
 
   private final long startNanos = System.nanoTime();
   private final Map<Pair, List<Change>> changes = new LinkedHashMap<>();
@@ -166,32 +163,47 @@ public final class Timeline {
     return mistakes().size() / nanos * Duration.ofHours(1).toNanos();
   }
 
-  /** Lists the latest faults and verdicts, one per line. */
-  @Override
-  public synchronized String toString() {
-    List<Line> lines = new ArrayList<>();
+  /** Returns the time since the cluster opened, which is the clock of {@link #events}. */
+  public Duration elapsed() {
+    return Duration.ofNanos(System.nanoTime() - startNanos);
+  }
+
+  /** Returns the faults and verdicts so far, oldest first. */
+  public synchronized List<Event> events() {
+    List<Event> events = new ArrayList<>();
     for (Fault fault : faults) {
-      lines.add(new Line(fault.startNanos(), "fault: " + fault));
+      events.add(event(fault.startNanos(), Event.Kind.FAULT, fault, "fault: " + fault));
       if (!fault.isActive()) {
-        lines.add(new Line(fault.endNanos(), "healed: " + fault));
+        events.add(event(fault.endNanos(), Event.Kind.HEALED, fault, "healed: " + fault));
       }
     }
     changes.forEach(
-        (pair, all) -> all.stream().flatMap(one -> line(pair, one)).forEach(lines::add));
-    return lines.stream()
-        .sorted(Comparator.comparingLong(line -> line.atNanos() - startNanos))
-        .skip(Math.max(0, lines.size() - LINES_MAX))
-        .map(
-            l ->
-                String.format(
-                    Locale.ROOT, "%8.3f s  %s", (l.atNanos() - startNanos) / 1e9, l.text()))
-        .collect(Collectors.joining("\n"));
+        (pair, all) ->
+            all.stream()
+                .filter(one -> one.opinion() != Opinion.UNKNOWN)
+                .forEach(one -> events.add(event(pair, one))));
+    events.sort(Comparator.comparingLong(Event::atMillis));
+    return events;
   }
 
-  private static Stream<Line> line(Pair pair, Change change) {
-    String verb = change.opinion() == Opinion.ALIVE ? " trusts " : " suspects ";
-    return change.opinion() == Opinion.UNKNOWN
-        ? Stream.empty()
-        : Stream.of(new Line(change.atNanos(), pair.observer() + verb + pair.subject()));
+  private Event event(Pair pair, Change change) {
+    boolean isAlive = change.opinion() == Opinion.ALIVE;
+    String text = pair.observer() + (isAlive ? " trusts " : " suspects ") + pair.subject();
+    return event(
+        change.atNanos(), isAlive ? Event.Kind.ALIVE : Event.Kind.SUSPECT, pair.subject(), text);
+  }
+
+  private Event event(long atNanos, Event.Kind kind, Object subject, String text) {
+    return new Event((atNanos - startNanos) / 1_000_000, kind, subject.toString(), text);
+  }
+
+  /** Lists the latest faults and verdicts, one per line. */
+  @Override
+  public String toString() {
+    List<Event> events = events();
+    return events.stream()
+        .skip(Math.max(0, events.size() - LINES_MAX))
+        .map(e -> String.format(Locale.ROOT, "%8.3f s  %s", e.atMillis() / 1e3, e.text()))
+        .collect(Collectors.joining("\n"));
   }
 }

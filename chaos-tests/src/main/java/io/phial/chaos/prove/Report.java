@@ -1,15 +1,11 @@
 package io.phial.chaos.prove;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.harness.Event;
+import io.phial.harness.TimelinePage;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,11 +17,8 @@ import picocli.CommandLine.ParameterException;
 
 /** Collects numbers and timelines, and writes them as its options say. Not thread-safe. */
 public final class Report {
-  private static final int VERDICTS_MAX = 2_000;
-  private static final int PER_SUBJECT_MAX = 200;
-
   private final Map<List<String>, Result> results = new LinkedHashMap<>();
-  private final ArrayNode timelines = Claims.JSON.createArrayNode();
+  private final TimelinePage page = new TimelinePage("Phial's claims");
 
   @Option(names = "--json", description = "Print one line of JSON per row instead of a table.")
   private boolean isJson;
@@ -71,18 +64,7 @@ public final class Report {
 
   /** Adds a timeline with all of its faults and the first verdicts of the list. */
   public void addTimeline(String title, List<Event> events) {
-    List<Event> shown = new ArrayList<>(events.stream().filter(Report::isFault).toList());
-    Map<String, Integer> counts = new HashMap<>();
-    events.stream()
-        .filter(e -> !isFault(e) && counts.merge(e.subject(), 1, Integer::sum) <= PER_SUBJECT_MAX)
-        .limit(VERDICTS_MAX)
-        .forEach(shown::add);
-    ObjectNode timeline = timelines.addObject().put("title", title);
-    timeline.put("omitted", events.size() - shown.size()).putPOJO("events", shown);
-  }
-
-  private static boolean isFault(Event event) {
-    return event.kind() == Event.Kind.FAULT || event.kind() == Event.Kind.HEALED;
+    page.add(title, events);
   }
 
   /** Counts the outcomes of one area in a sentence. */
@@ -118,13 +100,7 @@ public final class Report {
     List<String> outcomes = results().stream().map(Result::outcome).toList();
     line.getErr().println(Result.summary(outcomes));
     if (html != null) {
-      ObjectNode data = Claims.JSON.createObjectNode().put("summary", Result.summary(outcomes));
-      data.putPOJO("rows", rows).set("timelines", timelines);
-      try (InputStream in = Report.class.getResourceAsStream("report.html")) {
-        String page = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        // A client's id must not be able to end the script element.
-        Files.writeString(html, page.replace("DATA", data.toString().replace("<", "\\u003c")));
-      }
+      page.write(html, Result.summary(outcomes) + ".", rows);
     }
     if (outcomes.stream().anyMatch(outcome -> outcome.startsWith(Result.FAILED))) {
       return 1;

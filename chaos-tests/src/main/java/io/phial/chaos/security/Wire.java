@@ -11,7 +11,6 @@ import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionRequest;
 import io.phial.core.wire.SignedRegistration;
 import io.phial.core.wire.Tickets;
-import io.phial.harness.Host;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -38,8 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls false for the plain ports
  */
 record Wire(String node, String token, SSLContext trust, boolean tls) {
-  static final List<String> NODES =
-      IntStream.rangeClosed(1, 3).mapToObj(i -> new Host("", i).address()).toList();
+  static final List<String> NODES = List.of("10.77.0.1", "10.77.0.2", "10.77.0.3");
   static final int BEATS = 7070;
   static final int HTTP = 8080;
   static final int WEBSOCKET = 7071;

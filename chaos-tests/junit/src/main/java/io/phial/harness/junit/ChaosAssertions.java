@@ -151,9 +151,13 @@ public final class ChaosAssertions {
     return found;
   }
 
-  private static void check(Cluster cluster, String heading, List<String> problems) {
+  static void check(Cluster cluster, String heading, List<String> problems) {
     if (!problems.isEmpty()) {
-      Assertions.fail(heading + ": " + String.join(", ", problems) + "\n" + cluster);
+      // The state of a member that has exited is a problem and also part of the description.
+      List<String> rest =
+          cluster.toString().lines().filter(line -> !problems.contains(line)).toList();
+      Assertions.fail(
+          heading + ": " + String.join(", ", problems) + "\n" + String.join("\n", rest));
     }
   }
 

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A test that gets a new {@link Cluster} as a parameter, as do its {@code BeforeEach} and {@code
- * AfterEach} methods. The cluster closes after the test, and its logs are kept if the test failed.
- * The test has the tag {@code chaos}.
+ * A test that gets a new {@link Cluster} and its {@link Workload} as parameters, as do its {@code
+ * BeforeEach} and {@code AfterEach} methods. The cluster closes after the test. A failed test keeps
+ * the logs, writes an HTML timeline and prints its seed. The test has the tag {@code chaos}.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -26,4 +26,9 @@ public @interface ChaosTest {
 
   /** How the members are kept apart. The test is skipped if the machine cannot do that. */
   Isolation isolation() default Isolation.PROCESSES;
+
+  /**
+   * Whether the test fails, instead of being skipped, if the machine cannot provide the isolation.
+   */
+  boolean required() default false;
 }

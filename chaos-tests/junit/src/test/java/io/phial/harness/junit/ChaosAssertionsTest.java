@@ -15,7 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The tests report the verdicts themselves, so that each assertion is seen to pass and to fail. */
 class ChaosAssertionsTest {
@@ -69,9 +70,11 @@ class ChaosAssertionsTest {
   @ChaosTest(members = 2)
   void shouldNotWaitForAProgramThatHasExited(Cluster cluster) throws IOException {
     cluster.member("m1").start(List.of("sleep", "300"));
-    cluster.member("m2").start(List.of("sh", "-c", "echo no such script >&2; exit 2"));
+    cluster
+        .member("m2")
+        .start(List.of("sh", "-c", "echo no such script >&2; echo usage >&2; exit 2"));
     assertThatThrownBy(() -> awaitAllAlive(cluster, Duration.ofHours(1)))
-        .hasMessageStartingWith("not running: m2 exited with 2: no such script");
+        .hasMessageStartingWith("not running: m2 exited with 2: no such script [...] usage");
   }
 
   @ChaosTest
@@ -97,11 +100,12 @@ class ChaosAssertionsTest {
         .hasMessageContaining("m1 did not answer");
   }
 
-  @Test
-  void shouldShowTheCompiledExampleInTheGuide() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"PeerMonitorTest.java", "RedisTest.java"})
+  void shouldShowTheCompiledExampleInTheGuide(String file) throws IOException {
     String example =
-        Files.readString(
-            Path.of("src/test/java/io/phial/harness/junit/example/PeerMonitorTest.java"));
+        Files.readString(Path.of("src/test/java/io/phial/harness/junit/example", file));
+    assertThat(example.lines()).hasSizeLessThanOrEqualTo(60);
     assertThat(Path.of("../../docs/chaos-testing.md"))
         .content()
         .contains(example.substring(example.indexOf("import")));

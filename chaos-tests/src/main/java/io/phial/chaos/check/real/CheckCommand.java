@@ -226,9 +226,6 @@ public final class CheckCommand implements Callable<Integer> {
     History history = new History(lossPercent > 0);
     Isolation isolation = isInOwnNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
     try (Cluster cluster = Cluster.open(Backend.NODES, "n", isolation, directory)) {
-      if (isInOwnNetwork) {
-        cluster.connectThisProcess();
-      }
       Nodes nodes = new Nodes(cluster, directory, nodeJar, settings);
       try (ProcessBackend backend = new ProcessBackend(nodes, history, out)) {
         backend.play(
