@@ -24,6 +24,7 @@
     <module>detector/client</module>
     <module>detector/agent</module>
     <module>detector/node</module>
+    <module>detector/spring-boot-starter</module>
     <module>detector/bench</module>
     <module>chaos-tests/harness</module>
     <module>chaos-tests/junit</module>

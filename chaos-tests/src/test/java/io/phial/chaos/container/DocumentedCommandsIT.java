@@ -51,7 +51,7 @@ class DocumentedCommandsIT {
               Stream.of("README.md", "docs/get-started.md"),
               guides.map(guide -> ROOT.relativize(guide).toString()).sorted())
           .filter(page -> !page.equals(KUBERNETES) && !page.equals(ACCESS))
-          .filter(page -> !page.equals(KeycloakGuideIT.PAGE))
+          .filter(page -> !page.equals(KeycloakGuideIT.PAGE) && !page.endsWith("spring-boot.md"))
           .filter(page -> !page.matches(".*/(java|dark-machines).md")) // No shell commands.
           .filter(page -> page.contains(System.getProperty("phial.docs.page", "")))
           .toList();

@@ -1,0 +1,102 @@
+package io.phial.spring;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.SpringApplicationRunListener;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.Ordered;
+
+/**
+ * Follows one run of an application. It is no bean, because a start can fail before there are any.
+ */
+final class PhialRunListener implements SpringApplicationRunListener {
+  private final SpringApplication application;
+  private final boolean isTest = isCalledFrom("org.springframework.boot.test.");
+  private volatile @Nullable Reporter reporter;
+  private volatile @Nullable ConfigurableApplicationContext context;
+
+  PhialRunListener(SpringApplication application) {
+    this.application = application;
+    // The parameters of environmentPrepared differ between Boot 3 and 4; the event does not.
+    application.addListeners(new FirstListener());
+  }
+
+  @Override
+  public void contextPrepared(ConfigurableApplicationContext prepared) {
+    context = prepared;
+  }
+
+  @Override
+  public void started(ConfigurableApplicationContext started, Duration timeTaken) {
+    // A worker often stays in its runner, so Spring never calls it ready.
+    if (reporter != null && !isWeb()) {
+      reporter.start(started);
+    }
+  }
+
+  @Override
+  public void ready(ConfigurableApplicationContext ready, Duration timeTaken) {
+    if (reporter != null && isWeb()) {
+      reporter.start(ready);
+    }
+  }
+
+  @Override
+  public void failed(@Nullable ConfigurableApplicationContext failed, Throwable failure) {
+    if (reporter != null) {
+      reporter.fail(failure);
+    }
+  }
+
+  private boolean isWeb() {
+    return application.getWebApplicationType() != WebApplicationType.NONE;
+  }
+
+  private static boolean isCalledFrom(String prefix) {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames.anyMatch(
+                    f -> (f.getClassName() + "." + f.getMethodName()).startsWith(prefix)));
+  }
+
+  /** Runs before the listeners that may fail the start or delay the shutdown. */
+  private final class FirstListener implements ApplicationListener<ApplicationEvent>, Ordered {
+    @Override
+    public void onApplicationEvent(ApplicationEvent event) {
+      if (reporter == null) {
+        if (event instanceof ApplicationEnvironmentPreparedEvent prepared) {
+          var environment = prepared.getEnvironment();
+          // Spring Cloud runs small applications of its own inside the real one.
+          boolean isNested =
+              isCalledFrom("org.springframework.cloud.bootstrap.")
+                  || isCalledFrom("org.springframework.cloud.context.");
+          reporter = isNested ? null : new Reporter(environment, !isTest, application);
+        }
+      } else if (event instanceof ContextClosedEvent && event.getSource().equals(context)) {
+        // Boot tells no listener of this failure; it only closes the context.
+        if (isCalledFrom(SpringApplication.class.getName() + ".handleRunFailure")) {
+          reporter.fail(new IllegalStateException("a listener of ApplicationReadyEvent failed"));
+        } else {
+          reporter.leave();
+        }
+      }
+    }
+
+    @Override
+    public boolean supportsAsyncExecution() {
+      return false;
+    }
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+  }
+}

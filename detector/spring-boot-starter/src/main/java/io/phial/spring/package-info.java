@@ -1,0 +1,3 @@
+/** Reports a Spring Boot application to Phial. Its API is the {@code phial.*} properties. */
+@org.jspecify.annotations.NullMarked
+package io.phial.spring;

@@ -1,0 +1,32 @@
+package worker;
+
+import org.springframework.boot.CommandLineRunner;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.event.EventListener;
+
+/** Has no web server, and works until its input ends. Any input breaks its liveness. */
+public record Worker(ApplicationContext context) implements CommandLineRunner {
+  public static void main(String[] args) {
+    var application = new SpringApplication(Worker.class, ApplicationAvailabilityBean.class);
+    application.setWebApplicationType(WebApplicationType.NONE);
+    application.run(args);
+  }
+
+  @Override
+  public void run(String... args) throws Exception {
+    while (System.in.read() >= 0) {
+      AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
+    }
+  }
+
+  @EventListener(ApplicationReadyEvent.class)
+  void onReady() {
+    throw new IllegalStateException("boom");
+  }
+}
