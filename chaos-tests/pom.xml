@@ -22,6 +22,19 @@
       <groupId>io.phial</groupId>
       <artifactId>phial-cluster-demo</artifactId>
     </dependency>
+    <!-- These two order the build: PublicApiIT reads their jars. -->
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-chaos-junit</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- The claims are JUnit tests, which the prove command runs. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -11,4 +11,8 @@
   </parent>
   <artifactId>phial-chaos-harness</artifactId>
   <name>Phial chaos harness</name>
+
+  <properties>
+    <module.name>io.phial.harness</module.name>
+  </properties>
 </project>

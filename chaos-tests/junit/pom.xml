@@ -12,6 +12,10 @@
   <artifactId>phial-chaos-junit</artifactId>
   <name>Phial chaos extension for JUnit</name>
 
+  <properties>
+    <module.name>io.phial.harness.junit</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.phial</groupId>

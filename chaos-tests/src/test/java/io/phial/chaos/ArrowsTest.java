@@ -30,7 +30,7 @@ class ArrowsTest {
         .layer("core")
         .definedBy("io.phial", "io.phial.core..")
         .layer("client")
-        .definedBy("io.phial.client..")
+        .definedBy("io.phial.client..", "io.phial.spring..")
         .optionalLayer("testkit")
         .definedBy("io.phial.testkit..")
         .optionalLayer("agent")

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PublicApiIT {
   /** These are public only for Phial's other packages. */
   private static final String INTERNAL =
-      "io\\.phial\\.(core\\..*|client\\.(FailedChecks|access\\.(?!CredentialsBuilder).*))";
+      "io\\.phial\\.(core\\..*|client\\.(FailedChecks|access\\.(?!CredentialsBuilder).*)"
+          + "|harness\\.(Host|Leftovers|NetLab|PortBlock|TimelinePage))";
 
   static List<String> modules() throws IOException {
     return rows().map(row -> row[2]).distinct().toList();
@@ -34,7 +35,7 @@ class PublicApiIT {
     assertThat(visibleTypes(module).filter(JavaClass::isTopLevelClass).map(JavaClass::getName))
         .containsExactlyInAnyOrderElementsOf(
             rows()
-                .filter(row -> row[2].equals(module))
+                .filter(row -> row[2].equals(module) && !row[4].isEmpty())
                 .flatMap(row -> Stream.of(row[4].split(",", -1)).map(name -> row[3] + "." + name))
                 .toList());
   }
