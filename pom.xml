@@ -61,7 +61,7 @@
     <jspecify.version>1.0.0</jspecify.version>
 
     <junit.version>6.1.3</junit.version>
-    <jqwik.version>1.10.1</jqwik.version>
+    <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
     <grpc.version>1.83.0</grpc.version>
