@@ -27,7 +27,8 @@
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
-      <artifactId>vertx-web-openapi-router</artifactId>
+      <artifactId>vertx-openapi</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.bitbucket.b_c</groupId>

@@ -1,22 +1,17 @@
 package io.phial.node.api;
 
-import io.phial.core.wire.ClientIds;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.json.schema.Draft;
-import io.vertx.json.schema.JsonSchemaOptions;
-import io.vertx.json.schema.SchemaRepository;
-import io.vertx.openapi.contract.OpenAPIContract;
-import io.vertx.openapi.contract.OpenAPIVersion;
-import io.vertx.openapi.contract.impl.OpenAPIContractImpl;
-import io.vertx.openapi.mediatype.ContentAnalyserFactory;
-import io.vertx.openapi.mediatype.MediaTypePredicate;
-import io.vertx.openapi.mediatype.MediaTypeRegistry;
-import io.vertx.openapi.mediatype.impl.DefaultMediaTypeRegistration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -29,21 +24,39 @@ final class ApiDocument {
   private ApiDocument() {}
 
   /**
-   * Loads the part that routing needs: the paths and their parameters.
+   * One method of one path.
    *
-   * <p>{@code OpenAPIContract.from} would also unpack the meta-schemas to a temporary directory and
-   * check the document against them. That slows every start, so a test does it instead.
+   * @param parameters its own and those of its path
+   * @param security null if the document declares none
    */
-  static OpenAPIContract contract() {
-    var options = new JsonSchemaOptions().setDraft(Draft.DRAFT202012).setBaseUri("app://");
-    var anyBody =
-        new DefaultMediaTypeRegistration(
-            MediaTypePredicate.ofRegexp(".*"), ContentAnalyserFactory.noop());
-    return new OpenAPIContractImpl(
-        parse(read("openapi.yaml")),
-        OpenAPIVersion.V3_1,
-        SchemaRepository.create(options, (type, format, value) -> formatProblem(format, value)),
-        MediaTypeRegistry.createEmpty().register(anyBody));
+  record Operation(
+      String id,
+      String path,
+      HttpMethod method,
+      List<JsonObject> parameters,
+      @Nullable JsonArray security) {}
+
+  /** Returns the operations by id. A test checks the document against the OpenAPI schema. */
+  static Map<String, Operation> operations() {
+    Map<String, Operation> operations = new LinkedHashMap<>();
+    JsonObject paths = parse(read("openapi.yaml")).getJsonObject("paths");
+    for (String path : paths.fieldNames()) {
+      JsonObject methods = paths.getJsonObject(path);
+      for (String key : methods.fieldNames()) {
+        if (methods.getValue(key) instanceof JsonObject operation) {
+          String id = operation.getString("operationId");
+          List<JsonObject> parameters =
+              Stream.of(operation, methods)
+                  .flatMap(owner -> owner.getJsonArray("parameters", JsonArray.of()).stream())
+                  .map(JsonObject.class::cast)
+                  .toList();
+          HttpMethod method = HttpMethod.valueOf(key.toUpperCase(Locale.ROOT));
+          operations.put(
+              id, new Operation(id, path, method, parameters, operation.getJsonArray("security")));
+        }
+      }
+    }
+    return operations;
   }
 
   /** Returns the paths and the response schemas as one JSON document. */
@@ -59,17 +72,9 @@ final class ApiDocument {
     return served;
   }
 
-  // JSON Schema counts characters, but the limit of an id is in bytes.
-  private static @Nullable String formatProblem(@Nullable String format, Object value) {
-    return "client-id".equals(format) && value instanceof String id && !id.isEmpty()
-        ? ClientIds.textProblem(id)
-        : null;
-  }
-
   private static JsonObject parse(String yaml) {
     Map<String, Object> tree = new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml);
-    // The copy separates the parts that share a YAML anchor, because validators annotate them.
-    return new JsonObject(tree).copy();
+    return new JsonObject(tree);
   }
 
   private static String read(String name) {

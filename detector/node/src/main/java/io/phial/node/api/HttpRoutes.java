@@ -3,6 +3,7 @@ package io.phial.node.api;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.phial.node.api.ApiDocument.Operation;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -13,7 +14,6 @@ import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.HttpBacklogLimit;
 import io.vertx.core.Future;
-import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
@@ -21,21 +21,18 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.impl.ConnectionBase;
-import io.vertx.ext.web.Route;
-import io.vertx.ext.web.Router;
-import io.vertx.ext.web.RoutingContext;
-import io.vertx.ext.web.openapi.router.OpenAPIRoute;
-import io.vertx.ext.web.openapi.router.RouterBuilder;
-import io.vertx.openapi.contract.OpenAPIContract;
-import io.vertx.openapi.contract.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves operations of the OpenAPI document, with a connection limit. The API port and the health
@@ -60,6 +57,32 @@ final class HttpRoutes {
 
   private record Handlers(Supplier<Action> onHead, Refusal refusal) {}
 
+  /**
+   * A path of the document. Its id may contain slashes, and "." and ".." are ids like any other.
+   *
+   * @param after what follows the id; null if the path has none
+   */
+  private record Route(
+      String before,
+      @Nullable String after,
+      Map<HttpMethod, BiConsumer<HttpServerRequest, String>> methods) {
+    static Route of(String template) {
+      String[] parts = template.split("\\{id}", -1);
+      return new Route(parts[0], parts.length > 1 ? parts[1] : null, new HashMap<>());
+    }
+
+    /** Returns the id, which is empty if this route has none, or null for another path. */
+    @Nullable String match(String path) {
+      if (after == null) {
+        return path.equals(before) ? "" : null;
+      }
+      int end = path.length() - after.length();
+      return before.length() < end && path.startsWith(before) && path.endsWith(after)
+          ? path.substring(before.length(), end)
+          : null;
+    }
+  }
+
   private final Vertx vertx;
   private final HttpMeters meters;
   private final HttpResponses answers;
@@ -70,7 +93,7 @@ final class HttpRoutes {
   private final Map<String, Handlers> operations = new HashMap<>();
   private final List<HttpServer> servers = new ArrayList<>();
   private Predicate<HttpServerRequest> others = request -> false;
-  private Handler<HttpServerRequest> routing = this::notFound;
+  private List<Route> routes = List.of();
 
   /**
    * Creates the routes of one port.
@@ -144,8 +167,8 @@ final class HttpRoutes {
   /** Builds the router on a worker thread. Call it after adding operations and before listening. */
   Future<?> load() {
     return vertx
-        .executeBlocking(this::buildRouter, false)
-        .andThen(built -> routing = built.result());
+        .executeBlocking(this::buildRoutes, false)
+        .andThen(built -> routes = built.result());
   }
 
   /** Serves these routes on a port. */
@@ -176,7 +199,6 @@ final class HttpRoutes {
   }
 
   private void handle(HttpServerRequest request) {
-
     room.asked(request.connection());
     // HTTP/1 serves one request at a time, so the one before has been answered.
     connections.renewInput(channelOf(request));
@@ -185,61 +207,55 @@ final class HttpRoutes {
       if (foreign != null) {
         guard.refuse(request, 403, foreign);
       } else if (!others.test(request)) {
-        routing.handle(request);
+        route(request);
       }
     } catch (RuntimeException e) {
       answers.failed(request, e);
     }
   }
 
-  private Handler<HttpServerRequest> buildRouter() {
-    OpenAPIContract contract = ApiDocument.contract();
-    RouterBuilder builder = RouterBuilder.create(vertx, contract);
-    for (OpenAPIRoute route : builder.getRoutes()) {
-      route
-          .setDoValidation(false)
-          .setDoSecurity(false)
-          .addHandler(handler(contract, route.getOperation()));
-    }
-    Router router = builder.createRouter();
-    Map<String, List<String>> methodsByPath = new HashMap<>();
-    for (Route route : router.getRoutes()) {
-      Operation operation = route.getMetadata(RouterBuilder.KEY_META_DATA_OPERATION);
-      if (operation != null && operations.containsKey(operation.getOperationId())) {
-        List<String> methods =
-            methodsByPath.computeIfAbsent(route.getPath(), path -> new ArrayList<>());
-        methods.add(operation.getHttpMethod().name());
-        if (operation.getHttpMethod().equals(HttpMethod.GET)) {
-          route.method(HttpMethod.HEAD);
-          methods.add("HEAD");
+  private void route(HttpServerRequest request) {
+    String path = Objects.requireNonNullElse(request.path(), "");
+    for (Route route : routes) {
+      String id = route.match(path);
+      if (id != null) {
+        var handler = route.methods().get(request.method());
+        if (handler == null) {
+          notAllowed(request, route.methods().keySet().stream().map(HttpMethod::name).toList());
+        } else {
+          handler.accept(request, id);
         }
+        return;
       }
     }
-    methodsByPath.forEach(
-        (path, methods) -> router.route(path).handler(call -> notAllowed(call.request(), methods)));
-    router
-        .route()
-        .handler(call -> notFound(call.request()))
-        .failureHandler(call -> answers.failed(call.request(), call.failure()));
-    // Normalizing would remove the ids "." and "..".
-    router.getRoutes().forEach(route -> route.useNormalizedPath(false));
-    IdEscaper ids = new IdEscaper(contract);
-    return request -> router.handle(ids.escape(request));
+    answers.error(request, 404, "no such path");
   }
 
-  private Handler<RoutingContext> handler(OpenAPIContract contract, Operation operation) {
-    Handlers handlers = operations.get(operation.getOperationId());
-    if (handlers == null) {
-      return RoutingContext::next;
+  private List<Route> buildRoutes() {
+    Map<String, Route> byPath = new HashMap<>();
+    for (Operation operation : ApiDocument.operations().values()) {
+      Handlers handlers = operations.get(operation.id());
+      if (handlers != null) {
+        var methods = byPath.computeIfAbsent(operation.path(), Route::of).methods();
+        methods.put(operation.method(), handler(operation, handlers));
+        methods.computeIfAbsent(HttpMethod.HEAD, head -> methods.get(HttpMethod.GET));
+      }
     }
-    var validator = new ParameterValidator(operation, contract.getSchemaRepository());
-    String label = operation.getOpenAPIPath().replace("{id}", "{}");
+    // Try /{id}/beat before /{id}.
+    return byPath.values().stream()
+        .sorted(
+            Comparator.comparingInt(route -> route.after() == null ? 0 : -route.after().length()))
+        .toList();
+  }
+
+  private BiConsumer<HttpServerRequest, String> handler(Operation operation, Handlers handlers) {
+    var validator = new ParameterValidator(operation);
+    String label = operation.path().replace("{id}", "{}");
     RequiredRight required = RequiredRight.of(operation);
-    return call -> {
-      HttpServerRequest request = call.request();
+    return (request, id) -> {
       Action action = handlers.onHead().get();
       // Beats have their own counters.
-      if (operation.getHttpMethod().equals(HttpMethod.GET)) {
+      if (operation.method().equals(HttpMethod.GET)) {
         meters.asked(label);
       }
       guard.admit(
@@ -247,20 +263,13 @@ final class HttpRoutes {
           required,
           rights -> {
             // Callers without credentials get one of these two.
-            if (!rights.equals(Rights.NONE) && !rights.equals(Rights.ALL)) {
+            if (!rights.equals(Rights.ALL) && !rights.equals(Rights.NONE)) {
               trust(request, rights.holder());
             }
             try {
-              act(
-                  request,
-                  validator.validate(call.pathParams(), request.query()),
-                  rights,
-                  required,
-                  action);
+              act(request, validator.validate(id, request.query()), rights, required, action);
             } catch (Unreadable e) {
-              handlers
-                  .refusal()
-                  .handle(request, call.pathParams().getOrDefault("id", ""), e.getMessage());
+              handlers.refusal().handle(request, id, e.getMessage());
             }
           });
     };
@@ -292,10 +301,6 @@ final class HttpRoutes {
     } else {
       action.handle(request, parameters, rights);
     }
-  }
-
-  private void notFound(HttpServerRequest request) {
-    answers.error(request, 404, "no such path");
   }
 
   void notAllowed(HttpServerRequest request, List<String> methods) {

@@ -1,9 +1,9 @@
 package io.phial.node.api;
 
+import io.phial.node.api.ApiDocument.Operation;
 import io.phial.node.auth.Rights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.openapi.contract.Operation;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +21,9 @@ enum RequiredRight {
 
   /** Throws if the operation declares nothing, so that no endpoint is public by mistake. */
   static RequiredRight of(Operation operation) {
-    JsonArray security = operation.getOpenAPIModel().getJsonArray("security");
+    JsonArray security = operation.security();
     if (security == null) {
-      throw new IllegalStateException(operation.getOperationId() + " must declare its security");
+      throw new IllegalStateException(operation.id() + " must declare its security");
     }
     if (security.isEmpty()) {
       return PUBLIC;

@@ -31,6 +31,9 @@ public final class OriginPolicy {
   private final List<String> hosts;
   private final Supplier<List<String>> nodeUrls;
 
+  /** The last Host header that named loopback, so that each beat need not parse it. */
+  private volatile String loopbackHeader = "localhost";
+
   /** Members whose page has read from here. A page may stay open after gossip forgets its node. */
   private final ArrayDeque<String> remembered = new ArrayDeque<>();
 
@@ -77,7 +80,7 @@ public final class OriginPolicy {
       Function<String, @Nullable String> headers, @Nullable SSLSession tls, boolean isHarmless) {
     String host = headers.apply("host");
     // With TLS, the browser has checked the name against the node's certificate.
-    if (isOnLoopback && tls == null && host != null && !isOwn(hostOf(host))) {
+    if (isOnLoopback && tls == null && host != null && !isOwn(host)) {
       return "Host must be localhost, a loopback address or a host in http.cors-origins, was "
           + ClientIds.printable(host);
     }
@@ -121,10 +124,17 @@ public final class OriginPolicy {
     return false;
   }
 
-  private boolean isOwn(String host) {
+  private boolean isOwn(String header) {
+    if (header.equals(loopbackHeader)) {
+      return true;
+    }
+    String host = hostOf(header);
+    if (isLoopback(host)) {
+      loopbackHeader = header;
+      return true;
+    }
     // Other nodes forward beats to the advertised address.
-    return isLoopback(host)
-        || hosts.contains(host)
+    return hosts.contains(host)
         || nodeUrls.get().stream().map(OriginPolicy::hostOf).anyMatch(host::equals);
   }
 

@@ -123,9 +123,10 @@ public record Rights(
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Rights that
-        && subject.equals(that.subject)
-        && terms().equals(that.terms());
+    return this == other
+        || (other instanceof Rights that
+            && subject.equals(that.subject)
+            && terms().equals(that.terms()));
   }
 
   @Override

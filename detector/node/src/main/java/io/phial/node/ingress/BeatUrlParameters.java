@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,9 @@ public final class BeatUrlParameters {
           "profile",
           "zone",
           "machine");
+
+  /** The few upper limits that callers name, parsed once. */
+  private static final Map<String, Long> LIMITS = new ConcurrentHashMap<>();
 
   private BeatUrlParameters() {}
 
@@ -212,7 +216,8 @@ public final class BeatUrlParameters {
       return 0;
     }
     long millis = BeatLine.millis(text);
-    if (millis < ClientIds.INTERVAL_MILLIS_MIN || millis > BeatLine.millis(longest)) {
+    if (millis < ClientIds.INTERVAL_MILLIS_MIN
+        || millis > LIMITS.computeIfAbsent(longest, BeatLine::millis)) {
       throw new Unreadable(name, "10ms to " + longest + " (such as 500ms or 2h30m)", text);
     }
     return millis;
@@ -231,8 +236,10 @@ public final class BeatUrlParameters {
   private static <T> T decoded(String name, String encoded, Function<String, T> decoder)
       throws Unreadable {
     // Raw bytes arrive as Latin-1 and would register a garbled id.
-    if (encoded.chars().anyMatch(c -> c >= 0x80)) {
-      throw new Unreadable(name, "percent-encoded UTF-8", encoded);
+    for (int i = 0; i < encoded.length(); i++) {
+      if (encoded.charAt(i) >= 0x80) {
+        throw new Unreadable(name, "percent-encoded UTF-8", encoded);
+      }
     }
     try {
       return decoder.apply(encoded);

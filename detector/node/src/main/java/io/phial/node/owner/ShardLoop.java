@@ -2,6 +2,8 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.internal.ThreadExecutorMap;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
@@ -15,10 +17,12 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jctools.queues.MpscArrayQueue;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +65,7 @@ public final class ShardLoop extends VerticleBase {
   private final MpscArrayQueue<Task> inbox;
   private final Queue<Task> commands = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final AtomicReference<@Nullable EventExecutor> batching = new AtomicReference<>();
   private final Counter overflow;
   private volatile boolean started;
   private long sweptNanos = System.nanoTime();
@@ -162,6 +167,23 @@ public final class ShardLoop extends VerticleBase {
     }
     schedule();
     return true;
+  }
+
+  /**
+   * Like {@link #offer}, but an event loop wakes the shard only after it has read all its sockets.
+   * Waking a thread costs more than a beat does.
+   */
+  public boolean offerInBatch(Task task) {
+    EventExecutor caller = ThreadExecutorMap.currentExecutor();
+    if (caller != null && !caller.isShuttingDown() && batching.compareAndSet(null, caller)) {
+      caller.execute(
+          () -> {
+            batching.set(null);
+            schedule();
+          });
+    }
+    // Other loops do not rely on the batching one, which might stall.
+    return (caller != null && caller.equals(batching.get()) && inbox.offer(task)) || offer(task);
   }
 
   /** Runs a task immediately. Shard thread only. */
@@ -313,6 +335,9 @@ public final class ShardLoop extends VerticleBase {
 
   private void tickAndArm() {
     try {
+      if (batching.get() != null) {
+        schedule();
+      }
       tick(System::nanoTime);
     } finally {
       armTick();

@@ -543,7 +543,7 @@ public final class Routing implements ReportSink {
       } else if (delivery.report() instanceof Report.ForNode) {
         shards.all().forEach(shard -> shard.offer(task));
       } else {
-        return shards.ofSlot(delivery.report().slot()).offer(task);
+        return shards.ofSlot(delivery.report().slot()).offerInBatch(task);
       }
       return true;
     }

@@ -12,6 +12,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.phial.core.FairShares;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.impl.ConnectionBase;
+import java.util.ArrayDeque;
 
 /**
  * Resets HTTP/1 connections that pile up requests or leave responses unread. Vert.x would keep both
@@ -59,6 +60,7 @@ public final class HttpBacklogLimit {
 
   private final class Backlog extends ChannelDuplexHandler {
     private final String host;
+    private final ArrayDeque<ChannelPromise> unflushed = new ArrayDeque<>(1);
     private int unanswered;
     private int requestsInRead;
     private int messagesInRead;
@@ -100,12 +102,24 @@ public final class HttpBacklogLimit {
         unanswered--;
       }
       if (message instanceof FullHttpResponse) {
-        unsent.add(sent, host);
-        sent.addListener(done -> unsent.remove(sent));
+        unflushed.add(sent);
       }
       var unused = context.write(message, sent);
-      if (unsent.size() > UNSENT_RESPONSES_MAX) {
-        reset(unsent.evict().channel());
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext context) {
+      context.flush();
+      // Nearly all responses are in the socket by now, and need no place.
+      while (!unflushed.isEmpty()) {
+        ChannelPromise sent = unflushed.remove();
+        if (!sent.isDone()) {
+          unsent.add(sent, host);
+          sent.addListener(done -> unsent.remove(sent));
+        }
+        if (unsent.size() > UNSENT_RESPONSES_MAX) {
+          reset(unsent.evict().channel());
+        }
       }
     }
   }

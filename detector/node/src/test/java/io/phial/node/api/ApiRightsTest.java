@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.node.NodeFixture;
+import io.phial.node.api.ApiDocument.Operation;
 import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
@@ -11,7 +12,6 @@ import io.phial.node.events.EventJournalTest;
 import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.openapi.contract.Operation;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -62,9 +62,9 @@ class ApiRightsTest {
 
   @Test
   void shouldKeepOnlyProbesAndDescriptionsPublic() {
-    assertThat(ApiDocument.contract().operations())
+    assertThat(ApiDocument.operations().values())
         .filteredOn(operation -> RequiredRight.of(operation).missingFrom(Rights.NONE) == null)
-        .extracting(Operation::getOpenAPIPath)
+        .extracting(Operation::path)
         .containsExactlyInAnyOrder("/livez", "/readyz", "/openapi.json", "/v1/whoami");
   }
 

@@ -4,15 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.testkit.Fuzz;
-import io.vertx.openapi.contract.OpenAPIContract;
 import java.util.List;
-import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /** Checks that API paths and queries are either parsed or rejected with a reason. */
 class ParameterValidatorFuzzTest {
-  private final OpenAPIContract contract = ApiDocument.contract();
   private final ParameterValidator one = validator("getClient");
   private final ParameterValidator list = validator("listClients");
 
@@ -21,15 +18,11 @@ class ParameterValidatorFuzzTest {
     List<byte[]> valid =
         List.of("limit=10&after=a%2Fb&local=true".getBytes(UTF_8), "sensor%201".getBytes(UTF_8));
     byte[] harmful = new Fuzz(seed).bytes(valid);
-    Fuzz.check(
-        harmful,
-        bytes -> one.validate(Map.of("id", new String(bytes, UTF_8)), null),
-        Unreadable.class);
-    Fuzz.check(
-        harmful, bytes -> list.validate(Map.of(), new String(bytes, UTF_8)), Unreadable.class);
+    Fuzz.check(harmful, bytes -> one.validate(new String(bytes, UTF_8), null), Unreadable.class);
+    Fuzz.check(harmful, bytes -> list.validate("", new String(bytes, UTF_8)), Unreadable.class);
   }
 
   private ParameterValidator validator(String operation) {
-    return new ParameterValidator(contract.operation(operation), contract.getSchemaRepository());
+    return new ParameterValidator(ApiDocument.operations().get(operation));
   }
 }

@@ -2,7 +2,9 @@ package io.phial.node.ingress.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
@@ -29,10 +31,8 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.json.JsonObject;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 /**
  * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes and failures as
@@ -49,7 +49,6 @@ public final class HttpIngress {
   private static final int REPEAT_MILLIS = 250;
   private static final int REPEATS_MAX = 32;
   private static final byte[] NO_PAYLOAD = {};
-  private static final Pattern LENGTH = Pattern.compile("[0-9]{1,18}");
 
   /** The timeout for receiving a complete body, in milliseconds. */
   static final long BODY_MILLIS_MAX = 10_000;
@@ -243,18 +242,21 @@ public final class HttpIngress {
 
   private void answer(HttpServerRequest request, String id, Report report, Reply reply) {
     if (reply instanceof Reply.Applied applied) {
-      JsonObject body = new JsonObject().put("id", id);
+      // By hand, because a JSON generator costs more than judging the beat.
+      StringBuilder body = new StringBuilder(64).append("{\"id\":\"");
+      JsonStringEncoder.getInstance().quoteAsString(id, body);
+      body.append('"');
       if (report instanceof Report.Declaring beat) {
         counters.beats.increment();
         int chosen = applied.intervalMillis();
         long millis = chosen > 0 ? chosen : beat.spec().intervalNanos() / 1_000_000;
         if (!request.method().equals(HttpMethod.DELETE)) {
-          body.put("intervalMs", millis == 0 ? null : millis);
+          body.append(",\"intervalMs\":").append(millis == 0 ? "null" : Long.toString(millis));
         }
       } else {
         (report instanceof Report.Failure ? counters.gone : counters.goodbyes).increment();
       }
-      send(request, 200, body, 0);
+      send(request, 200, body.append('}').toString(), 0);
     } else if (reply == Reply.Status.UNKNOWN) {
       problem(request, 404, "no client " + id);
     } else {
@@ -264,7 +266,7 @@ public final class HttpIngress {
               ? refused
               : new Reply.Refused("busy", RETRY_MILLIS);
       int seconds = Math.max(1, (refusal.retryAfterMillis() + 999) / 1000);
-      send(request, 503, Problem.of(503, refusal.reason() + ", try again"), seconds);
+      send(request, 503, Problem.of(503, refusal.reason() + ", try again").encode(), seconds);
     }
   }
 
@@ -282,7 +284,9 @@ public final class HttpIngress {
 
   /** Reads a body of any length, and passes on at most its last {@code bytesMax} bytes. */
   private void body(HttpServerRequest request, int bytesMax, Consumer<byte[]> then) {
-    if (declaredLength(request) == 0 && request.getHeader(HttpHeaders.TRANSFER_ENCODING) == null) {
+    String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+    if ((length == null || length.equals("0"))
+        && request.getHeader(HttpHeaders.TRANSFER_ENCODING) == null) {
       // Most beats have no body, and need neither a buffer nor a timer.
       then.accept(NO_PAYLOAD);
       return;
@@ -296,8 +300,8 @@ public final class HttpIngress {
     request.handler(
         chunk -> {
           // One byte more shows that the body was too long.
-          int length = end[0].appendBuffer(chunk).length();
-          end[0] = end[0].getBuffer(Math.max(0, length - bytesMax - 1), length);
+          int bytes = end[0].appendBuffer(chunk).length();
+          end[0] = end[0].getBuffer(Math.max(0, bytes - bytesMax - 1), bytes);
         });
     Runnable finish =
         () -> {
@@ -334,20 +338,15 @@ public final class HttpIngress {
         });
   }
 
-  private static long declaredLength(HttpServerRequest request) {
-    String length = request.getHeader("content-length");
-    return length != null && LENGTH.matcher(length).matches() ? Long.parseLong(length) : 0;
-  }
-
   private static String address(HttpServerRequest request) {
     return String.valueOf(request.connection().remoteAddress());
   }
 
   private void problem(HttpServerRequest request, int status, String detail) {
-    send(request, status, Problem.of(status, detail), 0);
+    send(request, status, Problem.of(status, detail).encode(), 0);
   }
 
-  private void send(HttpServerRequest request, int status, JsonObject body, int retryAfterSeconds) {
+  private void send(HttpServerRequest request, int status, String body, int retryAfterSeconds) {
     if (request.response().ended() || request.response().closed()) {
       return;
     }
@@ -358,9 +357,11 @@ public final class HttpIngress {
     request
         .response()
         .setStatusCode(status)
-        .putHeader("content-type", status < 400 ? "application/json" : Problem.CONTENT_TYPE)
-        .putHeader("cache-control", "no-store")
-        .end(body.encode())
+        .putHeader(
+            HttpHeaders.CONTENT_TYPE,
+            status < 400 ? HttpHeaderValues.APPLICATION_JSON : Problem.CONTENT_TYPE)
+        .putHeader(HttpHeaders.CACHE_CONTROL, HttpHeaderValues.NO_STORE)
+        .end(body)
         .onFailure(failure -> counters.unsent.increment());
   }
 }
