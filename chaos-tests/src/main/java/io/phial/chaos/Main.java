@@ -2,6 +2,7 @@ package io.phial.chaos;
 
 import io.phial.chaos.bench.BenchCommand;
 import io.phial.chaos.check.real.CheckCommand;
+import io.phial.chaos.cost.CostCommand;
 import io.phial.chaos.prove.ProveCommand;
 import io.phial.chaos.qos.QosCommand;
 import io.phial.chaos.qos.RecordCommand;
@@ -24,6 +25,7 @@ import picocli.CommandLine.ParameterException;
       BenchCommand.class,
       CheckCommand.class,
       CompareCommand.class,
+      CostCommand.class,
       HealCommand.class,
       ProveCommand.class,
       QosCommand.class,

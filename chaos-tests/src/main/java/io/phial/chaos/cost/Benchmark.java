@@ -1,0 +1,199 @@
+package io.phial.chaos.cost;
+
+import io.phial.Endpoint;
+import io.phial.chaos.bench.BenchLauncher;
+import io.phial.chaos.prove.Claims;
+import io.phial.demo.ClusterSpec;
+import io.phial.demo.DemoCluster;
+import io.phial.demo.DemoNode;
+import io.phial.demo.JavaCommand;
+import io.phial.harness.ChildProcess;
+import io.phial.harness.Tool;
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+
+/** Starts fresh nodes for each measurement, loads them, and reads what they used. */
+final class Benchmark {
+  static final int CLIENTS = 10_000;
+  static final int CONNECTIONS = 256;
+  private static final Duration WINDOW = Duration.ofSeconds(2);
+  private static final int WINDOWS = 3;
+  private static final int WARM_UP_WINDOWS_MAX = 45;
+  private static final ClusterSpec SPEC =
+      ClusterSpec.defaults().withJvmArgs("-Xmx256m", "-XX:TieredStopAtLevel=4");
+
+  enum Protocol {
+    UDP,
+    TCP,
+    HTTP,
+    HTTP_TOKEN
+  }
+
+  /**
+   * What all nodes together used.
+   *
+   * @param bareMicros the bare server's time for a request; NaN without HTTP
+   */
+  record Cost(double beatsPerSecond, double micros, double bareMicros, long bytesPerClient) {
+    double timesBare() {
+      return micros / bareMicros;
+    }
+  }
+
+  private record Window(double beatsPerSecond, double micros) {}
+
+  /** Some servers, and a step that loads them for one window and returns the accepted beats. */
+  private record Loaded(List<ChildProcess> servers, Callable<Long> load) {
+    Window measure() throws Exception {
+      long start = System.nanoTime();
+      long used = cpuNanos();
+      long beats = load.call();
+      return new Window(
+          beats * 1e9 / (System.nanoTime() - start), (cpuNanos() - used) / 1e3 / beats);
+    }
+
+    /** Runs until the JIT compilers have been almost idle for three windows. */
+    void warmUp() throws Exception {
+      for (int i = 0, steady = 0; i < WARM_UP_WINDOWS_MAX && steady < WINDOWS; i++) {
+        long compiled = compilerNanos();
+        load.call();
+        steady = compilerNanos() - compiled < WINDOW.toNanos() / 10 ? steady + 1 : 0;
+      }
+    }
+
+    private long cpuNanos() {
+      return servers.stream()
+          .map(server -> ProcessHandle.of(server.pid()).orElseThrow().info())
+          .mapToLong(info -> info.totalCpuDuration().orElseThrow().toNanos())
+          .sum();
+    }
+
+    private long compilerNanos() throws Exception {
+      long ticks = 0;
+      for (ChildProcess server : servers) {
+        // A thread may end meanwhile, which only cat tolerates.
+        String all =
+            Tool.run("sh", "-c", "cat /proc/" + server.pid() + "/task/*/stat | grep Compiler");
+        for (String line : all.lines().filter(text -> text.contains("Compiler")).toList()) {
+          ticks += Long.parseLong(line.substring(line.indexOf(')')).split(" ", -1)[12]);
+        }
+      }
+      return ticks * 10_000_000;
+    }
+  }
+
+  private Benchmark() {}
+
+  static Cost measure(Protocol protocol, int nodes, int connections) throws Exception {
+    TokenIssuer issuer = TokenIssuer.generate();
+    Path keys = Files.writeString(Files.createTempFile("phial-", ".json"), issuer.jwks());
+    List<String> settings = new ArrayList<>(List.of("log.level=warn"));
+    boolean hasToken = protocol == Protocol.HTTP_TOKEN;
+    if (hasToken) {
+      settings.add("auth.jwks=" + keys);
+    }
+    long expiry = System.currentTimeMillis() + Duration.ofHours(1).toMillis();
+    IntFunction<String> token =
+        i -> issuer.issue(new Rights("proxy-" + i, List.of("*"), List.of("*"), false, expiry));
+    try (var cluster =
+        new DemoCluster(SPEC.withNodes(nodes).withSettings(settings), token.apply(0))) {
+      cluster.start();
+      List<ChildProcess> servers = cluster.nodes().stream().map(DemoNode::process).toList();
+      long idleBytes = liveBytes(servers);
+      if (protocol == Protocol.UDP || protocol == Protocol.TCP) {
+        return compare(List.of(new Loaded(servers, startFleet(cluster, protocol))), idleBytes);
+      }
+      var lines = new LinkedBlockingQueue<String>();
+      var command =
+          JavaCommand.likeNode(
+              SPEC.javaHome(), SPEC.jvmArgs(), BareServer.class.getName(), List.of());
+      ChildProcess bare = cluster.startChild("bare", command, lines::add);
+      IntFunction<String> header =
+          i -> hasToken ? "Authorization: Bearer " + token.apply(i) + "\r\n" : "";
+      try (var empty = new HttpLoad(Integer.parseInt(next(lines)), CLIENTS, connections, i -> "");
+          var beats =
+              new HttpLoad(cluster.nodes().get(0).ports().http(), CLIENTS, connections, header)) {
+        return compare(
+            List.of(
+                new Loaded(List.of(bare), () -> empty.run(WINDOW)),
+                new Loaded(servers, () -> beats.run(WINDOW))),
+            idleBytes);
+      }
+    } finally {
+      Files.delete(keys);
+    }
+  }
+
+  /** Measures the nodes, which come last, and then the bare server if there is one. */
+  private static Cost compare(List<Loaded> all, long idleBytes) throws Exception {
+    for (Loaded each : all) {
+      each.warmUp();
+    }
+    Loaded nodes = all.get(all.size() - 1);
+    List<Window> own = new ArrayList<>();
+    List<Window> bare = new ArrayList<>();
+    for (int i = 0; i < WINDOWS; i++) {
+      own.add(nodes.measure());
+    }
+    for (int i = 0; i < WINDOWS && all.size() > 1; i++) {
+      bare.add(all.get(0).measure());
+    }
+    return new Cost(
+        Claims.median(own.stream().mapToDouble(Window::beatsPerSecond)),
+        Claims.median(own.stream().mapToDouble(Window::micros)),
+        Claims.median(bare.stream().mapToDouble(Window::micros)),
+        (liveBytes(nodes.servers()) - idleBytes) / CLIENTS);
+  }
+
+  private static Callable<Long> startFleet(DemoCluster cluster, Protocol protocol)
+      throws Exception {
+    List<Endpoint> ports =
+        cluster.nodes().stream()
+            .map(DemoNode::ports)
+            .map(node -> protocol == Protocol.UDP ? node.udpEndpoint() : node.tcpEndpoint())
+            .toList();
+    var lines = new LinkedBlockingQueue<String>();
+    var args =
+        List.of(
+            "--protocol=" + protocol,
+            "--clients=" + CLIENTS,
+            "--interval=1s",
+            "--duration=10m",
+            "--starts-per-second=1500");
+    cluster.startChild("bench", BenchLauncher.command(1024, ports, args), lines::add);
+    long[] counted = {0};
+    return () -> {
+      // The generator prints its totals once a second.
+      next(lines);
+      long before = counted[0];
+      counted[0] = new JsonObject(next(lines)).getLong("acknowledged");
+      return counted[0] - before;
+    };
+  }
+
+  private static String next(BlockingQueue<String> lines) throws InterruptedException {
+    return Objects.requireNonNull(lines.poll(1, TimeUnit.MINUTES), "a helper process is silent");
+  }
+
+  private static long liveBytes(List<ChildProcess> servers) throws Exception {
+    long bytes = 0;
+    String jcmd = SPEC.javaHome().resolve("bin/jcmd").toString();
+    for (ChildProcess server : servers) {
+      String histogram = Tool.run(jcmd, Long.toString(server.pid()), "GC.class_histogram").strip();
+      bytes += Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+    }
+    return bytes;
+  }
+}
