@@ -22,6 +22,7 @@ import java.util.function.LongSupplier;
  */
 public final class PhiAccrualDetector {
   private static final double LEARN_PHI = 4;
+  private static final long DUPLICATE_NANOS = 5_000_000;
   private static final int GAPS = 31;
   private static final int CEILING_INTERVALS = 100;
   private static final long CEILING_NANOS_MIN = 30 * SECOND;
@@ -66,10 +67,13 @@ public final class PhiAccrualDetector {
     model.start(state, 0, SECOND, lastNanos);
   }
 
-  /** Records that a heartbeat has just arrived. */
+  /** Records that a heartbeat has just arrived. One within 5 ms of the last counts as its copy. */
   public synchronized void heartbeat() {
     long now = nanoClock.getAsLong();
     long gap = now - lastNanos;
+    if (hasHeard && gap < DUPLICATE_NANOS) {
+      return;
+    }
     long interval = model.intervalNanos(state, 0);
     if (!hasHeard || gap >= interval / 4) {
       burstStartNanos = now;

@@ -67,6 +67,16 @@ class PhiAccrualDetectorTest {
   }
 
   @Test
+  void shouldNotLearnFromDuplicates() {
+    for (int i = 0; i < 200; i++) {
+      now += 100 * MILLI;
+      assertThat(subject.isAvailable()).as("beat %d", i).isTrue();
+      beat(3, MILLI / 10);
+    }
+    assertJudgesBy(100 * MILLI);
+  }
+
+  @Test
   void shouldNoticeASenderThatNeverBeats() {
     assertJudgesBy(SECOND);
   }
