@@ -20,6 +20,9 @@ public record Worker(ApplicationContext context) implements CommandLineRunner {
 
   @Override
   public void run(String... args) throws Exception {
+    if (context.getEnvironment().containsProperty("exit")) {
+      System.exit(SpringApplication.exit(context, () -> 3));
+    }
     while (System.in.read() >= 0) {
       AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
     }

@@ -12,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
@@ -34,6 +35,7 @@ final class LivenessCheck implements Callable<Boolean> {
   private final String request;
   private final @Nullable SSLContext tls;
   private CompletableFuture<Boolean> answered = CompletableFuture.completedFuture(true);
+  private final AtomicBoolean mayWarn;
   private long busySeconds;
 
   LivenessCheck(
@@ -56,6 +58,7 @@ final class LivenessCheck implements Callable<Boolean> {
     String line = properties.checkPath() == null ? unseen : "GET " + properties.checkPath();
     request =
         line + " HTTP/1.1\r\nHost: localhost\r\nUser-Agent: phial\r\nConnection: close\r\n\r\n";
+    mayWarn = new AtomicBoolean(properties.checkPath() != null);
     // Boot 4 has this class only in web applications.
     Ssl ssl = port > 0 ? Binder.get(environment).bind("server.ssl", Ssl.class).orElse(null) : null;
     tls = ssl != null && ssl.isEnabled() ? SSLContext.getInstance("TLS") : null;
@@ -90,7 +93,10 @@ final class LivenessCheck implements Callable<Boolean> {
               ? plain
               : tls.getSocketFactory().createSocket(plain, "localhost", port, true)) {
         socket.getOutputStream().write(request.getBytes(US_ASCII));
-        socket.getInputStream().readNBytes(65_536);
+        String answer = new String(socket.getInputStream().readNBytes(65_536), US_ASCII);
+        if (answer.matches("(?s)\\S+ [34].*") && mayWarn.getAndSet(false)) {
+          Reporter.LOG.warn("Phial may miss blocked threads: phial.check-path gives 3xx or 4xx");
+        }
         return true;
       } catch (IOException e) {
         // A server that rejects us, for lack of a client certificate for example, is working.

@@ -2,8 +2,10 @@ package io.phial.spring;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 
@@ -16,10 +18,8 @@ final class PhialMetrics {
     if (registry == null) {
       return;
     }
-    registry.gauge(
-        "phial.client.connected",
-        client,
-        c -> c.status().registered() && c.status().problem().isEmpty() ? 1 : 0);
+    Predicate<ConnectionStatus> isWell = now -> now.registered() && now.problem().isEmpty();
+    registry.gauge("phial.client.connected", client, c -> isWell.test(c.status()) ? 1 : 0);
     FunctionCounter.builder("phial.client.beats", client, c -> (double) c.status().beats())
         .register(registry);
     FunctionCounter.builder(

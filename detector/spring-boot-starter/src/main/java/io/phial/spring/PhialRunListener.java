@@ -2,6 +2,7 @@ package io.phial.spring;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ExitCodeEvent;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringApplicationRunListener;
 import org.springframework.boot.WebApplicationType;
@@ -79,6 +80,8 @@ final class PhialRunListener implements SpringApplicationRunListener {
                   || isCalledFrom("org.springframework.cloud.context.");
           reporter = isNested ? null : new Reporter(environment, !isTest, application);
         }
+      } else if (event instanceof ExitCodeEvent exit && exit.getExitCode() != 0) {
+        reporter.fail(new IllegalStateException("exit code " + exit.getExitCode()));
       } else if (event instanceof ContextClosedEvent && event.getSource().equals(context)) {
         // Boot tells no listener of this failure; it only closes the context.
         if (isCalledFrom(SpringApplication.class.getName() + ".handleRunFailure")) {

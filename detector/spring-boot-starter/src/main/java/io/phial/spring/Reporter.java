@@ -74,7 +74,7 @@ final class Reporter {
               context.publishEvent(change);
             }
           });
-      monitor("phial.watch-nodes (the HTTP port, usually 8080)", () -> events.status().problem());
+      monitor("phial.watch-nodes (the http.port of the nodes)", () -> events.status().problem());
     }
     if (ClassUtils.isPresent(
         "io.micrometer.core.instrument.MeterRegistry", Reporter.class.getClassLoader())) {
@@ -183,11 +183,11 @@ final class Reporter {
     return properties;
   }
 
-  private Phial.Builder builder(PhialProperties properties, String defaultIdSuffix) {
+  private Phial.Builder builder(PhialProperties properties, String idSuffix) {
     return properties
         .withCredentials(Phial.builder())
         .nodes(properties.nodes().toArray(String[]::new))
-        .id(properties.id() == null ? defaultId() + defaultIdSuffix : properties.id());
+        .id((properties.id() == null ? defaultId() : properties.id()) + idSuffix);
   }
 
   /** Prefers the port to the pid, so that a restart replaces the DEAD client. */

@@ -179,6 +179,9 @@ class StarterIT {
     broken.awaitVerdict("DEAD");
     broken.awaitLog("liveness is BROKEN");
 
+    application(boot, "exits", "worker.Worker", List.of(nodes, "--exit=true"))
+        .awaitVerdict("DEAD.*exit code 3");
+
     Program late = application(boot, "late", "worker.Worker", List.of(nodes));
     late.awaitVerdict("ALIVE");
     late.process.getOutputStream().close();
