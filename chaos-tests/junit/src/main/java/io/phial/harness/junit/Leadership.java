@@ -36,6 +36,10 @@ final class Leadership {
     }
   }
 
+  synchronized boolean isLeading(String member) {
+    return current.containsKey(member);
+  }
+
   synchronized List<String> problems() {
     List<Term> terms = new ArrayList<>(ended);
     terms.addAll(current.values());

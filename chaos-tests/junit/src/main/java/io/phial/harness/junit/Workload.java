@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -85,6 +86,7 @@ public final class Workload {
   private final Set<Member> probed = ConcurrentHashMap.newKeySet();
   private final Map<String, String> lastExceptions = new ConcurrentSkipListMap<>();
   private boolean hasWriter;
+  private boolean hasProbe;
   private volatile boolean isStopped;
   private volatile @Nullable Throwable crash;
 
@@ -137,6 +139,7 @@ public final class Workload {
 
   /** Starts to ask every member whether it leads, for {@link #assertOneLeader} and the timeline. */
   public void watchLeaders(LeaderProbe probe) {
+    hasProbe = true;
     repeat(member -> ask(member, probe));
   }
 
@@ -161,7 +164,8 @@ public final class Workload {
   /**
    * Gives each member each of these faults once, one at a time, and returns when all have healed.
    * The seed decides their order, and the calm before each: a quarter to a half of its time. If
-   * writes have been started, one must succeed after each fault.
+   * writes have been started, one must succeed after each fault. If leaders are watched, the leader
+   * finally gets each kind that has hit only followers.
    *
    * @param each how long a fault lasts; choose more than your system needs to fail over
    */
@@ -176,15 +180,37 @@ public final class Workload {
       }
     }
     Collections.shuffle(steps, random);
+    Set<RandomFault> missedLeader = EnumSet.of(first, more);
     for (Step step : steps) {
-      Thread.sleep(each.toMillis() * random.nextInt(25, 51) / 100);
-      Fault fault = step.kind().inject(cluster, step.member(), each);
-      Thread.sleep(each.toMillis());
-      fault.heal();
-      if (hasWriter) {
-        awaitWrite();
+      if (inject(step, each)) {
+        missedLeader.remove(step.kind());
       }
     }
+    for (RandomFault kind : missedLeader) {
+      Optional<Member> leader =
+          cluster.members().stream().filter(m -> leadership.isLeading(m.name())).findFirst();
+      if (leader.isPresent()) {
+        inject(new Step(kind, leader.get()), each);
+      }
+    }
+  }
+
+  /** Returns whether the fault hit a leader. */
+  private boolean inject(Step step, Duration time) throws IOException, InterruptedException {
+    Thread.sleep(time.toMillis() * random.nextInt(25, 51) / 100);
+    boolean isLeader = leadership.isLeading(step.member().name());
+    Fault fault = step.kind().inject(cluster, step.member(), time);
+    Thread.sleep(time.toMillis());
+    fault.heal();
+    // A probe whose connection the fault has broken would never see a leader again.
+    probed.clear();
+    if (hasWriter) {
+      awaitWrite();
+    }
+    if (hasProbe) {
+      Poll.until(RECOVERY_LIMIT, () -> probed.containsAll(cluster.members()));
+    }
+    return isLeader;
   }
 
   /** Returns all writes so far, oldest first. */
@@ -244,7 +270,7 @@ public final class Workload {
     if (!silent.isEmpty()) {
       check(
           cluster,
-          silent + " never answered watchLeaders",
+          silent + " never answered watchLeaders, or not since the last fault",
           List.of("exceptions " + lastExceptions));
     }
     check(cluster, "leaders", leadership.problems());

@@ -17,6 +17,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,6 +81,17 @@ class WorkloadIT {
         .doesNotHaveDuplicates()
         .isEqualTo(faults.subList(6, 12))
         .isNotEqualTo(faults.subList(12, 18));
+  }
+
+  @ChaosTest(members = 1)
+  void shouldHitALeaderThatAllFaultsMissed(Cluster cluster, Workload workload) throws Exception {
+    workload.watchLeaders(m -> faults(cluster) == 0 ? Optional.empty() : Optional.of("term"));
+    workload.injectRandomFaults(Duration.ofMillis(200), RandomFault.FREEZE);
+    assertThat(faults(cluster)).isEqualTo(2);
+  }
+
+  private static long faults(Cluster cluster) {
+    return cluster.timeline().events().stream().filter(e -> e.kind() == Event.Kind.FAULT).count();
   }
 
   @ChaosTest(members = 2, isolation = Isolation.NAMESPACES)

@@ -19,6 +19,7 @@ class RedisTest {
       set -e; cd "$0"; me=$1; master=$2
       [ $me = $master ] || follow="--replicaof $master 6379"
       redis-server --protected-mode no --repl-diskless-sync-delay 0 $follow &
+      [ ! -f sentinel.conf ] || redis-server sentinel.conf --sentinel # after a restart
       until redis-cli -h $master info | grep -q slave1:; do kill -0 $!; sleep 0.1; done
       echo "sentinel monitor db $master 6379 2
             sentinel down-after-milliseconds db 1000
