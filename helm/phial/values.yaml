@@ -30,7 +30,7 @@ node:
   bind: 0.0.0.0
   # Time limit for a graceful stop (drain, handover, goodbye). Keep it below terminationGracePeriodSeconds.
   stopTimeout: 20s
-  # Java options that override the image's, for example -XX:TieredStopAtLevel=4 for large fleets.
+  # Java options that override the image's, for example -XX:MaxRAMPercentage=50.
   jvmOptions: ""
   extraEnv: []
 
