@@ -94,12 +94,15 @@
     <surefire.timeout>1500</surefire.timeout>
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
     <surefire.jvm/>
-    <!-- Tests use the compiler and collector that bin/phial uses. Modules whose tests mostly compute set level 4. -->
-    <surefire.jit.level>1</surefire.jit.level>
+    <!-- Short tests do not repay the optimising compiler. -->
+    <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Dphial.test.fork=${surefire.forkNumber}</tests.jvm>
+    <!-- A module's further options for its slow tests. -->
+    <slow.jvm/>
     <!-- Otherwise a second build shades the shaded jar, which keeps old classes of other modules. -->
     <maven.jar.forceCreation>true</maven.jar.forceCreation>
-    <!-- Modules that use sockets or processes retry a failed test once and report it as flaky. The core never retries. -->
-    <surefire.rerun>0</surefire.rerun>
+    <slow.tests>${maven.multiModuleProjectDirectory}/.mvn/slow-tests</slow.tests>
+    <!-- Test JVMs per module. Modules whose tests mostly wait set more. -->
+    <forkCount>1</forkCount>
   </properties>
 
   <dependencyManagement>
@@ -517,15 +520,19 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <!-- Earlier versions report nothing when @BeforeAll skips a class. -->
+          <version>3.6.0</version>
           <configuration>
-            <argLine>${jvm.opens} -XX:TieredStopAtLevel=${surefire.jit.level} -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${surefire.jvm}</argLine>
+            <argLine>${tests.jvm} ${surefire.jvm}</argLine>
             <!-- Some tests read the operating system's error messages. -->
             <environmentVariables>
               <LANGUAGE>C</LANGUAGE>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
-            <rerunFailingTestsCount>${surefire.rerun}</rerunFailingTestsCount>
+            <runOrder>alphabetical</runOrder>
+            <excludes>
+              <exclude>**/*$*</exclude>
+            </excludes>
             <!-- A hung test fails with a thread dump, even if it ignores interrupts. -->
             <forkedProcessTimeoutInSeconds>${surefire.timeout}</forkedProcessTimeoutInSeconds>
             <properties>
@@ -536,6 +543,14 @@
               </configurationParameters>
             </properties>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-test</id>
+              <configuration>
+                <excludesFile>${slow.tests}</excludesFile>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -699,6 +714,30 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>slow</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>slow</id>
+                <phase>integration-test</phase>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <includes combine.self="override"/>
+                  <includesFile>${slow.tests}</includesFile>
+                  <argLine>${tests.jvm} ${slow.jvm} ${surefire.jvm}</argLine>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Keeps the way to the demo short. `mvn verify` does what this leaves out. -->
     <profile>
       <id>without-tests</id>

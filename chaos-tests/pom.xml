@@ -13,9 +13,9 @@
   <name>Phial chaos tests</name>
 
   <properties>
-    <surefire.rerun>1</surefire.rerun>
-    <surefire.jit.level>4</surefire.jit.level>
+    <slow.jvm>-XX:TieredStopAtLevel=4</slow.jvm>
     <main.class>io.phial.chaos.Main</main.class>
+    <forkCount>3</forkCount>
   </properties>
   <dependencies>
     <dependency>
@@ -138,13 +138,13 @@
       </resource>
     </resources>
     <plugins>
-      <!-- The commands in the documentation need the packaged jars. -->
+      <!-- These tests need the packaged jars. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
-            <id>documented-commands</id>
+            <id>packaged</id>
             <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
@@ -153,6 +153,31 @@
               <includes>
                 <include>**/*IT.java</include>
               </includes>
+              <excludesFile>${slow.tests}</excludesFile>
+              <forkCount>1</forkCount>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- This module is built last, so it lists the skipped tests of all modules. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.6.4</version>
+        <executions>
+          <execution>
+            <id>skipped</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <mainClass>io.phial.chaos.Skipped</mainClass>
+              <classpathScope>test</classpathScope>
+              <arguments>
+                <argument>${maven.multiModuleProjectDirectory}</argument>
+              </arguments>
             </configuration>
           </execution>
         </executions>
@@ -169,7 +194,7 @@
   </build>
 
   <profiles>
-    <!-- A second attempt would hide a wrong verdict. -->
+    <!-- These tests share one cluster. -->
     <profile>
       <id>kubernetes</id>
       <activation>
@@ -178,7 +203,7 @@
         </property>
       </activation>
       <properties>
-        <surefire.rerun>0</surefire.rerun>
+        <forkCount>1</forkCount>
       </properties>
     </profile>
   </profiles>

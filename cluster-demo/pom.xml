@@ -13,7 +13,6 @@
   <name>Phial cluster demo</name>
 
   <properties>
-    <surefire.rerun>1</surefire.rerun>
     <main.class>io.phial.demo.Main</main.class>
   </properties>
   <dependencies>

@@ -14,5 +14,6 @@
 
   <properties>
     <module.name>io.phial.harness</module.name>
+    <forkCount>2</forkCount>
   </properties>
 </project>

@@ -13,7 +13,6 @@
   <name>Phial agent</name>
 
   <properties>
-    <surefire.rerun>1</surefire.rerun>
     <main.class>io.phial.agent.Main</main.class>
   </properties>
   <dependencies>

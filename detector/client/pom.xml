@@ -14,7 +14,7 @@
 
   <properties>
     <module.name>io.phial.client</module.name>
-    <surefire.rerun>1</surefire.rerun>
+    <forkCount>3</forkCount>
   </properties>
 
   <dependencies>

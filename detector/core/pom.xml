@@ -14,7 +14,8 @@
 
   <properties>
     <module.name>io.phial.core</module.name>
-    <surefire.jit.level>4</surefire.jit.level>
+    <slow.jvm>-XX:TieredStopAtLevel=4</slow.jvm>
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

@@ -13,8 +13,10 @@
   <name>Phial node</name>
 
   <properties>
-    <surefire.rerun>1</surefire.rerun>
     <main.class>io.phial.node.cli.Main</main.class>
+    <forkCount>4</forkCount>
+    <!-- A locale with its own digits. -->
+    <slow.jvm>-Duser.language=fa -Duser.country=IR</slow.jvm>
   </properties>
   <dependencies>
     <dependency>

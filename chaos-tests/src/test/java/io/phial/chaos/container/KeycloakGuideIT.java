@@ -16,7 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the Keycloak guide against a real Keycloak. {@code -Dphial.keycloak} gives the absolute path
  * of its distribution, {@code org.keycloak:keycloak-quarkus-dist:VERSION:tar.gz} in Maven Central.
  */
-@EnabledIfSystemProperty(named = "phial.keycloak", matches = ".+")
+@EnabledIfSystemProperty(
+    named = "phial.keycloak",
+    matches = ".+",
+    disabledReason = "needs -Dphial.keycloak")
 class KeycloakGuideIT {
   static final String PAGE = "docs/guides/keycloak.md";
   private static final Duration LIMIT = Duration.ofMinutes(12);

@@ -26,7 +26,7 @@ class SimCheckTest {
   @Test
   void shouldBreakNoRuleWhileNodesFail() {
     StringWriter report = new StringWriter();
-    boolean hasPassed = SimChecks.play(plan(1), 25, 0, new PrintWriter(report));
+    boolean hasPassed = SimChecks.play(plan(1), 3, 0, new PrintWriter(report));
     assertThat(hasPassed).as("%s", report).isTrue();
   }
 

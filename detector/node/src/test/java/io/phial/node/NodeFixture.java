@@ -38,6 +38,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -51,6 +52,14 @@ public final class NodeFixture {
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  // A port looks free while its node starts or restarts. So each test JVM has its own range, and
+  // hands it out in turn.
+  private static final int PORTS = 1_250;
+  private static final int FIRST_PORT =
+      10_000 + Integer.getInteger("phial.test.fork", 0) % 8 * PORTS;
+  private static final AtomicInteger NEXT_PORT =
+      new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS));
 
   private NodeFixture() {}
 
@@ -120,8 +129,8 @@ public final class NodeFixture {
   /** Returns the first of {@code count} consecutive free ports. */
   static int freePorts(int count) {
     while (true) {
-      int first = freePort();
-      if (IntStream.range(first + 1, first + count).allMatch(NodeFixture::isFree)) {
+      int first = FIRST_PORT + NEXT_PORT.getAndAdd(count) % (PORTS - count);
+      if (IntStream.range(first, first + count).allMatch(NodeFixture::isFree)) {
         return first;
       }
     }
@@ -132,12 +141,7 @@ public final class NodeFixture {
    * connection cannot take it before the node binds.
    */
   public static int freePort() {
-    while (true) {
-      int port = ThreadLocalRandom.current().nextInt(10_000, 20_000);
-      if (isFree(port)) {
-        return port;
-      }
-    }
+    return freePorts(1);
   }
 
   public static <T> T await(Future<T> future) throws Exception {
