@@ -92,7 +92,9 @@
     <!-- Libraries set this. An empty one is left out of the manifest. -->
     <module.name/>
     <surefire.timeout>1500</surefire.timeout>
-    <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
+    <!-- Error Prone is slow, so only the profile `slow` applies it to tests. -->
+    <errorprone.excluded>.*/(generated-|src/test/java/).*</errorprone.excluded>
+    <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
     <surefire.jvm/>
     <!-- Short tests do not repay the optimising compiler. -->
     <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Dphial.test.fork=${surefire.forkNumber}</tests.jvm>
@@ -716,6 +718,9 @@
   <profiles>
     <profile>
       <id>slow</id>
+      <properties>
+        <errorprone.excluded>.*/generated-.*</errorprone.excluded>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -18,6 +18,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- ScaleCube's Reactor Netty is built for 4.1. -->
     <netty.version>4.1.141.Final</netty.version>
+    <cyclonedx.skip>true</cyclonedx.skip>
   </properties>
   <dependencies>
     <dependency>

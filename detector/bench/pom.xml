@@ -14,6 +14,7 @@
 
   <properties>
     <main.class>io.phial.bench.Main</main.class>
+    <cyclonedx.skip>true</cyclonedx.skip>
   </properties>
   <dependencies>
     <dependency>
