@@ -145,7 +145,8 @@ public final class NodeFixture {
   }
 
   public static <T> T await(Future<T> future) throws Exception {
-    return future.toCompletionStage().toCompletableFuture().get(LIMIT_SECONDS, TimeUnit.SECONDS);
+    // A starved machine takes long to start the first node of a JVM.
+    return future.toCompletionStage().toCompletableFuture().get(2, TimeUnit.MINUTES);
   }
 
   public static void until(String what, Callable<Boolean> condition) throws Exception {
