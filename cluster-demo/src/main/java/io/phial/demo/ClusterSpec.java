@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param javaHome the Java installation that runs the nodes
  * @param jvmArgs JVM options for the nodes, which override the demo's own
  * @param nodeArgs arguments of {@code phial node}, after the demo's own; {@code {node}} in them is
- *     each node's name, and {@code {data}} a new directory of its own among the logs
+ *     each node's name, {@code {port}} its spare port, and {@code {data}} a new directory of its
+ *     own among the logs
  * @param link the loss and jitter for UDP clients
  * @param interval how often clients beat
  * @param python the Python 3 executable; {@link #NO_PYTHON} to use the Java equivalents

@@ -168,7 +168,12 @@ public final class DemoCluster implements AutoCloseable {
     args.addAll(List.of("--http-port=" + ports.http(), "--print-events"));
     String data = logs().resolve(name + "-" + node.id()).toString();
     spec.nodeArgs()
-        .forEach(arg -> args.add(arg.replace("{node}", node.id()).replace("{data}", data)));
+        .forEach(
+            arg ->
+                args.add(
+                    arg.replace("{node}", node.id())
+                        .replace("{data}", data)
+                        .replace("{port}", "" + node.sparePort())));
     args.addAll(node.extraArgs);
     return args;
   }

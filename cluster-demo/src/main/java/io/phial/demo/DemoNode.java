@@ -37,6 +37,11 @@ public final class DemoNode {
     return member.port() + 5;
   }
 
+  /** Returns a port that is free unless the node is behind a {@link GossipRelay}. */
+  public int sparePort() {
+    return hiddenPort();
+  }
+
   /** Returns a client for the node's HTTP API. */
   public NodeApi api() {
     return api;

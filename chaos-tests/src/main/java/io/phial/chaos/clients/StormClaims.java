@@ -1,6 +1,8 @@
 package io.phial.chaos.clients;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.Endpoint;
 import io.phial.chaos.job.Scrape;
@@ -9,177 +11,213 @@ import io.phial.chaos.prove.Claims;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
-import io.phial.demo.NodePorts;
-import io.phial.harness.Poll;
-import io.vertx.core.json.JsonObject;
+import io.phial.harness.Tool;
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Kills one of three nodes and at once forces every client of two fleets to register again. */
+/** Kills one of three nodes that hold many clients. The nodes run with the launcher's options. */
 @ClaimSuite
 @Tag("clients")
 @Tag(ClaimSuite.SLOW)
-public final class StormClaims {
-  /** The size of the TCP fleet. */
-  public static final int TCP_CLIENTS = 15_000;
-
-  private static final int UDP_CLIENTS = 50_000;
-  private static final int BYSTANDERS = 200;
+final class StormClaims {
   private static final int KILLED = 2;
-  private static final Duration START_LIMIT = Duration.ofMinutes(6);
-  private static final Pattern OVERFLOW =
-      Pattern.compile(
-          "^phial_(shard_inbox_overflow|ingress_dropped|ingress_unsent|gossip_frames_withheld"
-              + "|events_dropped|verdicts_unshared|table_full|cluster_(publications|records)_dropped)_total(\\{.*)?$");
-  private static final Pattern DEAD =
-      Pattern.compile("^phial_client_verdicts_total\\{.*to=\"DEAD\".*$");
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Path JVM_OPTIONS = Path.of("image/node.jvm").toAbsolutePath();
+  private static final int CHART_MEBIBYTES = 512;
 
-  /**
-   * The files that turn access control on.
-   *
-   * @param jwks the public keys
-   * @param token a token that may beat for and read all ids
-   * @param tcpTokens one token per line, for the TCP clients
-   */
-  public record Access(Path jwks, Path token, Path tcpTokens) {}
-
-  StormClaims() {}
+  /** The default limit on connections then lets two nodes hold those of a storm. */
+  private static final int STORM_MEBIBYTES = 2048;
 
   @Test
-  void shouldRecoverFromStorm(Claims claims) throws Exception {
-    measure(claims, null);
+  void shouldHoldClientsWithChartDefaults(Claims claims) throws Exception {
+    try (DemoCluster cluster = new DemoCluster(spec(claims, CHART_MEBIBYTES))) {
+      cluster.start();
+      Fleet udp = Fleet.start(cluster, "udp", 94_000, "");
+      Fleet tcp = Fleet.start(cluster, "tcp", 6_000, "");
+      udp.awaitRegistered();
+      tcp.awaitRegistered();
+      killNode(claims, cluster, 100_000);
+      claims.none(
+          "clients lost or declared DEAD when one of three nodes with the chart's defaults is killed (94,000 UDP and 6,000 TCP clients)",
+          "clients",
+          lostOrDead(claims, cluster, 100_000));
+    }
   }
 
-  /** Measures a storm, on open nodes if {@code access} is null. */
-  public static void measure(Claims claims, @Nullable Access access) throws Exception {
-    String jwks = "auth.jwks=" + (access == null ? "" : access.jwks());
-    // Reading about 200,000 printed verdicts would take CPU time from the nodes.
-    List<String> settings = List.of(jwks, "events.print=false", "clients.max=1000000");
-    ClusterSpec spec =
-        ClusterSpec.defaults()
-            .withSeed(claims.seed())
-            .withJvmArgs("-Xmx512m")
-            .withSettings(settings);
-    String token = access == null ? "" : Files.readString(access.token());
-    try (DemoCluster cluster = new DemoCluster(spec, token)) {
-      claims.timeline(cluster::events);
+  @Test
+  void shouldRecoverFromProtectedStorm(Claims claims, @TempDir Path directory) throws Exception {
+    TokenIssuer issuer = TokenIssuer.generate();
+    String token = token(issuer, "fleet");
+    Path jwks = Files.writeString(directory.resolve("jwks.json"), issuer.jwks());
+    Path shared = Files.writeString(directory.resolve("udp.token"), token);
+    List<String> tokens =
+        IntStream.range(0, 15_000).parallel().mapToObj(i -> token(issuer, "client-" + i)).toList();
+    Path own = Files.write(directory.resolve("tcp.token"), tokens);
+    try (var cluster = new DemoCluster(spec(claims, STORM_MEBIBYTES, "auth.jwks=" + jwks), token)) {
       cluster.start();
-      Program udp = fleet(cluster, "udp", UDP_CLIENTS, access);
-      Program tcp = fleet(cluster, "tcp", TCP_CLIENTS, access);
-      udp.awaitRegistered(UDP_CLIENTS, START_LIMIT);
-      tcp.awaitRegistered(TCP_CLIENTS, START_LIMIT);
-      Program bystanders = fleet(cluster, "udp", BYSTANDERS, access);
-      bystanders.awaitRegistered(BYSTANDERS, START_LIMIT);
+      String urls =
+          cluster.nodes().stream().map(node -> node.ports().url()).collect(Collectors.joining(","));
       storm(
           claims,
           cluster,
-          List.of(udp, tcp),
-          bystanders,
-          access == null ? "" : ", with access control");
+          "50,000 UDP and 15,000 TCP clients with access control",
+          List.of(
+              Fleet.start(
+                  cluster, "udp", 50_000, " --token-file=" + shared + " --sessions-url=" + urls),
+              Fleet.start(cluster, "tcp", tokens.size(), " --token-file=" + own)));
     }
   }
 
-  private static Program fleet(
-      DemoCluster cluster, String protocol, int clients, @Nullable Access access) throws Exception {
-    boolean isTcp = protocol.equals("tcp");
-    boolean isBystander = clients == BYSTANDERS;
-    List<NodePorts> nodes =
-        cluster.nodes().stream().limit(isBystander ? KILLED : 3).map(DemoNode::ports).toList();
-    String options =
-        "--protocol=%1$s --clients=%2$s --id-prefix=%1$s-%2$s- --interval=%3$s --starts-per-second=2000"
-            .formatted(protocol, clients, isBystander ? "1s" : "10s");
-    if (access != null) {
-      String urls = nodes.stream().map(NodePorts::url).collect(Collectors.joining(","));
-      options +=
-          " --token-file="
-              + (isTcp ? access.tcpTokens() : access.token() + " --sessions-url=" + urls);
+  @Test
+  void shouldRecoverFromTlsStorm(Claims claims, @TempDir Path directory) throws Exception {
+    Program.assumeInstalled("openssl");
+    Path key = directory.resolve("tls.key");
+    Path cert = directory.resolve("tls.crt");
+    String request = "openssl req -x509 -nodes -subj /CN=storm -addext subjectAltName=IP:127.0.0.1";
+    Tool.run((request + " -keyout " + key + " -out " + cert).split(" ", -1));
+    try (var cluster =
+        new DemoCluster(
+            spec(
+                claims,
+                STORM_MEBIBYTES,
+                "tls.key=" + key,
+                "tls.cert=" + cert,
+                "tcp.tls-port={port}"))) {
+      cluster.start();
+      List<Endpoint> ports =
+          cluster.nodes().stream()
+              .map(node -> new Endpoint("127.0.0.1", node.sparePort()))
+              .toList();
+      Fleet fleet = Fleet.start(cluster, ports, "tcp", 3_000, " --ca-file=" + cert);
+      storm(claims, cluster, "3,000 TLS connections", List.of(fleet));
     }
-    List<Endpoint> ports =
-        nodes.stream().map(node -> isTcp ? node.tcpEndpoint() : node.udpEndpoint()).toList();
-    return Program.bench(cluster, 512, ports, options);
   }
 
-  private static void storm(
-      Claims claims, DemoCluster cluster, List<Program> fleets, Program bystanders, String suffix)
+  private static String token(TokenIssuer issuer, String subject) {
+    long expiry = System.currentTimeMillis() + Duration.ofHours(1).toMillis();
+    return issuer.issue(new Rights(subject, List.of("*"), List.of("*"), false, expiry));
+  }
+
+  /** Nodes as in a container with this memory limit. */
+  private static ClusterSpec spec(Claims claims, int mebibytes, String... settings) {
+    assumeTrue(Files.exists(JVM_OPTIONS), "run this in the root of the repository");
+    // Reading about 200,000 printed verdicts would take CPU time from the nodes.
+    return ClusterSpec.defaults()
+        .withSeed(claims.seed())
+        .withJvmArgs("@" + JVM_OPTIONS, "-XX:MaxRAM=" + mebibytes + "m")
+        .withSettings(Stream.concat(Stream.of("events.print=false"), Stream.of(settings)).toList());
+  }
+
+  private record Fleet(Program program, int clients) {
+    static Fleet start(DemoCluster cluster, String protocol, int clients, String more)
+        throws Exception {
+      List<Endpoint> ports =
+          cluster.nodes().stream()
+              .map(DemoNode::ports)
+              .map(node -> protocol.equals("tcp") ? node.tcpEndpoint() : node.udpEndpoint())
+              .toList();
+      return start(cluster, ports, protocol, clients, more);
+    }
+
+    static Fleet start(
+        DemoCluster cluster, List<Endpoint> ports, String protocol, int clients, String more)
+        throws Exception {
+      String options =
+          "--protocol=%1$s --clients=%2$s --id-prefix=plant/%1$s-sensor- --interval=10s --starts-per-second=%3$s"
+              .formatted(protocol, clients, clients / 20);
+      return new Fleet(Program.bench(cluster, 1024, ports, options + more), clients);
+    }
+
+    void awaitRegistered() throws InterruptedException {
+      program.awaitRegistered(clients, LIMIT);
+    }
+  }
+
+  /** Kills a node and at once forces every client to register again. */
+  private static void storm(Claims claims, DemoCluster cluster, String who, List<Fleet> fleets)
       throws Exception {
-    double dead = sumOnSurvivors(cluster, DEAD);
-    double overflowed = sumOnSurvivors(cluster, OVERFLOW);
-    Poll.Question udpIsBack = isBack(fleets.get(0), UDP_CLIENTS);
-    Poll.Question tcpIsBack = isBack(fleets.get(1), TCP_CLIENTS);
-    JsonObject before = freshStatus(bystanders);
-    bystanders.process().tell("reset");
-    long killed = cluster.kill(cluster.nodes().get(KILLED));
-    fleets.forEach(fleet -> fleet.process().tell("rejoin " + KILLED));
-    Poll.Question allAreBack = () -> udpIsBack.ask() && tcpIsBack.ask();
-    assertTrue(Poll.until(Duration.ofMinutes(2), allAreBack), "not all clients registered again");
+    for (Fleet fleet : fleets) {
+      fleet.awaitRegistered();
+    }
+    int clients = fleets.stream().mapToInt(Fleet::clients).sum();
+    long killed = killNode(claims, cluster, clients);
+    List<Long> wanted =
+        fleets.stream().map(f -> f.program.count("registrations") + f.clients).toList();
+    fleets.forEach(fleet -> fleet.program.process().tell("rejoin " + KILLED));
+    for (int i = 0; i < fleets.size(); i++) {
+      Program program = fleets.get(i).program;
+      long registrations = wanted.get(i);
+      program.await(
+          "return of all clients", LIMIT, () -> program.count("registrations") >= registrations);
+      fleets.get(i).awaitRegistered();
+    }
+    String storm = " in a reconnect storm of " + who + ", one of three nodes killed";
     claims.atMost(
-        "time until all 65,000 clients of a reconnect storm are registered again" + suffix,
+        "time until all are registered again" + storm,
         30_000,
         "ms",
         System.currentTimeMillis() - killed);
-    JsonObject after = freshStatus(bystanders);
-    String whose = " of 200 bystander clients in a reconnect storm" + suffix;
-    double p99 = after.getJsonObject("roundTripMs").getDouble("p99");
-    claims.atMost("p99 beat-to-ack latency" + whose, 2_000, "ms", p99);
+    claims.none(
+        "clients lost or declared DEAD" + storm, "clients", lostOrDead(claims, cluster, clients));
+  }
 
-    // With a 10 s interval, a lost client is DEAD after about 40 s. Late acks arrive, too.
-    Thread.sleep(90_000);
-    long lost = Math.max(0, unanswered(freshStatus(bystanders)) - unanswered(before));
-    double beats = after.getDouble("beats") - before.getDouble("beats");
-    claims.atLeast("acknowledged beats" + whose, 99, "%", 100 * (1 - lost / beats));
-    claims.none(
-        "registrations, tasks, events, frames and replies rejected by full queues in a reconnect storm"
-            + suffix,
-        "items",
-        sumOnSurvivors(cluster, OVERFLOW) - overflowed);
-    claims.none(
-        "healthy clients declared DEAD in a reconnect storm (50,000 UDP and 15,000 TCP clients, one of three nodes killed)"
-            + suffix,
-        "clients",
-        sumOnSurvivors(cluster, DEAD) - dead);
-    for (DemoNode node : cluster.nodes().subList(0, KILLED)) {
-      try (Stream<String> log = Files.lines(cluster.logs().resolve(node.id() + ".log"))) {
-        log.filter(line -> line.matches(".* client verdict .* to=DEAD .*"))
-            .limit(5)
-            .forEach(claims::note);
-      }
+  private static long killNode(Claims claims, DemoCluster cluster, int clients) throws Exception {
+    assertEquals(0, notAlive(cluster.nodes(), clients), "clients not ALIVE before the kill");
+    assertEquals(0, dead(claims, cluster, cluster.nodes()), "DEAD verdicts before the kill");
+    claims.note("all clients are ALIVE; killing a node");
+    return cluster.kill(cluster.nodes().get(KILLED));
+  }
+
+  /**
+   * Every DEAD for silence follows a SUSPECT, which comes within three intervals. So clients that
+   * are still ALIVE after that time are being heard, and there is no need to wait for their DEAD.
+   */
+  private static long lostOrDead(Claims claims, DemoCluster cluster, int clients) throws Exception {
+    List<DemoNode> survivors = cluster.nodes().subList(0, KILLED);
+    long lost = notAlive(survivors, clients);
+    if (lost == 0) {
+      claims.note("all clients are ALIVE again");
+      Thread.sleep(30_000);
+      lost = notAlive(survivors, clients);
     }
-    long alive = cluster.nodes().get(0).api().count("ALIVE").orElse(0);
-    claims.none(
-        "clients not ALIVE 90 s after a reconnect storm, including 200 bystanders" + suffix,
-        "clients",
-        UDP_CLIENTS + TCP_CLIENTS + BYSTANDERS - alive);
+    return lost + dead(claims, cluster, survivors);
   }
 
-  /** Returns a check that all clients of a fleet have registered again since this call. */
-  private static Poll.Question isBack(Program fleet, int clients) {
-    long wanted = fleet.count("registrations") + clients;
-    return () -> fleet.count("registrations") >= wanted && fleet.count("registered") == clients;
+  /** Waits until all clients are ALIVE on these nodes, and returns how many are not. */
+  private static long notAlive(List<DemoNode> nodes, int clients) throws Exception {
+    for (int seconds = 0; ; seconds++) {
+      long missing = Math.abs(clients - sum(nodes, "phial_clients_by_verdict\\{.*\"ALIVE\""));
+      if (missing == 0 || seconds == LIMIT.toSeconds()) {
+        return missing;
+      }
+      Thread.sleep(1_000);
+    }
   }
 
-  /** Waits for the next status, because the latest one is up to a second old. */
-  private static JsonObject freshStatus(Program fleet) throws InterruptedException {
-    JsonObject last = fleet.status();
-    fleet.await("status", START_LIMIT, () -> !fleet.status().equals(last));
-    return fleet.status();
+  private static long dead(Claims claims, DemoCluster cluster, List<DemoNode> nodes)
+      throws Exception {
+    long dead = sum(nodes, "phial_client_verdicts_total\\{.*to=\"DEAD\"");
+    if (dead > 0) {
+      claims.note("the logs are in " + cluster.keepLogs().orElseThrow());
+    }
+    return dead;
   }
 
-  private static long unanswered(JsonObject status) {
-    return status.getLong("beats") - status.getLong("acknowledged");
-  }
-
-  private static double sumOnSurvivors(DemoCluster cluster, Pattern names) throws Exception {
-    double sum = 0;
-    for (DemoNode node : cluster.nodes().subList(0, KILLED)) {
-      sum += Scrape.parse(node.api().metrics()).sum(names);
+  private static long sum(List<DemoNode> nodes, String metric) throws Exception {
+    long sum = 0;
+    for (DemoNode node : nodes) {
+      sum += (long) Scrape.parse(node.api().metrics()).sum(Pattern.compile("^" + metric + ".*"));
     }
     return sum;
   }

@@ -1,7 +1,6 @@
 package io.phial.chaos.security;
 
 import io.phial.chaos.clients.Program;
-import io.phial.chaos.clients.StormClaims;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
 import io.phial.demo.VerdictEvent;
@@ -16,8 +15,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -262,24 +259,5 @@ class SecurityClaims {
           default -> Event.Kind.SUSPECT;
         };
     return new Event(verdict.atMillis(), kind, verdict.id(), verdict.reason());
-  }
-
-  @Test
-  @Order(3)
-  @Tag(ClaimSuite.SLOW)
-  void shouldRecoverFromStorm(Claims claims) throws Exception {
-    closeLab();
-    KeyFiles keys = new KeyFiles(directory);
-    keys.accept(KeyFiles.OLD);
-    keys.write("fleet.token", keys.token(KeyFiles.OLD, "fleet", "*"));
-    keys.write(
-        "tcp.token",
-        IntStream.range(0, StormClaims.TCP_CLIENTS)
-            .mapToObj(i -> keys.token(KeyFiles.OLD, "client-" + i, "*"))
-            .collect(Collectors.joining("\n")));
-    StormClaims.measure(
-        claims,
-        new StormClaims.Access(
-            keys.path("jwks.json"), keys.path("fleet.token"), keys.path("tcp.token")));
   }
 }
