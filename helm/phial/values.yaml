@@ -131,7 +131,7 @@ persistence:
 
 resources:
   requests: {cpu: 100m, memory: 256Mi}
-  limits: {memory: 512Mi}
+  limits: {memory: 1Gi}
 
 # Must exceed node.stopTimeout, so that the node has time to drain.
 terminationGracePeriodSeconds: 45

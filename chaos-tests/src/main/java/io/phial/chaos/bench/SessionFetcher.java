@@ -3,13 +3,13 @@ package io.phial.chaos.bench;
 import io.phial.client.DrivenClient;
 import io.phial.client.access.AccessProblems;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.time.Duration;
+import java.nio.charset.StandardCharsets;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -17,24 +17,29 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
-import javax.net.ssl.SSLContext;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Sends {@code POST /v1/sessions} for a whole fleet over a few connections. Each client waits for
  * its response, which bounds the queue. Thread-safe.
  */
 final class SessionFetcher implements AutoCloseable {
+  private static final int THREADS = 128;
+  private static final int TIMEOUT_MILLIS = 10_000;
+
   private final List<URI> urls;
   private final TokenFile tokens;
-  private final HttpClient http;
+  private final SSLSocketFactory tls;
   private final Deque<Runnable> waiting = new ConcurrentLinkedDeque<>();
-  private final ExecutorService threads = Executors.newFixedThreadPool(128);
+  private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
 
   SessionFetcher(FleetOptions options, TokenFile tokens) throws IOException {
     this.tokens = tokens;
     urls = options.sessionsUrls;
-    SSLContext tls = options.trust.tlsContext();
-    http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();
+    tls = options.trust.tlsContext().getSocketFactory();
+    // By default, only five idle connections to a node stay open.
+    System.setProperty("http.maxConnections", Integer.toString(THREADS));
   }
 
   /** Queues a request to a random node. Its outcome arrives on another thread. */
@@ -49,29 +54,34 @@ final class SessionFetcher implements AutoCloseable {
           } catch (IllegalArgumentException e) {
             // The message would quote the token.
             done.accept(refusal("--token-file must hold one token per line", 1));
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
           }
         });
     threads.execute(() -> waiting.pop().run());
   }
 
-  private ObjLongConsumer<DrivenClient> post(String target)
-      throws IOException, InterruptedException {
+  private ObjLongConsumer<DrivenClient> post(String target) throws IOException {
     URI url = urls.get(ThreadLocalRandom.current().nextInt(urls.size()));
-    HttpRequest request =
-        HttpRequest.newBuilder(url.resolve(target))
-            .header("Authorization", "Bearer " + tokens.next().orElse(""))
-            .timeout(Duration.ofSeconds(10))
-            .POST(HttpRequest.BodyPublishers.noBody())
-            .build();
-    HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
-    if (response.statusCode() == 200) {
-      return (client, nowNanos) -> client.onSessionResponse(response.body(), nowNanos);
+    // HttpClient would pass each request between several threads.
+    var http = (HttpURLConnection) url.resolve(target).toURL().openConnection();
+    if (http instanceof HttpsURLConnection secure) {
+      secure.setSSLSocketFactory(tls);
     }
-    String seconds = response.headers().firstValue("Retry-After").orElse("");
+    http.setRequestMethod("POST");
+    http.setInstanceFollowRedirects(false);
+    http.setRequestProperty("Accept", "*/*");
+    http.setRequestProperty("Authorization", "Bearer " + tokens.next().orElse(""));
+    http.setConnectTimeout(TIMEOUT_MILLIS);
+    http.setReadTimeout(TIMEOUT_MILLIS);
+    int status = http.getResponseCode();
+    try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
+      String body = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      if (status == 200) {
+        return (client, nowNanos) -> client.onSessionResponse(body, nowNanos);
+      }
+    }
+    String seconds = Objects.requireNonNullElse(http.getHeaderField("Retry-After"), "");
     int retrySeconds = seconds.matches("[0-9]{1,4}") ? Integer.parseInt(seconds) : 1;
-    return refusal("HTTP " + response.statusCode(), retrySeconds);
+    return refusal("HTTP " + status, retrySeconds);
   }
 
   // Every failure counts as a refusal, so that the report shows its reason.

@@ -1,6 +1,5 @@
 package io.phial.chaos.clients;
 
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -34,14 +33,10 @@ final class StormClaims {
   private static final int KILLED = 2;
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final Path JVM_OPTIONS = Path.of("image/node.jvm").toAbsolutePath();
-  private static final int CHART_MEBIBYTES = 512;
-
-  /** The default limit on connections then lets two nodes hold those of a storm. */
-  private static final int STORM_MEBIBYTES = 2048;
 
   @Test
   void shouldHoldClientsWithChartDefaults(Claims claims) throws Exception {
-    try (DemoCluster cluster = new DemoCluster(spec(claims, CHART_MEBIBYTES))) {
+    try (DemoCluster cluster = new DemoCluster(spec(claims))) {
       cluster.start();
       Fleet udp = Fleet.start(cluster, "udp", 94_000, "");
       Fleet tcp = Fleet.start(cluster, "tcp", 6_000, "");
@@ -64,7 +59,7 @@ final class StormClaims {
     List<String> tokens =
         IntStream.range(0, 15_000).parallel().mapToObj(i -> token(issuer, "client-" + i)).toList();
     Path own = Files.write(directory.resolve("tcp.token"), tokens);
-    try (var cluster = new DemoCluster(spec(claims, STORM_MEBIBYTES, "auth.jwks=" + jwks), token)) {
+    try (var cluster = new DemoCluster(spec(claims, "auth.jwks=" + jwks), token)) {
       cluster.start();
       String urls =
           cluster.nodes().stream().map(node -> node.ports().url()).collect(Collectors.joining(","));
@@ -88,12 +83,7 @@ final class StormClaims {
     Tool.run((request + " -keyout " + key + " -out " + cert).split(" ", -1));
     try (var cluster =
         new DemoCluster(
-            spec(
-                claims,
-                STORM_MEBIBYTES,
-                "tls.key=" + key,
-                "tls.cert=" + cert,
-                "tcp.tls-port={port}"))) {
+            spec(claims, "tls.key=" + key, "tls.cert=" + cert, "tcp.tls-port={port}"))) {
       cluster.start();
       List<Endpoint> ports =
           cluster.nodes().stream()
@@ -109,13 +99,13 @@ final class StormClaims {
     return issuer.issue(new Rights(subject, List.of("*"), List.of("*"), false, expiry));
   }
 
-  /** Nodes as in a container with this memory limit. */
-  private static ClusterSpec spec(Claims claims, int mebibytes, String... settings) {
+  /** Nodes as in a container with the chart's memory limit. */
+  private static ClusterSpec spec(Claims claims, String... settings) {
     assumeTrue(Files.exists(JVM_OPTIONS), "run this in the root of the repository");
     // Reading about 200,000 printed verdicts would take CPU time from the nodes.
     return ClusterSpec.defaults()
         .withSeed(claims.seed())
-        .withJvmArgs("@" + JVM_OPTIONS, "-XX:MaxRAM=" + mebibytes + "m")
+        .withJvmArgs("@" + JVM_OPTIONS, "-XX:MaxRAM=1g")
         .withSettings(Stream.concat(Stream.of("events.print=false"), Stream.of(settings)).toList());
   }
 
@@ -136,7 +126,10 @@ final class StormClaims {
       String options =
           "--protocol=%1$s --clients=%2$s --id-prefix=plant/%1$s-sensor- --interval=10s --starts-per-second=%3$s"
               .formatted(protocol, clients, clients / 20);
-      return new Fleet(Program.bench(cluster, 1024, ports, options + more), clients);
+      // A large heap turns the optimising compiler on. It takes time from the nodes, but TLS needs
+      // it.
+      int heapMegabytes = more.contains("--ca-file") ? 1024 : 512;
+      return new Fleet(Program.bench(cluster, heapMegabytes, ports, options + more), clients);
     }
 
     void awaitRegistered() throws InterruptedException {

@@ -91,7 +91,7 @@ public final class Owner {
 
     /** Runs a step that may list a client, or returns which quota forbids that. */
     default Reply.@Nullable Refused withinQuotas(
-        String id, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
+        ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
       list.run();
       return null;
     }
@@ -458,7 +458,11 @@ public final class Owner {
         // If a quota refuses the id, the wait starts again.
         missingSinceNanos.remove(id);
         actions.withinQuotas(
-            id, Caller.UNKNOWN, false, () -> shard.onMissing(id, nowNanos), nowNanos);
+            ClientSpec.of(id),
+            Caller.UNKNOWN,
+            false,
+            () -> shard.onMissing(id, nowNanos),
+            nowNanos);
       }
     }
     saveChanges(nowNanos);
@@ -471,7 +475,7 @@ public final class Owner {
       shard.reschedule(row, schedule, nowNanos);
     } else if (slots[Slots.slotOf(id)] == SlotState.OWNED && !mayHaveLostSlots(nowNanos)) {
       Runnable list = () -> shard.declareJob(ClientSpec.of(id), nowNanos);
-      actions.withinQuotas(id, Caller.UNKNOWN, false, list, nowNanos);
+      actions.withinQuotas(ClientSpec.of(id), Caller.UNKNOWN, false, list, nowNanos);
     }
   }
 

@@ -379,7 +379,7 @@ final class ReportHandler {
     Reply.Refused refusal = known == null && !mayBeKnown ? actions.admit(spec.id()) : null;
     if (refusal == null) {
       Runnable list = () -> shard.declareJob(spec, nowNanos);
-      refusal = actions.withinQuotas(spec.id(), run.caller(), mayBeKnown, list, nowNanos);
+      refusal = actions.withinQuotas(spec, run.caller(), mayBeKnown, list, nowNanos);
     }
     if (refusal != null) {
       return refusal;
@@ -680,8 +680,7 @@ final class ReportHandler {
       // The check is from before the run that has just ended.
       return Reply.APPLIED;
     }
-    Reply.Refused full =
-        actions.withinQuotas(spec.id(), probe.caller(), mayBeKnown, list, nowNanos);
+    Reply.Refused full = actions.withinQuotas(spec, probe.caller(), mayBeKnown, list, nowNanos);
     if (full == null && row == Shard.NONE) {
       // The next owner must judge the client even if its agent dies first.
       changed.add(spec.id());

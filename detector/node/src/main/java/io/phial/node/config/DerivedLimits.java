@@ -24,15 +24,15 @@ final class DerivedLimits {
   /** Heap for the node itself, the event log and the garbage collector. */
   private static final long BASE_BYTES = 64L << 20;
 
-  /** The costliest client with its backup, and room for a takeover. See the sizing guide. */
-  private static final int CLIENT_BYTES = 8192;
+  /** An ordinary client, three copies of its record, and room for a takeover and for garbage. */
+  private static final int CLIENT_BYTES = 4096;
 
   /** A heap of 512 MiB, less the part that some collectors do not report. */
   private static final long SMALL_HEAP_BYTES = 480L << 20;
 
   private DerivedLimits() {}
 
-  /** Returns the configured limit, or for 0 what the heap can hold in the worst case. */
+  /** Returns the configured limit, or for 0 how many ordinary clients the heap can hold. */
   static int clientsMax(int configured, long heapBytes) {
     return configured > 0 ? configured : fitting(heapBytes, CLIENT_BYTES, 50_000_000);
   }

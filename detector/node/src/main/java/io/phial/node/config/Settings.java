@@ -338,7 +338,8 @@ public final class Settings {
   static final Setting<Integer> CLIENTS_MAX =
       option("clients.max", ValueTypes.integer(0, 50_000_000), "0")
           .help(
-              "Clients that may register on this node; 0 for 128 per MiB of heap above 64 MiB."
+              "Ordinary clients that may register on this node; 0 for 256 per MiB of heap above 64 MiB."
+                  + " One with a large record counts as several."
                   + " Takeovers may add half as many again. Higher: room for more. Lower: a flood"
                   + " cannot exhaust the heap.");
   static final Setting<Integer> CLIENTS_CONNECTIONS_MAX =

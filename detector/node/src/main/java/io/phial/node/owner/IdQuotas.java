@@ -1,8 +1,12 @@
 package io.phial.node.owner;
 
+import static io.phial.node.owner.ClientSize.ORDINARY;
+
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.NetUtil;
+import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.SharedCapacity;
 import io.phial.core.report.Caller;
@@ -26,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * <p>A holder gets another id only while it holds less than a multiple of the free room (dynamic
  * thresholds, Choudhury and Hahne 1998). One holder can use most of the node, but never all. The
  * multiples differ, so that a subject is stopped before its tenant or its address is.
+ *
+ * <p>All amounts are in the units of {@link ClientSize}. A listed client may grow only while its
+ * holders could get another id.
  *
  * <p>Holders are counted by hash in fixed tables. Two that share a counter share a quota.
  */
@@ -55,9 +62,11 @@ final class IdQuotas {
   private final Counter withoutCohort;
 
   IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
-    this.registeredMax = clientsMax;
-    this.totalMax = NodeConfig.withReserve(clientsMax);
+    this.registeredMax = ORDINARY * clientsMax;
+    this.totalMax = ORDINARY * NodeConfig.withReserve(clientsMax);
     this.seed = seed;
+    Gauge.builder("phial.clients.room.used", total, all -> all.doubleValue() / registeredMax)
+        .register(meters);
     this.refused = meters.counter("phial.registrations.over.quota");
     this.withoutCohort = meters.counter("phial.registrations.sharing.cohort");
   }
@@ -73,7 +82,7 @@ final class IdQuotas {
     }
 
     boolean isUsedUp(int counter, int free) {
-      return counter != 0 && held.get(counter) >= (long) multiple * Math.max(1, free);
+      return counter != 0 && held.get(counter) >= (long) multiple * Math.max(ORDINARY, free);
     }
   }
 
@@ -122,10 +131,11 @@ final class IdQuotas {
     return new ShardQuotas(tenantCohortsMax);
   }
 
-  /** Remembers who holds each client of one shard, in four bytes. Shard thread only. */
+  /** Remembers who holds each client of one shard, and its size. Shard thread only. */
   final class ShardQuotas implements SharedCapacity {
     private final int tenantCohortsMax;
     private int[] tags = new int[0];
+    private short[] sizes = new short[0];
 
     /** The tag for the next client. A client that does not pass {@link #list} is taken over. */
     private int nextTag = TAKEN_OVER;
@@ -136,12 +146,20 @@ final class IdQuotas {
 
     /**
      * Runs a step that adds a client if it is new, or returns why not. An id that the shard lists
-     * is never refused.
+     * is refused only if it declares more than before.
      *
      * @param returning true if it may come from another node, which lets it use the reserve
      */
-    @Nullable Refused list(Shard shard, String id, Caller caller, boolean returning, Runnable add) {
-      if (shard.rowOf(id) == Shard.NONE) {
+    @Nullable Refused list(
+        Shard shard, ClientSpec spec, Caller caller, boolean returning, Runnable add) {
+      String id = spec.id();
+      int row = shard.rowOf(id);
+      if (row != Shard.NONE) {
+        Refused refusal = refuseGrowth(row, id, ClientSize.of(spec));
+        if (refusal != null) {
+          return refusal;
+        }
+      } else {
         int tag =
             counter(caller.subjectHash())
                 | (counter(network(caller)) << BITS)
@@ -160,18 +178,41 @@ final class IdQuotas {
       }
     }
 
+    /** Returns why a listed client may not have this size, or null if it may. */
+    @Nullable Refused refuseGrowth(int row, String id, int size) {
+      if (size <= sizes[row]) {
+        return null;
+      }
+      // The reserve is for takeovers alone.
+      boolean fits = total.get() + size - sizes[row] <= registeredMax;
+      return fits ? refusal(id, tags[row] & ~TAKEN_OVER) : NODE_FULL;
+    }
+
+    int size(int row) {
+      return sizes[row];
+    }
+
+    /** Charges a client's holders for its new size. */
+    void resize(int row, String id, int size) {
+      if (size != sizes[row]) {
+        total.addAndGet(size - sizes[row]);
+        count(id, tags[row], size - sizes[row]);
+        sizes[row] = (short) size;
+      }
+    }
+
     /** Counts and logs a refusal that goes to the client, and returns it. */
     Refused report(Refused refusal, String id, Caller caller, long nowNanos) {
       refused.increment();
       String from = caller.address().isEmpty() ? "" : " from " + caller.address();
-      String why = refusal.reason() + "; clients.max is " + registeredMax;
+      String why = refusal.reason() + "; clients.max is " + registeredMax / ORDINARY;
       log.warn(network(caller), "refused client " + id + from + ": " + why, nowNanos);
       return refusal;
     }
 
     @Override
     public boolean take() {
-      int all = total.incrementAndGet();
+      int all = total.addAndGet(ORDINARY);
       if (all <= totalMax && (nextTag >= TAKEN_OVER || all - takenOver.get() <= registeredMax)) {
         return true;
       }
@@ -181,12 +222,12 @@ final class IdQuotas {
 
     @Override
     public void giveBack() {
-      total.decrementAndGet();
+      total.addAndGet(-ORDINARY);
     }
 
     @Override
     public int rowsMax(int clientsMax) {
-      return totalMax;
+      return totalMax / ORDINARY;
     }
 
     @Override
@@ -202,22 +243,26 @@ final class IdQuotas {
     @Override
     public void onAdded(int row, String id) {
       tag(row, nextTag);
-      count(id, nextTag, 1);
+      sizes[row] = ORDINARY;
+      count(id, nextTag, ORDINARY);
     }
 
     @Override
     public void onMoved(int from, int to) {
       tag(to, tags[from]);
+      sizes[to] = sizes[from];
     }
 
     @Override
     public void onRemoved(int row, String id) {
-      count(id, tags[row], -1);
+      resize(row, id, ORDINARY);
+      count(id, tags[row], -ORDINARY);
     }
 
     private void tag(int row, int tag) {
       if (row >= tags.length) {
         tags = Arrays.copyOf(tags, row + row / 8 + 1024);
+        sizes = Arrays.copyOf(sizes, tags.length);
       }
       tags[row] = tag;
     }

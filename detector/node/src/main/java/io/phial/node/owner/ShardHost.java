@@ -133,8 +133,24 @@ final class ShardHost implements Owner.Actions {
     }
   }
 
-  ClientRecord withHistory(ClientRecord record) {
-    return record.withHistory(histories.of(record.spec().id()));
+  /** Adds as much history as there is room for, and charges the client for the result. */
+  ClientRecord withHistory(ClientRecord bare) {
+    String id = bare.spec().id();
+    ClientRecord record = bare.withHistory(histories.of(id));
+    int row = loop.shard().rowOf(id);
+    if (row != Shard.NONE && quotas.refuseGrowth(row, id, ClientSize.of(record)) != null) {
+      record = bare.withHistory(histories.shortened(id));
+    }
+    charge(row, record);
+    return record;
+  }
+
+  private void charge(int row, ClientRecord record) {
+    int size = ClientSize.of(record);
+    // Checkpoints skip DEAD and LEFT clients, so the store may still hold their larger record.
+    if (row != Shard.NONE && (!record.isOver() || size > quotas.size(row))) {
+      quotas.resize(row, record.spec().id(), size);
+    }
   }
 
   @Override
@@ -149,14 +165,14 @@ final class ShardHost implements Owner.Actions {
       }
     }
     Runnable add = () -> loop.shard().register(spec, nowNanos);
-    return withinQuotas(spec.id(), caller, mayBeKnown, add, nowNanos);
+    return withinQuotas(spec, caller, mayBeKnown, add, nowNanos);
   }
 
   @Override
   public Reply.@Nullable Refused withinQuotas(
-      String id, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
-    Reply.Refused full = quotas.list(loop.shard(), id, caller, mayBeKnown, list);
-    return full == null ? null : quotas.report(full, id, caller, nowNanos);
+      ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
+    Reply.Refused full = quotas.list(loop.shard(), spec, caller, mayBeKnown, list);
+    return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);
   }
 
   @Override
@@ -184,7 +200,8 @@ final class ShardHost implements Owner.Actions {
 
   @Override
   public void onPayload(String id, String protocol, byte[] payload, long nowNanos) {
-    if (payload.length > 0 || payloads.of(id) == null) {
+    // HTTP needs no entry, because queries infer it.
+    if (payload.length > 0 || (!protocol.equals("http") && payloads.of(id) == null)) {
       payloads.put(id, protocol, payload, nowNanos);
     }
   }
@@ -256,6 +273,7 @@ final class ShardHost implements Owner.Actions {
   public void onRestored(ClientRecord record) {
     histories.merge(record, loop.shard());
     String id = record.spec().id();
+    charge(loop.shard().rowOf(id), record);
     if (record.log().length > 0 && payloads.of(id) == null) {
       long ageMillis = Math.max(0, System.currentTimeMillis() - record.lastSeenEpochMillis());
       payloads.put(id, "", record.log(), System.nanoTime() - ageMillis * MILLI);

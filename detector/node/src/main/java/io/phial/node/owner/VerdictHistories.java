@@ -56,6 +56,18 @@ public final class VerdictHistories {
     return histories.getOrDefault(id, List.of());
   }
 
+  /** Returns only what a takeover needs: the last verdict and its evidence. Counts the loss. */
+  List<PastVerdict> shortened(String id) {
+    if (of(id).isEmpty()) {
+      return List.of();
+    }
+    forgotten.increment();
+    PastVerdict last = last(of(id));
+    return List.of(
+        new PastVerdict(
+            last.atEpochMillis(), last.verdict(), last.evidence(), "no room to save the reason"));
+  }
+
   /** Appends a published verdict. */
   void add(String id, PastVerdict verdict) {
     List<PastVerdict> all = new ArrayList<>(of(id));

@@ -266,7 +266,8 @@ final class ClientPages {
     if (protocol == null && client.spec().session() == 0) {
       if (latest != null && !latest.protocol().isEmpty()) {
         protocol = latest.protocol();
-      } else if (client.spec().transport() == Transport.UDP && hasReported(shard, id)) {
+      } else if (client.spec().transport() == Transport.UDP
+          && (client.beats() > 0 || client.verdict() == Verdict.ALIVE || hasReported(shard, id))) {
         // A record names no protocol. Only HTTP needs neither a session nor a connection.
         protocol = "http";
       }

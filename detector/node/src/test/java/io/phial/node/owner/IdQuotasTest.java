@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.node.store.RecordingStore;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +31,7 @@ class IdQuotasTest {
   private String register(String id, String address, String subject) {
     var refused =
         quotas.list(
-            shard, id, Caller.of(address, subject), false, () -> shard.register(udp(id), 0));
+            shard, udp(id), Caller.of(address, subject), false, () -> shard.register(udp(id), 0));
     return refused == null ? "" : refused.reason();
   }
 
@@ -91,6 +93,45 @@ class IdQuotasTest {
     assertThat(report(ids.get(100), Caller.UNKNOWN)).isEmpty();
   }
 
+  @Test
+  void shouldCountCostlyIdsAsMoreAndFreeTheirRoom() {
+    node.adopt(ShardsFixture.view("n1"));
+    assertThat(accepted(i -> report("x".repeat(125) + i, Caller.UNKNOWN))).isBetween(70L, 85L);
+    node.shards.all().forEach(loop -> loop.shard().forEachRow(loop.shard()::drop));
+    assertThat(roomUsed()).isZero();
+  }
+
+  @Test
+  void shouldStopCheapIdsThatTurnCostly() {
+    node.adopt(ShardsFixture.view("n1"));
+    IntStream.range(0, 80).forEach(i -> report("evil/" + i, Caller.UNKNOWN));
+    node.pass(Duration.ofMillis(500));
+    for (int i = 1; i < 80; i++) {
+      node.report(new Report.Failure(new Sender.Named("evil/" + i), "x".repeat(400)));
+    }
+    assertThat(node.verdict("evil/79")).isEqualTo(Verdict.DEAD);
+    assertThat(roomUsed()).isBetween(0.88, 0.9);
+    assertThat(node.count("phial.histories.forgotten")).isPositive();
+    ClientSpec larger =
+        udp("evil/0").withZone("z".repeat(64)).withMachine("m".repeat(60)).withGrace(1_000_000_000);
+    assertThat(node.report(new Report.Register(larger, Caller.UNKNOWN)))
+        .isInstanceOf(Reply.Refused.class);
+    assertThat(report("evil/0", Caller.UNKNOWN)).isEmpty();
+    assertThat(report("shop/web", Caller.UNKNOWN)).isEmpty();
+  }
+
+  @Test
+  void shouldKeepNoPayloadEntryForAPlainHttpBeat() {
+    node.adopt(ShardsFixture.view("n1"));
+    node.report(new Report.DeclaredBeat(udp("a"), Caller.UNKNOWN, "http", new byte[0], 0));
+    assertThat(node.verdict("a")).isEqualTo(Verdict.ALIVE);
+    assertThat(node.shards.ofId("a").payloads().size()).isZero();
+  }
+
+  private double roomUsed() {
+    return node.meters.get("phial.clients.room.used").gauge().value();
+  }
+
   private String report(String id, Caller caller) {
     return node.report(new Report.Register(udp(id), caller)) instanceof Reply.Refused no
         ? no.reason()
@@ -101,7 +142,7 @@ class IdQuotasTest {
   void shouldLetAClientWhoseRecordIsUnreadReconnectBeyondTheQuota() {
     assertThat(accepted(i -> register("shop/" + i, "", ""))).isEqualTo(89);
     Runnable add = () -> shard.register(tcp("shop/known"), 0);
-    assertThat(quotas.list(shard, "shop/known", Caller.UNKNOWN, true, add)).isNull();
+    assertThat(quotas.list(shard, tcp("shop/known"), Caller.UNKNOWN, true, add)).isNull();
   }
 
   @Test
