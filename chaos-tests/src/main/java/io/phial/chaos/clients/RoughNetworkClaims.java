@@ -40,7 +40,7 @@ class RoughNetworkClaims {
   @Test
   void shouldJudgeSimulatedClients(Claims claims) throws Exception {
     ShardOptions options =
-        CoreOptionsMapper.shard(ConfigLoader.load(null, Map.of(), Map.of()).config().clients());
+        CoreOptionsMapper.shard(ConfigLoader.load(null, Map.of(), Map.of()).config());
     LongFunction<Outcome> trial = seed -> ClientRun.play(seed, 200, 600, options);
     LongStream seeds = LongStream.range(claims.seed(), claims.seed() + (claims.isQuick() ? 4 : 40));
     List<Outcome> all = seeds.parallel().mapToObj(trial).toList();

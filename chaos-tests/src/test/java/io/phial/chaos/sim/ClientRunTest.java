@@ -14,7 +14,7 @@ class ClientRunTest {
   private static final double SECONDS = 300;
 
   private static ShardOptions options(Map<String, String> settings) throws ConfigException {
-    return CoreOptionsMapper.shard(ConfigLoader.load(null, Map.of(), settings).config().clients());
+    return CoreOptionsMapper.shard(ConfigLoader.load(null, Map.of(), settings).config());
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.phial.node.alerts.Delivery;
 import io.phial.node.alerts.Survey;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.events.EventLogService;
 import io.phial.node.events.StatusFeed;
@@ -111,14 +112,14 @@ final class ClientMonitor {
     queries =
         new ClusterQueries(
             vertx,
-            config.cluster().name(),
+            config.get(Settings.CLUSTER_NAME),
             slots,
             shards,
             cluster,
             gossip,
             warm::memory,
             this::problems);
-    mutes = new Mutes(vertx, config.node().dataDir(), cluster, warm);
+    mutes = new Mutes(vertx, config.get(Settings.NODE_DATA_DIR), cluster, warm);
     expectations = new Expectations(vertx, config, shards, cluster, warm);
     expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
@@ -244,10 +245,10 @@ final class ClientMonitor {
   }
 
   private Future<Void> startRecording() {
-    if (config.recordFile().isEmpty()) {
+    if (config.get(Settings.NODE_RECORD).isEmpty()) {
       return Future.succeededFuture();
     }
-    Path file = Path.of(config.recordFile());
+    Path file = Path.of(config.get(Settings.NODE_RECORD));
     return vertx
         .executeBlocking(() -> ArrivalRecorder.open(file, ArrivalRecorder.BYTES_MAX, meters))
         .onSuccess(
@@ -278,9 +279,9 @@ final class ClientMonitor {
     expectations.sync(List.of());
     secrets().watch(vertx, config.gossip().keysReload(), meters);
     if (!isSingleNode()) {
-      checkpoint.start(vertx, config.cluster().checkpoint());
+      checkpoint.start(vertx, config.get(Settings.CLUSTER_CHECKPOINT));
     }
-    warm.start(config.cluster().checkpoint().toMillis());
+    warm.start(config.get(Settings.CLUSTER_CHECKPOINT).toMillis());
   }
 
   /** Writes all records to the disk and the store, for the nodes that take over. */

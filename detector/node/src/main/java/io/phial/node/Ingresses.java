@@ -12,7 +12,9 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ClientProtocolSettings.Ports;
+import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.ingress.AlternativeEndpoints;
@@ -108,7 +110,7 @@ final class Ingresses {
     this.protocols = config.protocols();
     this.bind = config.node().bind();
     this.bus = bus;
-    ClientProfiles profiles = new ClientProfiles(config.clients(), meters);
+    ClientProfiles profiles = new ClientProfiles(config, meters);
     sockets =
         ServerSocketSetup.of(vertx, protocols.sockets(), meters)
             .withTlsWeight(config.clients().tlsWeight());
@@ -117,7 +119,7 @@ final class Ingresses {
             vertx,
             tcpOptions(),
             sockets,
-            config.tcp().tlsPort(),
+            config.get(Settings.TCP_TLS_PORT),
             authenticator,
             sink,
             profiles,
@@ -132,7 +134,7 @@ final class Ingresses {
             sink,
             profiles);
     udp = new UdpIngress(udpOptions(), sessions, sink, meters);
-    int payloadBytesMax = protocols.payloads().bytesMax();
+    int payloadBytesMax = protocols.payloadBytesMax();
     http = new HttpIngress(vertx, sink, profiles, payloadBytesMax, meters);
     var origins = new OriginPolicy(bind, config.http().corsOrigins(), nodeUrls);
     int connectionsMax = config.clients().connectionsMax();
@@ -204,7 +206,8 @@ final class Ingresses {
     List<Future<Void>> opening = new ArrayList<>();
     opening.add(tcp.start());
     if (!udp.isOff()) {
-      opening.add(StartException.naming("udp.port", config.udp().port(), udp.start(loops)));
+      opening.add(
+          StartException.naming("udp.port", config.get(Settings.UDP_PORT), udp.start(loops)));
     }
     if (webSocket != null) {
       opening.add(webSocket.start());
@@ -271,7 +274,7 @@ final class Ingresses {
   void drain(List<String> peers) {
     List<Future<@Nullable ClientEndpoints>> answers =
         peers.stream()
-            .limit(config.clients().redirect() ? OTHERS_MAX : 0)
+            .limit(config.get(Settings.CLIENTS_REDIRECT) ? OTHERS_MAX : 0)
             .map(peer -> bus.request(peer, PORTS, Buffer.buffer(), ASK))
             .map(answer -> answer.map(ClientEndpoints::decode).otherwiseEmpty())
             .toList();
@@ -330,24 +333,25 @@ final class Ingresses {
   private TcpIngressOptions tcpOptions() {
     return new TcpIngressOptions(
         bind,
-        config.tcp().port(),
+        config.get(Settings.TCP_PORT),
         config.clients().connectionsMax(),
         TCP_IDLE.toMillis(),
         TCP_FIRST_BEAT_MILLIS,
         TCP_ERRORS_MAX,
         BEAT_GAP_NANOS,
-        config.clients().redirect());
+        config.get(Settings.CLIENTS_REDIRECT));
   }
 
   private UdpIngressOptions udpOptions() {
+    int waitingMax = Math.min(32_768, DerivedLimits.tableSize(32_768));
     return new UdpIngressOptions(
         bind,
-        config.udp().port(),
-        config.udp().registrationsWaitingMax() / WAITING_PER_PENDING,
-        config.udp().registrationsWaitingMax(),
-        config.udp().registrationsPerSecondMax(),
+        config.get(Settings.UDP_PORT),
+        waitingMax / WAITING_PER_PENDING,
+        waitingMax,
+        config.clients().connectsPerSecondMax(),
         UDP_RETRY_MILLIS,
-        config.udp().receiveBufferBytes(),
+        DerivedLimits.byHeap(4 << 20),
         UDP_UNSENT_BYTES_MAX);
   }
 }

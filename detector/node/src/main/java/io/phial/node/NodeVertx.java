@@ -3,6 +3,7 @@ package io.phial.node;
 import io.netty.channel.epoll.Epoll;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.sockets.BudgetedTransport;
 import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Vertx;
@@ -37,7 +38,7 @@ final class NodeVertx {
 
   static VertxOptions options(NodeConfig config) {
     NodeConfig.Node node = config.node();
-    int healthLoops = config.health().port() == 0 ? 0 : 1;
+    int healthLoops = config.get(Settings.HEALTH_PORT) == 0 ? 0 : 1;
     return new VertxOptions()
         // Include the stack trace in every warning about a blocked event loop.
         .setWarningExceptionTime(1)
@@ -49,7 +50,7 @@ final class NodeVertx {
                 + LOOPS_BESIDE_SHARDS
                 + healthLoops
                 + Ingresses.loops(config.protocols()))
-        .setPreferNativeTransport(node.nativeTransport());
+        .setPreferNativeTransport(config.get(Settings.NODE_NATIVE_TRANSPORT));
   }
 
   static Vertx open(NodeConfig config) {
@@ -59,7 +60,7 @@ final class NodeVertx {
     OpenFileBudget.of(opened)
         .fitToProcess(
             config.clients().connectionsMax(), config.protocols().probes().concurrencyMax(), level);
-    if (config.node().nativeTransport() && !opened.isNativeTransportEnabled()) {
+    if (config.get(Settings.NODE_NATIVE_TRANSPORT) && !opened.isNativeTransportEnabled()) {
       LOG.info(
           "native transport is unavailable, falling back to the JDK transport: {}",
           String.valueOf(Epoll.unavailabilityCause()));

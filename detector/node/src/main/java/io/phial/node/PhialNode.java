@@ -11,6 +11,7 @@ import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLogService;
@@ -96,7 +97,12 @@ public final class PhialNode implements NodeHandle {
             metrics);
     health =
         new HealthApi(
-            vertx, bind, config.health().port(), clients.queries(), authenticator, metrics);
+            vertx,
+            bind,
+            config.get(Settings.HEALTH_PORT),
+            clients.queries(),
+            authenticator,
+            metrics);
     ingresses =
         new Ingresses(
             vertx,
@@ -206,7 +212,7 @@ public final class PhialNode implements NodeHandle {
     return Future.all(
             http,
             ingresses.start(clients.loops()),
-            StartException.naming("health.port", config.health().port(), health.start()))
+            StartException.naming("health.port", config.get(Settings.HEALTH_PORT), health.start()))
         .map(opened -> self(http.result()));
   }
 
@@ -214,13 +220,13 @@ public final class PhialNode implements NodeHandle {
     String host = config.node().advertise();
     return new NodeInfo(
         config.node().id(),
-        config.node().zone(),
+        config.get(Settings.NODE_ZONE),
         new Endpoint(host, config.gossip().port()),
         unlessOff(host, ports().tcp()),
         unlessOff(host, ingresses.udpPort()),
         unlessOff(host, httpPort),
         api.tlsPort(),
-        config.node().capacity(),
+        config.get(Settings.NODE_CAPACITY),
         formats);
   }
 

@@ -12,6 +12,8 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Setting;
+import io.phial.node.config.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -90,7 +92,8 @@ class NodeLayeringTest {
     for (JavaClass settings : classes) {
       if (settings.getName().startsWith(NodeConfig.class.getName())) {
         for (JavaField component : settings.getFields()) {
-          if (component.getModifiers().contains(JavaModifier.STATIC)) {
+          if (component.getModifiers().contains(JavaModifier.STATIC)
+              || component.getName().equals("values")) {
             continue;
           }
           JavaMethod accessor = settings.getMethod(component.getName());
@@ -101,6 +104,13 @@ class NodeLayeringTest {
             unread.add(settings.getSimpleName() + "." + component.getName());
           }
         }
+      }
+    }
+    for (JavaField setting : classes.get(Settings.class).getFields()) {
+      if (setting.getRawType().isEquivalentTo(Setting.class)
+          && setting.getAccessesToSelf().stream()
+              .allMatch(access -> access.getOriginOwner().equals(setting.getOwner()))) {
+        unread.add(setting.getName());
       }
     }
     assertThat(unread).isEmpty();

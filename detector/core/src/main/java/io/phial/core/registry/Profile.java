@@ -122,28 +122,4 @@ public record Profile(
     long derived = Math.max(CEILING_NANOS_MIN, CEILING_INTERVALS * intervalNanos);
     return fixedCeiling ? silenceNanosMax : Math.max(derived, floorNanos(intervalNanos));
   }
-
-  /** Returns a copy with all intervals clamped to the bounds and the same detection target. */
-  public Profile within(long nanosMin, long nanosMax) {
-    return new Profile(
-        name,
-        between(nanosMin, intervalNanosMin, nanosMax),
-        between(nanosMin, intervalNanosMax, nanosMax),
-        detectionNanos,
-        suspectPhi,
-        deadPhi,
-        missedBeatsMin,
-        silenceNanosMin,
-        backgroundNanos == 0 ? 0 : between(nanosMin, backgroundNanos, nanosMax),
-        payloadBytesMax,
-        loadPriority,
-        idPrefixes,
-        silenceNanosMax,
-        fixedCeiling,
-        reserved);
-  }
-
-  private static long between(long min, long value, long max) {
-    return Math.max(min, Math.min(value, max));
-  }
 }

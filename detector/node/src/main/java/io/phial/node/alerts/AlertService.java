@@ -11,6 +11,7 @@ import io.phial.node.api.AlertsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.owner.Mutes;
 import io.phial.node.owner.SavedValue;
@@ -153,7 +154,7 @@ public final class AlertService {
       MeterRegistry meters) {
     this.vertx = vertx;
     this.selfId = config.node().id();
-    this.steadyMillis = config.alertsCloseAfter().toMillis();
+    this.steadyMillis = config.get(Settings.ALERTS_CLOSE_AFTER).toMillis();
     this.cluster = cluster;
     this.survey = survey;
     this.areTenantsApart = config.auth().isEnabled();

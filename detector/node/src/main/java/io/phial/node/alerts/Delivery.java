@@ -9,6 +9,7 @@ import io.phial.core.wire.ClientIds;
 import io.phial.node.config.DeliverySettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Receiver;
+import io.phial.node.config.Settings;
 import io.phial.node.sockets.HttpReceiver;
 import io.phial.node.sockets.HttpReceiver.Answer;
 import io.vertx.core.Future;
@@ -73,7 +74,8 @@ public final class Delivery {
     messages =
         () -> {
           String page = settings.pageUrl();
-          return new Messages(config.cluster().name(), page.isEmpty() ? ownPage.get() : page);
+          return new Messages(
+              config.get(Settings.CLUSTER_NAME), page.isEmpty() ? ownPage.get() : page);
         };
     accepted = meters.counter("phial.alerts.requests", "result", "accepted");
     failed = meters.counter("phial.alerts.requests", "result", "failed");

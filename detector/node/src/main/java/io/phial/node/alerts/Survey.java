@@ -10,6 +10,7 @@ import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.Expectations;
@@ -106,7 +107,7 @@ public final class Survey {
     this.members = members;
     this.expectations = expectations;
     this.counts = counts;
-    within = config.expect().within();
+    within = config.get(Settings.EXPECT_WITHIN);
     scans =
         shards.all().stream()
             .map(shard -> new FailureScan(shard, shards.all().size(), expectations, within))

@@ -9,6 +9,7 @@ import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.PrivateFiles;
+import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
@@ -67,14 +68,14 @@ final class NodeCommand implements Callable<Integer> {
   public Integer call() throws ConfigException, InterruptedException {
     ConfigLoader.Loaded loaded = flags.load(environment);
     NodeConfig config = loaded.config();
-    signals.install(config.node().stopTimeout().toMillis());
+    signals.install(config.get(Settings.NODE_STOP_TIMEOUT).toMillis());
     // Bypass the lock in System.err, since only one thread writes the log.
     OutputStream err = new FileOutputStream(FileDescriptor.err);
     try (Logging logging = Logging.configure(config.log(), err)) {
       LOG.atInfo()
           .addKeyValue("version", Version.text())
           .addKeyValue("id", config.node().id())
-          .addKeyValue("cluster", config.cluster().name())
+          .addKeyValue("cluster", config.get(Settings.CLUSTER_NAME))
           .log("node starting");
       loaded.warnings().forEach(LOG::warn);
       saveGeneratedSecret(config);
@@ -87,9 +88,10 @@ final class NodeCommand implements Callable<Integer> {
   /** With a new secret, a restarted node would reject the beats of the clients it restores. */
   private static void saveGeneratedSecret(NodeConfig config) {
     Secret secret = config.clients().secret();
-    if (secret.isGenerated() && !config.node().dataDir().isEmpty()) {
+    if (secret.isGenerated() && !config.get(Settings.NODE_DATA_DIR).isEmpty()) {
       try {
-        Path directory = PrivateFiles.prepareDataDirectory(Path.of(config.node().dataDir()));
+        Path directory =
+            PrivateFiles.prepareDataDirectory(Path.of(config.get(Settings.NODE_DATA_DIR)));
         KeyFiles.addClientSecret(directory.resolve(PrivateFiles.SAVED_SECRET), secret.bytes());
       } catch (IOException e) {
         LOG.warn("cannot save the clients' secret in node.data-dir: {}", e.toString());
@@ -147,7 +149,7 @@ final class NodeCommand implements Callable<Integer> {
   }
 
   private void runUntilStop(NodeConfig config, NodeHandle node) throws InterruptedException {
-    if (!config.printEvents()) {
+    if (!config.get(Settings.EVENTS_PRINT)) {
       signals.await();
       return;
     }
@@ -160,7 +162,7 @@ final class NodeCommand implements Callable<Integer> {
   private static void logReady(NodeConfig config, NodeInfo info) {
     LOG.atInfo()
         .addKeyValue("id", info.id())
-        .addKeyValue("cluster", config.cluster().name())
+        .addKeyValue("cluster", config.get(Settings.CLUSTER_NAME))
         .addKeyValue("view", config.cluster().view().name().toLowerCase(Locale.ROOT))
         .addKeyValue("gossip", info.gossip())
         .addKeyValue("tcp", Objects.toString(info.tcp(), "off"))
@@ -172,7 +174,7 @@ final class NodeCommand implements Callable<Integer> {
 
   private static boolean stop(NodeConfig config, NodeHandle node) throws InterruptedException {
     LOG.info("node stopping");
-    long millisMax = config.node().stopTimeout().toMillis();
+    long millisMax = config.get(Settings.NODE_STOP_TIMEOUT).toMillis();
     try {
       node.stop().toCompletionStage().toCompletableFuture().get(millisMax, TimeUnit.MILLISECONDS);
       LOG.info("node stopped");
@@ -180,7 +182,7 @@ final class NodeCommand implements Callable<Integer> {
     } catch (TimeoutException e) {
       LOG.error(
           "node stop took longer than node.stop-timeout of {}",
-          DurationText.exact(config.node().stopTimeout()));
+          DurationText.exact(config.get(Settings.NODE_STOP_TIMEOUT)));
     } catch (ExecutionException e) {
       LOG.error("node stop failed", e.getCause());
     }

@@ -64,7 +64,7 @@ final class PlanCommand implements Callable<Integer> {
   @Override
   public Integer call() throws ConfigException {
     MemberOptions options =
-        CoreOptionsMapper.member(ConfigLoader.load(null, Map.of(), flags).config().members());
+        CoreOptionsMapper.member(ConfigLoader.load(null, Map.of(), flags).config());
     double share = share(loss);
     PerformanceForecast plan;
     try {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Settings for client protocols other than plain TCP and UDP. Immutable.
  *
- * @param payloads limits on heartbeat payloads
+ * @param payloadBytesMax the longest payload that any profile allows; at least 256
  * @param sockets TLS for client connections
  * @param webSocket the WebSocket server
  * @param mqtt the MQTT server
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param broker the connector to an MQTT broker; null if none is configured
  */
 public record ClientProtocolSettings(
-    Payloads payloads,
+    int payloadBytesMax,
     Sockets sockets,
     Ports webSocket,
     Ports mqtt,
@@ -23,18 +23,6 @@ public record ClientProtocolSettings(
     @Nullable BrokerSettings broker) {
   /** The value that disables a port. */
   public static final int OFF = -1;
-
-  /**
-   * Limits for storing each client's latest payload.
-   *
-   * @param bytesMax maximum payload size; at least 256
-   */
-  public record Payloads(int bytesMax) {
-    /** Returns the size of all stored payloads together. The oldest is evicted first. */
-    public int totalBytesMax() {
-      return DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES;
-    }
-  }
 
   /**
    * Encryption of client connections.

@@ -220,41 +220,25 @@ final class ConfigRules {
   NodeConfig build() {
     NodeConfig.Gossip gossip = gossip();
     return new NodeConfig(
+        Map.copyOf(values),
         node(),
         new NodeConfig.Cluster(
-            of(Settings.CLUSTER_NAME),
-            join(),
-            view(),
-            DerivedLimits.operationTimeout(of(Settings.MEMBER_STABILITY)),
-            of(Settings.CLUSTER_CHECKPOINT)),
+            join(), view(), DerivedLimits.operationTimeout(of(Settings.MEMBER_STABILITY))),
         gossip,
-        new NodeConfig.Hazelcast(of(Settings.HAZELCAST_PORT), of(Settings.HAZELCAST_BUS_PORT)),
-        new Ports(of(Settings.TCP_PORT), of(Settings.TCP_TLS_PORT)),
-        new NodeConfig.Udp(
-            of(Settings.UDP_PORT),
-            DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX))),
         http(),
-        new NodeConfig.Health(of(Settings.HEALTH_PORT)),
         AuthSettings.read(this),
         protocols(),
-        members(),
         clients(secrets(gossip.keys())),
         new NodeConfig.Log(
             of(Settings.LOG_FORMAT),
             of(Settings.LOG_LEVEL),
             of(Settings.LOG_LEVEL) == LogLevel.TRACE ? LogLevel.INFO : LogLevel.WARN),
-        new NodeConfig.Events(of(Settings.EVENTS_CAPACITY)),
         new NodeConfig.Webhooks(
             of(Settings.WEBHOOKS_URLS),
             webhookSecret(),
             DerivedLimits.WEBHOOK_TIMEOUT,
             DerivedLimits.WEBHOOK_PAUSE_MAX),
-        new NodeConfig.Expect(of(Settings.EXPECT_IDS), of(Settings.EXPECT_WITHIN)),
-        of(Settings.ALERTS_CLOSE_AFTER),
-        DeliverySettings.read(this),
-        of(Settings.MACHINES_DRY_RUN),
-        of(Settings.EVENTS_PRINT),
-        of(Settings.NODE_RECORD));
+        DeliverySettings.read(this));
   }
 
   /** Resolves {@code auto}: a node without {@code join} runs standalone. */
@@ -278,14 +262,9 @@ final class ConfigRules {
     int loops = of(Settings.NODE_EVENT_LOOPS);
     return new NodeConfig.Node(
         of(Settings.NODE_ID),
-        of(Settings.NODE_ZONE),
-        of(Settings.NODE_CAPACITY),
         of(Settings.NODE_BIND),
         advertise.isEmpty() ? of(Settings.NODE_BIND) : advertise,
-        loops == 0 ? Math.min(64, Runtime.getRuntime().availableProcessors()) : loops,
-        of(Settings.NODE_NATIVE_TRANSPORT),
-        of(Settings.NODE_STOP_TIMEOUT),
-        of(Settings.NODE_DATA_DIR));
+        loops == 0 ? Math.min(64, Runtime.getRuntime().availableProcessors()) : loops);
   }
 
   private NodeConfig.Gossip gossip() {
@@ -364,10 +343,9 @@ final class ConfigRules {
 
   private ClientProtocolSettings protocols() {
     return new ClientProtocolSettings(
-        new ClientProtocolSettings.Payloads(
-            profiles().stream()
-                .mapToInt(Profile::payloadBytesMax)
-                .reduce(DerivedLimits.PAYLOAD_BYTES, Math::max)),
+        profiles().stream()
+            .mapToInt(Profile::payloadBytesMax)
+            .reduce(DerivedLimits.PAYLOAD_BYTES, Math::max),
         new ClientProtocolSettings.Sockets(
             of(Settings.TLS_CERT),
             of(Settings.TLS_KEY),
@@ -381,32 +359,13 @@ final class ConfigRules {
         BrokerSettings.read(this));
   }
 
-  private NodeConfig.Members members() {
-    return new NodeConfig.Members(
-        of(Settings.MEMBER_INTERVAL),
-        of(Settings.MEMBER_OBSERVERS),
-        of(Settings.MEMBER_SUSPECT_PHI),
-        of(Settings.MEMBER_STABILITY));
-  }
-
   private NodeConfig.Clients clients(List<Secret> secrets) {
     int connections = of(Settings.CLIENTS_CONNECTIONS_MAX);
     return new NodeConfig.Clients(
         DerivedLimits.clientsMax(of(Settings.CLIENTS_MAX), DerivedLimits.HEAP_BYTES),
         connections > 0 ? connections : DerivedLimits.connectionsMax(this),
         connections > 0 ? 1 : DerivedLimits.TLS_WEIGHT,
-        of(Settings.CLIENTS_SUSPECT_PHI),
-        of(Settings.CLIENTS_DEAD_PHI),
-        of(Settings.CLIENTS_GRACE_INTERVALS),
-        of(Settings.CLIENTS_GRACE_MIN),
-        of(Settings.CLIENTS_SILENCE_MAX),
-        of(Settings.CLIENTS_RECONNECT_GRACE),
-        of(Settings.CLIENTS_REDIRECT),
-        of(Settings.CLIENTS_DEAD_RETENTION),
-        DerivedLimits.INTERVAL_MIN,
-        DerivedLimits.INTERVAL_MAX,
         DerivedLimits.BUSY_MAX,
-        of(Settings.CLIENTS_REGISTRATIONS_MAX),
         DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX)),
         secrets.get(0),
         secrets.subList(1, secrets.size()),

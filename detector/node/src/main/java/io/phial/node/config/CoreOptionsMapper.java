@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.Nanos;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.registry.ShardOptions;
 
@@ -12,41 +13,32 @@ public final class CoreOptionsMapper {
 
   private CoreOptionsMapper() {}
 
-  /**
-   * Returns the options of one shard, with profiles clamped to the global interval bounds.
-   *
-   * @param clients the node's settings; its client limit applies to all shards together
-   */
-  public static ShardOptions shard(NodeConfig.Clients clients) {
-    long shortest = clients.intervalMin().toNanos();
-    long longest = clients.intervalMax().toNanos();
+  /** Returns the options of one shard. Its limit of clients applies to all shards together. */
+  public static ShardOptions shard(NodeConfig config) {
     return new ShardOptions(
-        clients.max(),
+        config.clients().max(),
         TICK_NANOS,
         STALL_NANOS,
-        clients.suspectPhi(),
-        clients.deadPhi(),
-        clients.graceIntervals(),
-        clients.graceMin().toNanos(),
-        clients.reconnectGrace().toNanos(),
+        config.get(Settings.CLIENTS_SUSPECT_PHI),
+        config.get(Settings.CLIENTS_DEAD_PHI),
+        config.get(Settings.CLIENTS_GRACE_INTERVALS),
+        config.get(Settings.CLIENTS_GRACE_MIN).toNanos(),
+        config.get(Settings.CLIENTS_RECONNECT_GRACE).toNanos(),
         UNDECLARED_INTERVAL_NANOS,
-        clients.deadRetention().toNanos(),
-        clients.profiles().stream()
-            .map(
-                profile ->
-                    profile.within(shortest, Math.min(longest, profile.silenceNanosMax() / 2)))
-            .toList(),
-        clients.silenceMax().toNanos());
+        config.get(Settings.CLIENTS_DEAD_RETENTION).toNanos(),
+        config.clients().profiles(),
+        config.get(Settings.CLIENTS_SILENCE_MAX).toNanos());
   }
 
   /** The options of the membership. */
-  public static MemberOptions member(NodeConfig.Members members) {
+  public static MemberOptions member(NodeConfig config) {
+    long tickMillis = Math.min(50, config.get(Settings.MEMBER_INTERVAL).toMillis() / 10);
     return new MemberOptions(
-        members.tick().toNanos(),
-        members.interval().toNanos(),
-        members.observers(),
-        members.suspectPhi(),
-        Math.max(UNREACHABLE_PHI_MIN, 2 * members.suspectPhi()),
-        members.stability().toNanos());
+        tickMillis * Nanos.MILLI,
+        config.get(Settings.MEMBER_INTERVAL).toNanos(),
+        config.get(Settings.MEMBER_OBSERVERS),
+        config.get(Settings.MEMBER_SUSPECT_PHI),
+        Math.max(UNREACHABLE_PHI_MIN, 2 * config.get(Settings.MEMBER_SUSPECT_PHI)),
+        config.get(Settings.MEMBER_STABILITY).toNanos());
   }
 }

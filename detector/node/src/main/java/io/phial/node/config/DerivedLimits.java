@@ -4,19 +4,19 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /** Limits that are not settings: they are fixed, or follow from the machine or from a setting. */
-final class DerivedLimits {
+public final class DerivedLimits {
   static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
   static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
   static final Duration KEYS_RELOAD = Duration.ofSeconds(5);
   static final Duration TLS_RELOAD = Duration.ofSeconds(10);
-  static final Duration INTERVAL_MIN = Duration.ofMillis(50);
-  static final Duration INTERVAL_MAX = Duration.ofDays(1);
+  public static final Duration INTERVAL_MIN = Duration.ofMillis(50);
+  public static final Duration INTERVAL_MAX = Duration.ofDays(1);
   static final Duration WEBHOOK_TIMEOUT = Duration.ofSeconds(10);
   static final Duration WEBHOOK_PAUSE_MAX = Duration.ofMinutes(1);
   static final double BUSY_MAX = 0.8;
   static final int HTTP_CONNECTIONS = byHeap(1024);
   static final int EVENT_READERS = byProcessors(64);
-  static final int PAYLOAD_BYTES = 256;
+  public static final int PAYLOAD_BYTES = 256;
 
   /** A TLS connection needs as much memory as this many plain ones. */
   static final int TLS_WEIGHT = 10;
@@ -52,14 +52,14 @@ final class DerivedLimits {
   }
 
   /** Like {@link #byHeap}, but shrinks in proportion on a small heap. */
-  static int tableSize(int base) {
+  public static int tableSize(int base) {
     return HEAP_BYTES < SMALL_HEAP_BYTES
         ? (int) (base * HEAP_BYTES / SMALL_HEAP_BYTES)
         : byHeap(base);
   }
 
   /** Scales the base by the heap size in whole GiB. */
-  static int byHeap(int base) {
+  public static int byHeap(int base) {
     return scaled(base, HEAP_BYTES >> 30);
   }
 

@@ -6,84 +6,52 @@ import io.phial.core.registry.Profile;
 import io.phial.core.wire.KeyRing;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The validated settings of one node. Immutable. {@code docs/reference/settings.md} explains the
- * trade-offs. A fixed or derived limit is a method, unless it depends on another group or tests
- * vary it.
+ * trade-offs. Read a plain setting with {@link #get}. The groups hold what is derived from several
+ * settings, from a file or from the machine, and the limits that tests vary.
  */
 public record NodeConfig(
+    Map<String, Object> values,
     Node node,
     Cluster cluster,
     Gossip gossip,
-    Hazelcast hazelcast,
-    ClientProtocolSettings.Ports tcp,
-    Udp udp,
     Http http,
-    Health health,
     AuthSettings auth,
     ClientProtocolSettings protocols,
-    Members members,
     Clients clients,
     Log log,
-    Events events,
     Webhooks webhooks,
-    Expect expect,
-    Duration alertsCloseAfter,
-    DeliverySettings delivery,
-    boolean machinesDryRun,
-    boolean printEvents,
-    String recordFile) {
+    DeliverySettings delivery) {
 
-  /**
-   * Settings of expectations.
-   *
-   * @param ids those that the settings declare
-   * @param within how long an owner waits for an expected client that it does not know
-   */
-  public record Expect(List<Expectation> ids, Duration within) {}
+  /** Returns the value of a setting as it was given, or its default. */
+  @SuppressWarnings("unchecked") // The setting's own ValueType parsed the value.
+  public <T> T get(Setting<T> setting) {
+    return (T) values.get(setting.name());
+  }
 
   /**
    * Process settings.
    *
    * @param id node name, unique in the cluster
-   * @param zone failure domain, may be empty
-   * @param capacity relative weight in placement, 1 to 1000
    * @param bind numeric address that all its sockets listen on
    * @param advertise numeric address announced to nodes and clients; never a wildcard
    * @param eventLoops threads that judge clients, 1 or more
-   * @param nativeTransport whether to use epoll where available
-   * @param stopTimeout a graceful stop takes at most this long
-   * @param dataDir where snapshots for a warm restart are kept; empty for none
    */
-  public record Node(
-      String id,
-      String zone,
-      int capacity,
-      String bind,
-      String advertise,
-      int eventLoops,
-      boolean nativeTransport,
-      Duration stopTimeout,
-      String dataDir) {}
+  public record Node(String id, String bind, String advertise, int eventLoops) {}
 
   /**
    * Cluster settings.
    *
-   * @param name label that keeps clusters apart
    * @param join gossip addresses of seed nodes; may be empty or include this node. A host name
    *     stands for all its addresses
    * @param view where the view is stored; never {@link ViewStoreKind#AUTO}
    * @param operationTimeout an operation on the shared view fails after this long
-   * @param checkpoint how often the records of live clients are saved
    */
-  public record Cluster(
-      String name,
-      List<Endpoint> join,
-      ViewStoreKind view,
-      Duration operationTimeout,
-      Duration checkpoint) {
+  public record Cluster(List<Endpoint> join, ViewStoreKind view, Duration operationTimeout) {
     /** Time limit for joining. */
     public Duration startTimeout() {
       return Duration.ofSeconds(60);
@@ -117,32 +85,6 @@ public record NodeConfig(
   }
 
   /**
-   * The Hazelcast member inside this node.
-   *
-   * @param port TCP, 1 to 65535
-   * @param busPort TCP port of the event bus; 0 for any free one
-   */
-  public record Hazelcast(int port, int busPort) {}
-
-  /**
-   * Settings for UDP clients.
-   *
-   * @param port 0 for any free one
-   * @param registrationsPerSecondMax rate above which clients must retry later
-   */
-  public record Udp(int port, int registrationsPerSecondMax) {
-    /** Registrations that may wait at one event loop. */
-    public int registrationsWaitingMax() {
-      return Math.min(32_768, DerivedLimits.tableSize(32_768));
-    }
-
-    /** Size of the kernel buffer of each event loop. */
-    public int receiveBufferBytes() {
-      return DerivedLimits.byHeap(4 << 20);
-    }
-  }
-
-  /**
    * The HTTP API.
    *
    * @param port 0 for any free one
@@ -171,46 +113,14 @@ public record NodeConfig(
   }
 
   /**
-   * A separate port for health checks and metrics.
-   *
-   * @param port 0 to serve them only on the HTTP API
-   */
-  public record Health(int port) {}
-
-  /**
-   * Failure detection settings for nodes.
-   *
-   * @param interval time between two beats to an observer
-   * @param observers how many observers a node has at most
-   * @param suspectPhi phi at which an observer suspects a node
-   * @param stability how long UNREACHABLE must last before DEAD
-   */
-  public record Members(Duration interval, int observers, double suspectPhi, Duration stability) {
-    /** How often deadlines are checked. */
-    public Duration tick() {
-      return Duration.ofMillis(Math.min(50, interval.toMillis() / 10));
-    }
-  }
-
-  /**
    * Failure detection settings for clients.
    *
    * @param max maximum number of clients on this node; further registrations are rejected
    * @param connectionsMax for each of TCP, WebSocket and MQTT
    * @param tlsWeight how much of that limit one TLS connection takes under access control
-   * @param suspectPhi threshold of SUSPECT
-   * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
-   * @param graceIntervals minimum number of silent intervals before DEAD
-   * @param graceMin minimum silence before DEAD
-   * @param silenceMax longest silence before DEAD, unless a profile sets its own
-   * @param reconnectGrace time a named client has to reconnect
-   * @param redirect whether to redirect clients to other nodes
-   * @param deadRetention how long a DEAD or LEFT client stays listed
-   * @param intervalMin shortest interval assigned to a client
-   * @param intervalMax longest interval assigned to a client
    * @param busyMax event loop utilization above which clients are slowed down
-   * @param registrationsPerSecondMax registration rate above which clients must retry later
-   * @param connectsPerSecondMax the same limit for named connections
+   * @param connectsPerSecondMax rate of named connections, and of hellos over UDP, above which
+   *     clients must retry later
    * @param secret key that authenticates client messages
    * @param secretsAccepted additional secrets accepted during rotation
    * @param secretFile the file to reload the secrets from; empty for none
@@ -220,18 +130,7 @@ public record NodeConfig(
       int max,
       int connectionsMax,
       int tlsWeight,
-      double suspectPhi,
-      double deadPhi,
-      double graceIntervals,
-      Duration graceMin,
-      Duration silenceMax,
-      Duration reconnectGrace,
-      boolean redirect,
-      Duration deadRetention,
-      Duration intervalMin,
-      Duration intervalMax,
       double busyMax,
-      int registrationsPerSecondMax,
       int connectsPerSecondMax,
       Secret secret,
       List<Secret> secretsAccepted,
@@ -245,18 +144,6 @@ public record NodeConfig(
     /** Tasks that may wait for one event loop. */
     public int queueMax() {
       return 65_536;
-    }
-  }
-
-  /**
-   * The cluster's log of verdict changes.
-   *
-   * @param capacity newest events kept by the cluster; the same on all nodes
-   */
-  public record Events(int capacity) {
-    /** Events that may wait for the log; beyond this the oldest is dropped. */
-    public int queueMax() {
-      return Math.max(DerivedLimits.tableSize(65_536), capacity);
     }
   }
 

@@ -158,21 +158,29 @@ final class ProfileSettings {
   static Profile read(String name, ConfigRules values) {
     Duration ceiling = values.of(option(name, SILENCE_MAX));
     List<String> ids = values.of(option(name, IDS));
+    Duration silence = ceiling.isZero() ? values.of(Settings.CLIENTS_SILENCE_MAX) : ceiling;
+    Duration background = values.of(option(name, BACKGROUND));
     return new Profile(
         name,
-        values.of(option(name, INTERVAL_MIN)).toNanos(),
-        values.of(option(name, INTERVAL_MAX)).toNanos(),
+        intervalNanos(values.of(option(name, INTERVAL_MIN)), silence),
+        intervalNanos(values.of(option(name, INTERVAL_MAX)), silence),
         values.of(option(name, DETECTION_TARGET)).toNanos(),
         values.of(option(name, SUSPECT_PHI)),
         values.of(option(name, DEAD_PHI)),
         values.of(option(name, MISSED_MIN)),
         values.of(option(name, SILENCE_MIN)).toNanos(),
-        values.of(option(name, BACKGROUND)).toNanos(),
+        background.isZero() ? 0 : intervalNanos(background, silence),
         values.of(option(name, PAYLOAD_MAX)),
         values.of(option(name, LOAD_PRIORITY)),
         ids,
-        (ceiling.isZero() ? values.of(Settings.CLIENTS_SILENCE_MAX) : ceiling).toNanos(),
+        silence.toNanos(),
         !ceiling.isZero(),
         isCustom(name) && !ids.isEmpty());
+  }
+
+  /** Keeps an interval within the global bounds, and short enough that one beat may be lost. */
+  private static long intervalNanos(Duration wanted, Duration silenceMax) {
+    long longest = Math.min(DerivedLimits.INTERVAL_MAX.toNanos(), silenceMax.toNanos() / 2);
+    return Math.max(DerivedLimits.INTERVAL_MIN.toNanos(), Math.min(wanted.toNanos(), longest));
   }
 }

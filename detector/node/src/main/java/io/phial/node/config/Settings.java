@@ -33,13 +33,13 @@ public final class Settings {
               "Unique name of this node. Use one that survives restarts, such as a "
                   + "StatefulSet's pod name.");
 
-  static final Setting<String> NODE_ZONE =
+  public static final Setting<String> NODE_ZONE =
       option("node.zone", ValueTypes.label(0, 64), "")
           .alias("--zone")
           .help(
               "Failure domain. Set: observers and takeovers are spread over zones. Empty: "
                   + "losing a rack may silence all observers of a node.");
-  static final Setting<Integer> NODE_CAPACITY =
+  public static final Setting<Integer> NODE_CAPACITY =
       option("node.capacity", ValueTypes.integer(1, 1000), "100")
           .help("Weight relative to other nodes. Higher: more clients here. Lower: fewer.");
   static final Setting<String> NODE_BIND =
@@ -58,28 +58,28 @@ public final class Settings {
           .help(
               "Threads that judge clients, 0 for one per processor. More: more heartbeats "
                   + "per second. Fewer: less memory. One is enough for 100,000 clients.");
-  static final Setting<Boolean> NODE_NATIVE_TRANSPORT =
+  public static final Setting<Boolean> NODE_NATIVE_TRANSPORT =
       option("node.native-transport", ValueTypes.truth(), "true")
           .help("Use epoll where it loads. Turn it off where native code is forbidden.");
-  static final Setting<Duration> NODE_STOP_TIMEOUT =
+  public static final Setting<Duration> NODE_STOP_TIMEOUT =
       option("node.stop-timeout", ValueTypes.duration("1s", "60s"), "10s")
           .help(
               "Time limit of a graceful stop. Longer: more time to hand over. Shorter: "
                   + "exits sooner. Keep it below the supervisor's grace period.");
 
-  static final Setting<String> NODE_DATA_DIR =
+  public static final Setting<String> NODE_DATA_DIR =
       option("node.data-dir", ValueTypes.path(), "")
           .help(
               "Directory for this node's snapshots and journal. Empty: restarting all nodes at once "
                   + "forgets the clients.");
-  static final Setting<String> NODE_RECORD =
+  public static final Setting<String> NODE_RECORD =
       option("node.record", ValueTypes.path(), "")
           .alias("--record")
           .help(
               "CSV file to which the node appends client ids and the arrival times of their"
                   + " beats, up to 80 MB, for `phial-chaos qos --trace`. Empty: no recording.");
 
-  static final Setting<String> CLUSTER_NAME =
+  public static final Setting<String> CLUSTER_NAME =
       option("cluster.name", ValueTypes.label(1, 64), "phial")
           .alias("--cluster")
           .help("Name of the cluster. Nodes ignore traffic from other clusters.");
@@ -96,7 +96,7 @@ public final class Settings {
               "Where shared state lives. `embedded` saves about 45 MiB, but no node takes "
                   + "over another's clients. `auto` means `hazelcast` if `join` is set; set "
                   + "`hazelcast` on a first node that has no `join`.");
-  static final Setting<Duration> CLUSTER_CHECKPOINT =
+  public static final Setting<Duration> CLUSTER_CHECKPOINT =
       option("cluster.checkpoint", ValueTypes.duration("1s", "10m"), "10s")
           .help(
               "How often client statistics and snapshots are saved. Longer: less traffic. "
@@ -122,20 +122,20 @@ public final class Settings {
       option("gossip.keys-file", ValueTypes.path(), "")
           .help("File to use instead of `gossip.keys`. It is reloaded every 5 s.");
 
-  static final Setting<Integer> HAZELCAST_PORT =
+  public static final Setting<Integer> HAZELCAST_PORT =
       option("hazelcast.port", ValueTypes.integer(1, 65535), "5701")
           .help("TCP port of Hazelcast. It has no TLS: open it to nodes only.");
-  static final Setting<Integer> HAZELCAST_BUS_PORT =
+  public static final Setting<Integer> HAZELCAST_BUS_PORT =
       option("hazelcast.bus-port", ValueTypes.integer(0, 65535), "0")
           .help(
               "TCP port of the event bus. Choose a fixed port if a firewall separates the nodes.");
 
-  static final Setting<Integer> TCP_PORT =
+  public static final Setting<Integer> TCP_PORT =
       option("tcp.port", ValueTypes.port(), "7070").help("Port for TCP heartbeats.");
-  static final Setting<Integer> TCP_TLS_PORT =
+  public static final Setting<Integer> TCP_TLS_PORT =
       option("tcp.tls-port", ValueTypes.port(), "off")
           .help("Port for TCP heartbeats over TLS. Needs `tls.cert` and `tls.key`.");
-  static final Setting<Integer> UDP_PORT =
+  public static final Setting<Integer> UDP_PORT =
       option("udp.port", ValueTypes.port(), "7070").help("Port for UDP heartbeats.");
 
   static final Setting<Integer> HTTP_PORT =
@@ -159,7 +159,7 @@ public final class Settings {
           .help(
               "Origins whose pages may read the API. With `*`, any page that a user in your "
                   + "network opens can list your clients.");
-  static final Setting<Integer> HEALTH_PORT =
+  public static final Setting<Integer> HEALTH_PORT =
       option("health.port", ValueTypes.integer(0, 65535), "0")
           .help("Extra port for `/livez`, `/readyz` and `/metrics` only. 0 opens none.");
   static final Setting<Integer> WEBSOCKET_PORT =
@@ -265,12 +265,12 @@ public final class Settings {
               "Services to probe because they send no heartbeats. Example: `db-1 "
                   + "tcp://10.0.0.5:5432 interval=2s`. Give all nodes the same list.");
 
-  static final Setting<List<Expectation>> EXPECT_IDS =
+  public static final Setting<List<Expectation>> EXPECT_IDS =
       option("expect.ids", ValueTypes.expectations(), "")
           .help(
               "Clients that must exist, jobs with their schedules, and groups that need a minimum of live members. "
                   + "Example: `billing, backup cron='0 3 * * 1-5', shop/web min=2`. Give all nodes the same list.");
-  static final Setting<Duration> EXPECT_WITHIN =
+  public static final Setting<Duration> EXPECT_WITHIN =
       option("expect.within", ValueTypes.duration("1s", "31d"), "1m")
           .help(
               "How long a node waits for an expected client that it does not know. The client is "
@@ -282,11 +282,11 @@ public final class Settings {
           .help(
               "The Kubernetes service account whose pods speak for their machines. If it is set,"
                   + " Phial takes the pods of a dark machine out of their Services.");
-  static final Setting<Boolean> MACHINES_DRY_RUN =
+  public static final Setting<Boolean> MACHINES_DRY_RUN =
       option("machines.dry-run", ValueTypes.truth(), "false")
           .help("Report dark machines, but change no pod.");
 
-  static final Setting<Duration> ALERTS_CLOSE_AFTER =
+  public static final Setting<Duration> ALERTS_CLOSE_AFTER =
       option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")
           .help(
               "How long the subject of an alert must be well before the alert closes. Longer: a "
@@ -379,17 +379,17 @@ public final class Settings {
           .help(
               "Time a named client has to reconnect. It is SUSPECT meanwhile. Longer: "
                   + "tolerates restarts and roaming. Shorter: crashes are found sooner.");
-  static final Setting<Boolean> CLIENTS_REDIRECT =
+  public static final Setting<Boolean> CLIENTS_REDIRECT =
       option("clients.redirect", ValueTypes.truth(), "true")
           .help(
               "Tell connected clients which node to use. Turn it off behind a load balancer"
                   + " or NAT, where clients cannot reach the nodes' own addresses.");
-  static final Setting<Duration> CLIENTS_DEAD_RETENTION =
+  public static final Setting<Duration> CLIENTS_DEAD_RETENTION =
       option("clients.dead-retention", ValueTypes.duration("0s", "7d"), "10m")
           .help(
               "How long a DEAD or LEFT client stays listed, unless it is expected or a DEAD job. "
                   + "Longer: more history. Shorter: less memory.");
-  static final Setting<Integer> CLIENTS_REGISTRATIONS_MAX =
+  public static final Setting<Integer> CLIENTS_REGISTRATIONS_MAX =
       option("clients.registrations-per-second-max", ValueTypes.integer(1, 1_000_000), "5000")
           .help(
               "UDP and HTTP registrations per second on this node. Higher: a fleet returns "
@@ -424,11 +424,11 @@ public final class Settings {
           .help(
               "Detail of the log. `warn` omits verdict changes. `trace` adds the info lines"
                   + " of Hazelcast, Vert.x and Netty.");
-  static final Setting<Boolean> EVENTS_PRINT =
+  public static final Setting<Boolean> EVENTS_PRINT =
       option("events.print", ValueTypes.truth(), "false")
           .alias("--print-events")
           .help("Print one JSON line to stdout for each verdict change.");
-  static final Setting<Integer> EVENTS_CAPACITY =
+  public static final Setting<Integer> EVENTS_CAPACITY =
       option("events.capacity", ValueTypes.integer(16, 1_000_000), "16384")
           .help(
               "Events kept in the log, the same on all nodes. More: readers can be away "

@@ -5,7 +5,9 @@ import io.phial.Verdict;
 import io.phial.core.owner.Takeover;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
+import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.config.Url;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
@@ -84,12 +86,12 @@ public final class EventLogService {
     this.store = cluster.store();
     String id = slotOwners.selfId();
     long life = System.currentTimeMillis();
-    journal = new EventJournal(config.events().capacity());
+    int capacity = config.get(Settings.EVENTS_CAPACITY);
+    int queueMax = Math.max(DerivedLimits.tableSize(65_536), capacity);
+    journal = new EventJournal(capacity);
     broadcast = new EventBroadcast(id, cluster.bus(), meters);
-    outbox = new EventOutbox(id, life, config.events().queueMax(), store, new OutboxHost(), meters);
-    floods =
-        new FloodLimit(
-            config.events().capacity(), config.events().queueMax(), this::publish, meters);
+    outbox = new EventOutbox(id, life, queueMax, store, new OutboxHost(), meters);
+    floods = new FloodLimit(capacity, queueMax, this::publish, meters);
     follower = new LogFollower(store, store::isUsable, journal, outbox, meters);
     nodes = new NodeVerdictReconciler(id, follower::nodeVerdict, e -> publish(e, isPartial(false)));
   }
@@ -97,7 +99,7 @@ public final class EventLogService {
   /** Returns the last event of each client in this node's copy of the log. Reads all of it. */
   public Map<String, Takeover.LastEvent> lastEvents() {
     Map<String, Takeover.LastEvent> last = new HashMap<>();
-    for (EventJournal.Item item : journal.read(0, config.events().capacity()).items()) {
+    for (EventJournal.Item item : journal.read(0, config.get(Settings.EVENTS_CAPACITY)).items()) {
       VerdictEvent event = item.event();
       if (event != null && event.origin() != null && event.kind() == VerdictEvent.Kind.CLIENT) {
         Verdict to = Verdict.valueOf(event.to());

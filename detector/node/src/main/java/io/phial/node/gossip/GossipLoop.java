@@ -16,6 +16,7 @@ import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -152,7 +153,7 @@ public final class GossipLoop extends VerticleBase {
     this.keys = keys;
     this.problems = problems;
     this.registry = registry;
-    this.options = CoreOptionsMapper.member(config.members());
+    this.options = CoreOptionsMapper.member(config);
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     this.listener = listener;
     this.membership = new Membership(options, self, incarnation, random, new Outbox());
@@ -166,7 +167,8 @@ public final class GossipLoop extends VerticleBase {
 
   @Override
   public Future<?> start() {
-    GossipSeal seal = new GossipSeal(config.cluster().name(), config.gossip(), keys, registry);
+    GossipSeal seal =
+        new GossipSeal(config.get(Settings.CLUSTER_NAME), config.gossip(), keys, registry);
     GossipMeters meters = meters();
     transport =
         new GossipTransport(vertx, context, config.gossip(), seal, meters, new TransportListener());

@@ -15,6 +15,7 @@ import io.phial.core.report.Reply.Refused;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.CoreOptionsMapper;
+import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -26,24 +27,20 @@ import org.jspecify.annotations.Nullable;
 public final class ClientProfiles {
   private static final int INTERVAL_MILLIS_DEFAULT = 1000;
   private static final int RETRY_MILLIS = 60_000;
-  // How much of each second of a NAT timeout IntervalRule uses.
-  private static final int NAT_MILLIS_USED = 900;
 
-  private final NodeConfig.Clients limits;
   private final Profiles profiles;
   private final IntUnaryOperator firstBeats;
   private final Counter unknownProfiles;
   private final Counter silenceExceeded;
 
   /** Creates the configured profiles, and registers the counters of what they refuse. */
-  public ClientProfiles(NodeConfig.Clients limits, MeterRegistry meters) {
-    this(limits, meters, spreadBy(new PhaseSpreader()));
+  public ClientProfiles(NodeConfig config, MeterRegistry meters) {
+    this(config, meters, spreadBy(new PhaseSpreader()));
   }
 
-  ClientProfiles(NodeConfig.Clients limits, MeterRegistry meters, IntUnaryOperator firstBeats) {
-    this.limits = limits;
+  ClientProfiles(NodeConfig config, MeterRegistry meters, IntUnaryOperator firstBeats) {
     this.firstBeats = firstBeats;
-    this.profiles = CoreOptionsMapper.shard(limits).allProfiles();
+    this.profiles = CoreOptionsMapper.shard(config).allProfiles();
     this.unknownProfiles = meters.counter("phial.profiles.unknown");
     this.silenceExceeded = meters.counter("phial.profiles.silence.exceeded");
   }
@@ -86,7 +83,7 @@ public final class ClientProfiles {
             false,
             (int) (spec.intervalNanos() / MILLI),
             usage.mode() == ClientTraits.Mode.BACKGROUND,
-            natLimitSeconds(usage));
+            natLimitSeconds);
     long chosen = IntervalRule.chosenNanos(profile, terms, 0, 0);
     return spec.withProfile(name, intervalMillis(chosen) * MILLI).withTerms(terms);
   }
@@ -99,13 +96,6 @@ public final class ClientProfiles {
         : Math.max(profile.intervalNanosMax(), profile.backgroundNanos());
   }
 
-  // The interval stays below the NAT timeout, but must not fall below the global minimum.
-  private int natLimitSeconds(ClientTraits usage) {
-    long secondsMin = limits.intervalMin().toMillis() / NAT_MILLIS_USED + 1;
-    int declared = usage.natLimitSeconds();
-    return declared <= 0 ? 0 : (int) Math.max(declared, secondsMin);
-  }
-
   /** Returns the longest payload of a profile in bytes. The node-wide limit also applies. */
   public int payloadBytesMax(String profile) {
     return profiles.of(profile).payloadBytesMax();
@@ -114,8 +104,8 @@ public final class ClientProfiles {
   /** Clamps an interval to the configured bounds, in milliseconds. 0 or less gives the default. */
   public int intervalMillis(long declaredNanos) {
     long millis = declaredNanos <= 0 ? INTERVAL_MILLIS_DEFAULT : declaredNanos / MILLI;
-    long atMost = Math.min(limits.intervalMax().toMillis(), millis);
-    return (int) Math.max(limits.intervalMin().toMillis(), atMost);
+    long atMost = Math.min(DerivedLimits.INTERVAL_MAX.toMillis(), millis);
+    return (int) Math.max(DerivedLimits.INTERVAL_MIN.toMillis(), atMost);
   }
 
   /** Returns the delay before a client's first beat in milliseconds, which spreads beats evenly. */

@@ -14,6 +14,7 @@ import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.Json;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.kubernetes.DarkMachineController.Agent;
@@ -152,7 +153,7 @@ public final class DarkMachineService implements Survey.Machines {
 
   private void refresh() throws IOException {
     if (api == null) {
-      api = new MachineApi(KubernetesApi.inPod(), config.machinesDryRun());
+      api = new MachineApi(KubernetesApi.inPod(), config.get(Settings.MACHINES_DRY_RUN));
       controller = new DarkMachineController(api, peers, this::uptimeMillis);
     }
     long askedAtMillis = uptimeMillis();

@@ -5,6 +5,7 @@ import io.phial.core.registry.Schedule;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.owner.ReplicatedTable.RefusedException;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
@@ -56,7 +57,7 @@ public final class Expectations {
   }
 
   private final Vertx vertx;
-  private final NodeConfig.Expect settings;
+  private final NodeConfig config;
   private final Shards shards;
   private final ReplicatedTable<Expectation> table;
   private final boolean hasDataDir;
@@ -68,11 +69,12 @@ public final class Expectations {
   public Expectations(
       Vertx vertx, NodeConfig config, Shards shards, ClusterBackend cluster, WarmRestart warm) {
     this.vertx = vertx;
-    this.settings = config.expect();
+    this.config = config;
     this.shards = shards;
-    String dataDir = config.node().dataDir();
+    String dataDir = config.get(Settings.NODE_DATA_DIR);
     this.hasDataDir = !dataDir.isEmpty();
-    this.idsOfSettings = settings.ids().stream().map(Expectation::id).collect(Collectors.toSet());
+    this.idsOfSettings =
+        config.get(Settings.EXPECT_IDS).stream().map(Expectation::id).collect(Collectors.toSet());
     this.table =
         new ReplicatedTable<>(
             "expectations", new Stored(), vertx, dataDir, cluster, warm, this::adopt);
@@ -106,7 +108,7 @@ public final class Expectations {
 
   /** Returns a hash of the settings' expectations, which is the same on nodes that agree. */
   public int settingsHash() {
-    return settings.ids().stream()
+    return config.get(Settings.EXPECT_IDS).stream()
         .map(
             one ->
                 one.text()
@@ -193,7 +195,7 @@ public final class Expectations {
   private void adopt(List<Expectation> stored) {
     SortedMap<String, Expectation> merged = new TreeMap<>();
     stored.forEach(expectation -> merged.put(expectation.id(), expectation));
-    settings.ids().forEach(declared -> merged.put(declared.id(), declared));
+    config.get(Settings.EXPECT_IDS).forEach(declared -> merged.put(declared.id(), declared));
     if (!merged.equals(all)) {
       Map<String, ClientSpec> jobs = new HashMap<>();
       for (Expectation one : merged.values()) {
@@ -227,7 +229,7 @@ public final class Expectations {
                 Collectors.groupingBy(
                     job -> shards.ofId(job.id()),
                     Collectors.toMap(Expectation::id, Expectation::schedule)));
-    long waitNanos = settings.within().toNanos();
+    long waitNanos = config.get(Settings.EXPECT_WITHIN).toNanos();
     for (ShardLoop shard : shards.all()) {
       shard.offer(
           (own, now) ->

@@ -1,6 +1,7 @@
 package io.phial.node.owner;
 
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -23,7 +24,7 @@ public final class SavedValue {
     this.vertx = vertx;
     this.warm = warm;
     this.name = name;
-    String directory = config.node().dataDir();
+    String directory = config.get(Settings.NODE_DATA_DIR);
     Path path = Path.of(directory, name + ".snapshot");
     file = directory.isEmpty() ? null : new SnapshotFile(path, Integer.MAX_VALUE);
   }

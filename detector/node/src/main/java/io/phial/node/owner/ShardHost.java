@@ -17,6 +17,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
@@ -64,7 +65,8 @@ final class ShardHost implements Owner.Actions {
     this.admission = admission;
     this.outputs = outputs;
     int shards = config.node().eventLoops();
-    payloads = new LatestPayloads(config.protocols().payloads().totalBytesMax() / shards, meters);
+    int payloadBytes = DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES;
+    payloads = new LatestPayloads(payloadBytes / shards, meters);
     histories =
         new VerdictHistories(
             Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / shards, meters);

@@ -21,6 +21,7 @@ import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
@@ -74,7 +75,7 @@ public final class Shards {
 
   /** Creates the shards without starting them. The limits of the settings are for all together. */
   public Shards(NodeConfig config, Outputs outputs, MeterRegistry meters) {
-    ShardOptions options = CoreOptionsMapper.shard(config.clients());
+    ShardOptions options = CoreOptionsMapper.shard(config);
     int count = config.node().eventLoops();
     long heapBytes = Runtime.getRuntime().maxMemory();
     this.profiles = options.allProfiles();
@@ -83,7 +84,7 @@ public final class Shards {
     this.deferred = meters.counter("phial.registrations.deferred");
     this.registrations =
         new TenantRateLimit(
-            limits.registrationsPerSecondMax(), Nanos.SECOND, limits.tenantsMax(), now);
+            config.get(Settings.CLIENTS_REGISTRATIONS_MAX), Nanos.SECOND, limits.tenantsMax(), now);
     this.connections =
         new TenantRateLimit(limits.connectsPerSecondMax(), Nanos.SECOND, limits.tenantsMax(), now);
     // Under access control, tenants get their own statistics, in 1/16 of the heap.

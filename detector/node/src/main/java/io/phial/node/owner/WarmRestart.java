@@ -8,6 +8,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.PrivateFiles;
+import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.store.ClusterStore;
@@ -107,7 +108,7 @@ public final class WarmRestart {
     this.clients = clients;
     this.store = store;
     this.gossip = gossip;
-    String dataDir = config.node().dataDir();
+    String dataDir = config.get(Settings.NODE_DATA_DIR);
     this.startNanosMax = config.cluster().startTimeout().toNanos();
     this.enabled = !dataDir.isEmpty();
     Path directory = Path.of(enabled ? dataDir : ".");

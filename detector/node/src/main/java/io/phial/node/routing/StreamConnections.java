@@ -26,6 +26,7 @@ import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.ReplayGuard;
 import io.phial.core.wire.StreamPacket;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.gossip.GossipSeal;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -84,7 +85,7 @@ final class StreamConnections {
     this.loop = loop;
     this.receiver = receiver;
     this.keys = keys;
-    String cluster = config.cluster().name();
+    String cluster = config.get(Settings.CLUSTER_NAME);
     seal =
         keys == null
             ? null

@@ -6,6 +6,7 @@ import io.phial.Endpoint;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.KeyRing;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.gossip.GossipSeal;
 import io.vertx.core.Vertx;
@@ -40,7 +41,7 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
     CurrentKeyRing keys = ring == null ? null : new CurrentKeyRing(ring, () -> GossipSeal.salt(id));
 
     if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
-      var embedded = new SingleNodeCluster(id, vertx, config.events().capacity(), meters);
+      var embedded = new SingleNodeCluster(id, vertx, config.get(Settings.EVENTS_CAPACITY), meters);
       return new ClusterBackend(embedded, embedded.bus(), keys);
     }
     HazelcastCluster hazelcast =
@@ -63,20 +64,20 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
   private static ClusterOptions options(NodeConfig config) {
     return new ClusterOptions(
         config.node().id(),
-        config.cluster().name(),
+        config.get(Settings.CLUSTER_NAME),
         config.node().advertise(),
-        config.hazelcast().port(),
-        config.hazelcast().busPort(),
+        config.get(Settings.HAZELCAST_PORT),
+        config.get(Settings.HAZELCAST_BUS_PORT),
         members(config),
         config.cluster().operationTimeout(),
         config.cluster().startTimeout(),
-        config.events().capacity(),
-        config.clients().deadRetention());
+        config.get(Settings.EVENTS_CAPACITY),
+        config.get(Settings.CLIENTS_DEAD_RETENTION));
   }
 
   /** Offset from the gossip port to the Hazelcast port; the same on all nodes. */
   private static int distance(NodeConfig config) {
-    return config.hazelcast().port() - config.gossip().port();
+    return config.get(Settings.HAZELCAST_PORT) - config.gossip().port();
   }
 
   private static List<String> members(NodeConfig config) {

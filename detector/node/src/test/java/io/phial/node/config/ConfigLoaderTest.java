@@ -140,7 +140,7 @@ class ConfigLoaderTest {
     assertThat(config.cluster().join()).isEmpty();
     assertThat(config.gossip().seal()).isEqualTo(SealKind.SEALED);
     assertThat(config.http().port()).isEqualTo(8080);
-    assertThat(config.printEvents()).isFalse();
+    assertThat(config.get(Settings.EVENTS_PRINT)).isFalse();
   }
 
   @Test
@@ -148,9 +148,9 @@ class ConfigLoaderTest {
     // Only a node knows its heap and has to distrust its clients.
     NodeConfig config = flags(Map.of("clients.max", "1000000", "clients.silence-max", "62d"));
 
-    assertThat(CoreOptionsMapper.shard(config.clients()))
+    assertThat(CoreOptionsMapper.shard(config))
         .isEqualTo(ShardOptions.defaults().withProfiles(config.clients().profiles()));
-    assertThat(CoreOptionsMapper.member(config.members())).isEqualTo(MemberOptions.defaults());
+    assertThat(CoreOptionsMapper.member(config)).isEqualTo(MemberOptions.defaults());
   }
 
   @ParameterizedTest
@@ -171,8 +171,8 @@ class ConfigLoaderTest {
     }
     NodeConfig config = flags(values);
 
-    assertThat(CoreOptionsMapper.member(config.members())).isNotNull();
-    assertThat(CoreOptionsMapper.shard(config.clients())).isNotNull();
+    assertThat(CoreOptionsMapper.member(config)).isNotNull();
+    assertThat(CoreOptionsMapper.shard(config)).isNotNull();
   }
 
   @ParameterizedTest
@@ -273,7 +273,7 @@ class ConfigLoaderTest {
   void shouldAllowFreePortsToCoincide() throws ConfigException {
     NodeConfig config = flags(Map.of("tcp.port", "0", "udp.port", "0", "http.port", "0"));
 
-    assertThat(config.tcp().port()).isZero();
+    assertThat(config.get(Settings.TCP_PORT)).isZero();
   }
 
   @Test
@@ -291,8 +291,8 @@ class ConfigLoaderTest {
     ConfigLoader.Loaded loaded = ConfigLoader.load(file, environment, Map.of("udp.port", "3003"));
 
     assertThat(loaded.config().gossip().port()).isEqualTo(1001);
-    assertThat(loaded.config().tcp().port()).isEqualTo(2002);
-    assertThat(loaded.config().udp().port()).isEqualTo(3003);
+    assertThat(loaded.config().get(Settings.TCP_PORT)).isEqualTo(2002);
+    assertThat(loaded.config().get(Settings.UDP_PORT)).isEqualTo(3003);
     assertThat(loaded.settings())
         .contains(
             new EffectiveSetting("gossip.port", "1001", "file " + file),
@@ -446,8 +446,8 @@ class ConfigLoaderTest {
   void shouldMapEveryDuration() throws ConfigException {
     NodeConfig config = flags(Map.of("clients.reconnect-grace", "1.5s", "node.stop-timeout", "5s"));
 
-    assertThat(config.clients().reconnectGrace()).isEqualTo(Duration.ofMillis(1500));
-    assertThat(config.node().stopTimeout()).isEqualTo(Duration.ofSeconds(5));
+    assertThat(config.get(Settings.CLIENTS_RECONNECT_GRACE)).isEqualTo(Duration.ofMillis(1500));
+    assertThat(config.get(Settings.NODE_STOP_TIMEOUT)).isEqualTo(Duration.ofSeconds(5));
   }
 
   @Test

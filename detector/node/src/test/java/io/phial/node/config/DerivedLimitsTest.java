@@ -27,16 +27,15 @@ class DerivedLimitsTest {
             "profiles.iot.payload-bytes-max",
             "1000");
     NodeConfig config = ConfigLoader.load(null, Map.of(), flags).config();
-    assertThat(config.udp().registrationsPerSecondMax()).isEqualTo(50_000);
     assertThat(config.clients().connectsPerSecondMax()).isEqualTo(50_000);
     assertThat(config.cluster().operationTimeout()).hasSeconds(15);
     assertThat(config.http().idleTimeout()).hasMinutes(10);
-    assertThat(config.protocols().payloads().bytesMax()).isEqualTo(1000);
+    assertThat(config.protocols().payloadBytesMax()).isEqualTo(1000);
   }
 
   @Test
   void shouldNotCallNodesUnreachableSoonerWhenTheyAreSuspectedSooner() throws Exception {
-    assertThat(CoreOptionsMapper.member(with("member.suspect-phi", "1").members()).unreachablePhi())
+    assertThat(CoreOptionsMapper.member(with("member.suspect-phi", "1")).unreachablePhi())
         .isEqualTo(5);
   }
 

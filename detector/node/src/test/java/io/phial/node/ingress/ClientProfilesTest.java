@@ -36,7 +36,7 @@ class ClientProfilesTest {
       @ForAll @IntRange(max = 40) int lossPercent)
       throws Exception {
     Map<String, String> flags = Map.of("node.id", "n1");
-    NodeConfig.Clients limits = ConfigLoader.load(null, Map.of(), flags).config().clients();
+    NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
     limits = ConfigOverride.with(limits, "intervalMin", Duration.ofSeconds(5));
     limits = ConfigOverride.with(limits, "intervalMax", Duration.ofSeconds(30));
     Profiles profiles = CoreOptionsMapper.shard(limits).allProfiles();
@@ -101,7 +101,7 @@ class ClientProfilesTest {
             "10s",
             "profiles.iot.silence-max",
             "9d");
-    NodeConfig.Clients limits = ConfigLoader.load(null, Map.of(), flags).config().clients();
+    NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
     return new ClientProfiles(limits, new SimpleMeterRegistry());
   }
 

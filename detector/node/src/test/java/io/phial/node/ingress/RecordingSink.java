@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /** A sink that records all reports and produces no verdicts. */
 public final class RecordingSink implements ReportSink {
   public static final Reply.Refused NO_ROOM = new Reply.Refused("no room", 1_500);
-  private static final NodeConfig.Clients LIMITS = limits();
+  private static final NodeConfig LIMITS = limits();
 
   public final List<String> calls = new CopyOnWriteArrayList<>();
   public final List<ClientSpec> specs = new CopyOnWriteArrayList<>();
@@ -78,7 +78,7 @@ public final class RecordingSink implements ReportSink {
 
   private final Queue<Promise<Reply>> withheld = new ConcurrentLinkedQueue<>();
 
-  private static NodeConfig.Clients limits() {
+  private static NodeConfig limits() {
     Map<String, String> flags =
         new HashMap<>(Map.of("node.id", "n1", "profiles.custom", "p200ms,p1s,p20s,strict"));
     for (String interval : List.of("200ms", "1s", "20s")) {
@@ -91,7 +91,7 @@ public final class RecordingSink implements ReportSink {
     flags.put("profiles.strict.ids", "strict/");
     flags.put("profiles.strict.silence-max", "10m");
     try {
-      return ConfigLoader.load(null, Map.of(), flags).config().clients();
+      return ConfigLoader.load(null, Map.of(), flags).config();
     } catch (ConfigException e) {
       throw new AssertionError(e);
     }

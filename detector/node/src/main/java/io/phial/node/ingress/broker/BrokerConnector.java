@@ -14,6 +14,7 @@ import io.phial.core.wire.ClientTraits;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.BrokerSettings;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.config.TopicPattern;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.ingress.ClientProfiles;
@@ -116,7 +117,7 @@ public final class BrokerConnector {
     this.vertx = vertx;
     this.loop = DedicatedEventLoop.of(vertx);
     this.settings = Objects.requireNonNull(config.protocols().broker());
-    this.clientId = config.cluster().name() + "-" + slots.selfId();
+    this.clientId = config.get(Settings.CLUSTER_NAME) + "-" + slots.selfId();
     this.slots = slots;
     this.counters = new IngressCounters(meters, "broker");
     this.sink = sink;
