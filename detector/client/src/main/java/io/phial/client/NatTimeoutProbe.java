@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import io.phial.core.LruMap;
 import static io.phial.core.Nanos.SECOND;
 
 import io.phial.core.wire.ClientTraits;
@@ -34,14 +35,10 @@ final class NatTimeoutProbe {
 
   /** All networks that clients of this process have seen. */
   static final class Memory {
-    private final Map<String, Found> networks = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<String, Found> networks = new LruMap<>(NETWORKS_MAX);
 
     private Found of(String network) {
-      Found known = networks.computeIfAbsent(network, unseen -> new Found());
-      if (networks.size() > NETWORKS_MAX) {
-        networks.remove(networks.keySet().iterator().next());
-      }
-      return known;
+      return networks.computeIfAbsent(network, unseen -> new Found());
     }
   }
 

@@ -1,12 +1,12 @@
 package io.phial.core;
 
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
 import java.math.BigDecimal;
 import java.time.Duration;
 
 /** Writes durations for people: {@code 250ms}, {@code 1.5s}, {@code 5m}, {@code 2h30m}. */
 public final class DurationText {
-  private static final long MILLI = 1_000_000;
-  private static final long SECOND = 1000 * MILLI;
   private static final long MINUTE = 60 * SECOND;
   private static final long HOUR = 60 * MINUTE;
   private static final long DAY = 24 * HOUR;

@@ -25,14 +25,8 @@ public final class TokenBucket {
    * @param keysMax beyond this, the least recently used key gets a full bucket next time
    */
   public static Function<String, TokenBucket> perKey(int keysMax, double burst, double perSecond) {
-    Map<String, TokenBucket> buckets = new LinkedHashMap<>(16, 0.75f, true);
-    return key -> {
-      TokenBucket bucket = buckets.computeIfAbsent(key, first -> new TokenBucket(burst, perSecond));
-      if (buckets.size() > keysMax) {
-        buckets.remove(buckets.keySet().iterator().next());
-      }
-      return bucket;
-    };
+    Map<String, TokenBucket> buckets = new LruMap<>(keysMax);
+return key -> buckets.computeIfAbsent(key, first -> new TokenBucket(burst, perSecond));
   }
 
   /** Returns the balance, which is negative while the bucket is overdrawn. */

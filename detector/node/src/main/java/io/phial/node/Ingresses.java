@@ -281,7 +281,7 @@ final class Ingresses {
     others =
         Future.join(answers)
             .map(done -> answers.stream().map(Future::result).filter(Objects::nonNull).toList());
-    udp.draining(true);
+    udp.drain();
     others.onSuccess(
         known -> tcp.drain(alternatives(known, ClientEndpoints::tcp, ClientEndpoints::tcpTls)));
     if (mqtt != null) {

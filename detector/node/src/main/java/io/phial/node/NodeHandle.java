@@ -36,8 +36,4 @@ public interface NodeHandle {
     return Promise.<Void>promise().future();
   }
 
-  /** Fails when the node cannot recover. The process then exits with code 1. */
-  default Future<Void> failure() {
-    return Promise.<Void>promise().future();
-  }
 }

@@ -1,5 +1,6 @@
 package io.phial.client.watch;
 
+import io.phial.core.LruMap;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -17,15 +18,12 @@ final class SeenEvents {
 
   private record Block(String run, long index) {}
 
-  private final Map<Block, BitSet> blocks = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Block, BitSet> blocks = new LruMap<>(BLOCKS_MAX);
 
   /** Records an event and returns whether it is new. */
   boolean add(String run, long number) {
     Block block = new Block(run, Math.floorDiv(number, BLOCK_BITS));
     BitSet seen = blocks.computeIfAbsent(block, unseen -> new BitSet(BLOCK_BITS));
-    if (blocks.size() > BLOCKS_MAX) {
-      blocks.remove(blocks.keySet().iterator().next());
-    }
     int bit = Math.floorMod(number, BLOCK_BITS);
     boolean isNew = !seen.get(bit);
     seen.set(bit);

@@ -27,26 +27,4 @@ public record Member(
     boolean heard,
     boolean pausing,
     String reason) {
-  /** Creates a member that is heard if it is ALIVE, and does not keep pausing. */
-  public Member(
-      NodeInfo node,
-      long incarnation,
-      MemberState state,
-      double phi,
-      long silenceNanos,
-      long roundTripNanos,
-      boolean observed,
-      String reason) {
-    this(
-        node,
-        incarnation,
-        state,
-        phi,
-        silenceNanos,
-        roundTripNanos,
-        observed,
-        state == MemberState.ALIVE,
-        false,
-        reason);
-  }
 }

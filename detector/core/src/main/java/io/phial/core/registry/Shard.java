@@ -32,8 +32,6 @@ public final class Shard {
   /** No such row. */
   public static final int NONE = -1;
 
-  /** The longest silence a client can announce, in nanoseconds. Longer ones are capped. */
-  public static final long QUIET_NANOS_MAX = BeatHandler.QUIET_NANOS_MAX;
 
   /** See {@link #silenceNanos}. */
   public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
@@ -311,7 +309,7 @@ public final class Shard {
    * the silence ends. An earlier beat ends the silence.
    *
    * @param sequence as for {@link #onBeat}; earlier messages become stale
-   * @param untilNanos end of the silence, capped at {@link #QUIET_NANOS_MAX} from now
+   * @param untilNanos end of the silence, capped at {@code BeatHandler.QUIET_NANOS_MAX} from now
    * @return false if the announcement was ignored
    */
   public boolean onQuiet(int row, int sequence, long untilNanos, long nowNanos) {

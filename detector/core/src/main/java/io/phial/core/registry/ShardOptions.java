@@ -59,22 +59,6 @@ public record ShardOptions(
     check(deadRetentionNanos >= 0, "deadRetentionNanos", "0 or more", deadRetentionNanos);
   }
 
-  /** Returns a copy with the given profiles. */
-  public ShardOptions withProfiles(List<Profile> value) {
-    return new ShardOptions(
-        clientsMax,
-        tickNanos,
-        stallNanos,
-        suspectPhi,
-        deadPhi,
-        graceIntervals,
-        graceNanosMin,
-        reconnectGraceNanos,
-        learnIntervalNanosMax,
-        deadRetentionNanos,
-        value,
-        silenceNanosMax);
-  }
 
   /** Returns all profiles, starting with a default profile built from these thresholds. */
   public Profiles allProfiles() {

@@ -1,5 +1,6 @@
 package io.phial.core.owner;
 
+import io.phial.core.registry.ProfiledOptions;
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
@@ -76,7 +77,7 @@ final class ClusterFixture {
           false,
           false);
   private static final ShardOptions OPTIONS =
-      ShardOptions.defaults().withProfiles(List.of(ADAPTIVE));
+      ProfiledOptions.of(ShardOptions.defaults(), List.of(ADAPTIVE));
 
   /** While the store is slow or away, writes wait. Reads wait too, or fail if it is away. */
   enum Store {

@@ -115,7 +115,7 @@ class AnnouncementTest {
     registered();
     f.shard.onQuiet(row, sequence++, f.now + 30L * 86_400 * SECOND, f.now);
     assertThat(f.shard.snapshot(row, f.now).suspectInNanos())
-        .isBetween(Shard.QUIET_NANOS_MAX, Shard.QUIET_NANOS_MAX + 5 * SECOND);
+        .isBetween(BeatHandler.QUIET_NANOS_MAX, BeatHandler.QUIET_NANOS_MAX + 5 * SECOND);
     f.shard.onQuiet(row, sequence++, f.now - SECOND, f.now);
     f.pass(10 * SECOND);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);

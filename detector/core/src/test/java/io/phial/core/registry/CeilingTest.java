@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CeilingTest {
   private final ShardFixture fixture =
       new ShardFixture(
-          ShardFixture.OPTIONS.withProfiles(
+          ProfiledOptions.of(ShardFixture.OPTIONS, 
               List.of(
                   profile("derived", 4, 9_000, false),
                   profile("fixed", 4, 200, true),

@@ -36,7 +36,7 @@ class IntervalAdjusterTest {
       new IntervalPreferences(true, true, 0, false, 0);
 
   private final ShardFixture f =
-      new ShardFixture(ShardFixture.OPTIONS.withProfiles(List.of(SERVICE)), -7);
+      new ShardFixture(ProfiledOptions.of(ShardFixture.OPTIONS, List.of(SERVICE)), -7);
   private final SplittableRandom random = new SplittableRandom(5);
   private int row;
   private int sequence;

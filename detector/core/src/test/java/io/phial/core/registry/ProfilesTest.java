@@ -32,7 +32,7 @@ class ProfilesTest {
   @Test
   void shouldJudgeEachClientByItsOwnProfile() {
     ShardOptions options =
-        ShardFixture.OPTIONS.withProfiles(
+        ProfiledOptions.of(ShardFixture.OPTIONS, 
             List.of(profile("quick", 2, List.of()), profile("slow", 60, List.of())));
     ShardFixture fixture = new ShardFixture(options, 0);
     int none = fixture.register(ShardFixture.udp("none", 1));
@@ -63,8 +63,7 @@ class ProfilesTest {
   @Test
   void shouldChooseByTheLongestBeginningOfTheIdThenByName() {
     Profiles profiles =
-        ShardFixture.OPTIONS
-            .withProfiles(
+        ProfiledOptions.of(ShardFixture.OPTIONS, 
                 List.of(profile("a", 3, List.of("dev-")), profile("b", 3, List.of("dev-b*", "x"))))
             .allProfiles();
     assertThat(profiles.choose("b", "dev-1")).isEqualTo("a");
@@ -81,7 +80,7 @@ class ProfilesTest {
   @Test
   void shouldRefuseTwoProfilesOfOneName() {
     Profile one = profile("a", 3, List.of());
-    ShardOptions twice = ShardFixture.OPTIONS.withProfiles(List.of(one, one));
+    ShardOptions twice = ProfiledOptions.of(ShardFixture.OPTIONS, List.of(one, one));
     assertThatThrownBy(twice::allProfiles).isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -128,8 +127,7 @@ class ProfilesTest {
   @Test
   void shouldNotCountAStarInTheLengthOfAPrefix() {
     Profiles profiles =
-        ShardFixture.OPTIONS
-            .withProfiles(
+        ProfiledOptions.of(ShardFixture.OPTIONS, 
                 List.of(
                     profile("wide", 3, List.of("*", "ESP*")),
                     profile("narrow", 3, List.of("ESP-"))))
@@ -155,7 +153,7 @@ class ProfilesTest {
   private static ClientSnapshot loaded(byte[] record, Profile... profiles)
       throws MalformedRecordException {
     ShardFixture fixture =
-        new ShardFixture(ShardFixture.OPTIONS.withProfiles(List.of(profiles)), 0);
+        new ShardFixture(ProfiledOptions.of(ShardFixture.OPTIONS, List.of(profiles)), 0);
     int row = fixture.register(ClientRecordCodec.decode(record).spec());
     return fixture.shard.snapshot(row, fixture.now);
   }

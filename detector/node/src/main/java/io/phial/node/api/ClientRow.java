@@ -117,37 +117,9 @@ public record ClientRow(
         null);
   }
 
-  /** Returns a copy with the given partial flag. */
-  public ClientRow partial(boolean othersMayKnowBetter) {
-    return new ClientRow(
-        id,
-        verdict,
-        phi,
-        transport,
-        intervalMs,
-        graceMs,
-        silenceMs,
-        beats,
-        lossRate,
-        home,
-        slot,
-        machine,
-        zone,
-        reason,
-        suspectInMs,
-        deadInMs,
-        othersMayKnowBetter,
-        protocol,
-        profile,
-        intervalReason,
-        payload,
-        payloadAgeMs,
-        history,
-        duplicateAddresses);
-  }
 
   /**
-   * Returns a copy with protocol, profile, payload and duplicates. Any non-null protocol implies
+   * Returns a copy with what the owner knows beyond the snapshot. Any non-null protocol implies
    * TCP.
    */
   public ClientRow with(
@@ -155,7 +127,7 @@ public record ClientRow(
       @Nullable String newProfile,
       @Nullable String newPayload,
       @Nullable Long newPayloadAgeMs,
-      @Nullable List<String> newDuplicateAddresses) {
+      @Nullable List<String> newDuplicateAddresses, boolean isPartial) {
     return new ClientRow(
         id,
         verdict,
@@ -173,8 +145,7 @@ public record ClientRow(
         reason,
         suspectInMs,
         deadInMs,
-        partial,
-        newProtocol,
+        isPartial, newProtocol,
         newProfile,
         intervalReason,
         newPayload,

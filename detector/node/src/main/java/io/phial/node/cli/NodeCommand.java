@@ -108,12 +108,10 @@ final class NodeCommand implements Callable<Integer> {
       LOG.error("cannot create the node", e);
       return Main.FAILED;
     }
-    AtomicReference<Throwable> failure = new AtomicReference<>();
-    node.failure().onFailure(cause -> end(failure, cause));
     node.show(settings);
     node.drainRequested().onSuccess(nothing -> signals.request());
     Future<Void> started = node.start();
-    started.onFailure(cause -> end(failure, cause));
+    started.onFailure(cause -> signals.request());
     started.onSuccess(nothing -> LOG.debug("node started"));
     if (awaitStart(started)) {
       logReady(config, node.info());
@@ -122,7 +120,7 @@ final class NodeCommand implements Callable<Integer> {
       runUntilStop(config, node);
     }
     boolean isStopped = stop(config, node);
-    Throwable cause = failure.get();
+    Throwable cause = started.cause();
     if (cause instanceof StartException) {
       LOG.error("node cannot start: {}", cause.getMessage());
     } else if (cause != null) {
@@ -131,10 +129,6 @@ final class NodeCommand implements Callable<Integer> {
     return cause == null && isStopped ? Main.OK : Main.FAILED;
   }
 
-  private void end(AtomicReference<Throwable> failure, Throwable cause) {
-    failure.compareAndSet(null, cause);
-    signals.request();
-  }
 
   /** Waits until startup ends or a stop is requested. Returns true if the node started. */
   private boolean awaitStart(Future<Void> started) throws InterruptedException {

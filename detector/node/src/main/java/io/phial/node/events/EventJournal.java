@@ -1,5 +1,6 @@
 package io.phial.node.events;
 
+import io.phial.core.LruMap;
 import static io.phial.node.events.LogMark.AWAITED;
 
 import java.util.ArrayDeque;
@@ -64,12 +65,7 @@ public final class EventJournal {
 
   /** The latest verdict about each node. */
   private final Map<String, String> nodes =
-      new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
-          return size() > NODES_MAX;
-        }
-      };
+      new LruMap<>(NODES_MAX);
 
   /** When the newest event in the ring was decided, for each client. */
   private final Map<String, Long> newestEpochMillis = new HashMap<>();

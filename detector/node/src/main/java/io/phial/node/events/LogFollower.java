@@ -1,5 +1,6 @@
 package io.phial.node.events;
 
+import io.phial.core.LruMap;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.store.LogPage;
@@ -45,12 +46,7 @@ final class LogFollower {
   private final Counter malformed;
   private final Counter restarts;
   private final Map<String, SeenSequenceNumbers> seen =
-      new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, SeenSequenceNumbers> eldest) {
-          return size() > LIVES_MAX;
-        }
-      };
+      new LruMap<>(LIVES_MAX);
   private final Map<String, VerdictEvent> nodes = new LinkedHashMap<>();
 
   private final ArrayDeque<Gap> gaps = new ArrayDeque<>();

@@ -1,5 +1,6 @@
 package io.phial.node.gossip;
 
+import java.util.Objects;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.phial.Endpoint;
@@ -93,15 +94,7 @@ public final class GossipLoop extends VerticleBase {
 
     private static Member outOfReach(Member member) {
       return member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT
-          ? new Member(
-              member.node(),
-              member.incarnation(),
-              MemberState.UNREACHABLE,
-              member.phi(),
-              member.silenceNanos(),
-              member.roundTripNanos(),
-              member.observed(),
-              "this node hears clients but no other node")
+          ? new Member(member.node(), member.incarnation(), MemberState.UNREACHABLE, member.phi(), member.silenceNanos(), member.roundTripNanos(), member.observed(), false, false, "this node hears clients but no other node")
           : member;
     }
   }
@@ -264,11 +257,7 @@ public final class GossipLoop extends VerticleBase {
   }
 
   private GossipTransport require() {
-    GossipTransport opened = transport;
-    if (opened == null) {
-      throw new IllegalStateException("gossip transport must be started");
-    }
-    return opened;
+    return Objects.requireNonNull(transport, "gossip transport must be started");
   }
 
   // Use a one-shot timer, as shards do, so that a stall appears as a single late tick.

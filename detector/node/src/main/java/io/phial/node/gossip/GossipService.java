@@ -146,8 +146,8 @@ public final class GossipService implements MembershipSource {
     return isEmbedded() ? all().alone(config.node().id()) : all();
   }
 
-  @Override
-  public List<String> problems() {
+  /** Returns the misconfigurations that gossip has noticed. */
+public List<String> problems() {
     return problems.present(System.nanoTime());
   }
 

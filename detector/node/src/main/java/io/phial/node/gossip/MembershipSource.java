@@ -10,6 +10,4 @@ public interface MembershipSource {
   /** The nodes that share view and clients with this one: only itself without Hazelcast. */
   GossipLoop.Snapshot sharing();
 
-  /** Configuration problems between this node and others, one sentence each. */
-  List<String> problems();
 }

@@ -1,5 +1,6 @@
 package io.phial.node.gossip;
 
+import io.phial.core.LruMap;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
@@ -49,7 +50,7 @@ final class MisconfigurationReport {
   private static final int LOGS_MAX = 20;
 
   private final MeterRegistry meters;
-  private final Map<String, Long> problems = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, Long> problems = new LruMap<>(PROBLEMS_MAX);
   private int logs;
   private long logsSinceNanos;
 
@@ -126,9 +127,6 @@ final class MisconfigurationReport {
   /** Records a problem. Returns true if it is new or has recurred after a long gap. */
   private synchronized boolean see(String text, long nowNanos) {
     Long seenNanos = problems.put(text, nowNanos);
-    if (problems.size() > PROBLEMS_MAX) {
-      problems.remove(problems.keySet().iterator().next());
-    }
     return seenNanos == null || nowNanos - seenNanos > LOGGED_NANOS;
   }
 

@@ -245,7 +245,7 @@ final class ClientPages {
       for (; done < until; done++) {
         int row = shard.shard().rowOf(ids.get(done));
         if (row != Shard.NONE && query.matches(shard.shard().verdict(row))) {
-          made.add(rowOf(shard, row, nowNanos).inList());
+          made.add(rowOf(shard, row, /* isPartial= */ false, nowNanos).inList());
         }
       }
       return done < ids.size();
@@ -253,7 +253,7 @@ final class ClientPages {
   }
 
   /** Returns everything this node knows about a client. Shard thread only. */
-  ClientRow rowOf(ShardLoop shard, int row, long nowNanos) {
+  ClientRow rowOf(ShardLoop shard, int row, boolean isPartial, long nowNanos) {
     ClientSnapshot client = shard.shard().snapshot(row, nowNanos);
     String id = client.spec().id();
     ConnectionDetails connection = shard.owner().connection(row);
@@ -284,7 +284,7 @@ final class ClientPages {
             profileOf(client.spec()),
             hasPayload ? PayloadText.of(latest.bytes()) : null,
             hasPayload ? Math.max(0, (nowNanos - latest.atNanos()) / 1_000_000) : null,
-            shard.duplicates().addresses(id, nowNanos));
+            shard.duplicates().addresses(id, nowNanos), isPartial);
   }
 
   private static boolean hasReported(ShardLoop shard, String id) {

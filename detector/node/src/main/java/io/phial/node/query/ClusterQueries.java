@@ -389,7 +389,7 @@ public final class ClusterQueries implements NodeQueries {
               int row = asked.shard().rowOf(id);
               return row == Shard.NONE
                   ? new Found(null, !asked.owner().isLoading())
-                  : new Found(pages.rowOf(asked, row, now).partial(isPartial(asked, row)), true);
+                  : new Found(pages.rowOf(asked, row, isPartial(asked, row), now), true);
             });
   }
 

@@ -1,5 +1,6 @@
 package io.phial.node.query;
 
+import io.phial.core.LruMap;
 import io.phial.Verdict;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
@@ -32,8 +33,8 @@ final class PrefixCounts {
   private final ClusterQueries queries;
   private final String self;
   private final NodeBus bus;
-  private final Map<Query, GroupScan> totals = new LinkedHashMap<>(16, 0.75f, true);
-  private final Map<Query, GroupScan> lists = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Query, GroupScan> totals = new LruMap<>(TOTALS_MAX);
+  private final Map<Query, GroupScan> lists = new LruMap<>(LISTS_MAX);
 
   PrefixCounts(ClusterQueries queries, String self, NodeBus bus) {
     this.queries = queries;
@@ -94,10 +95,6 @@ final class PrefixCounts {
 
   private synchronized Future<Part<GroupsAnswer>> local(Query query) {
     Map<Query, GroupScan> scans = query.limit() == 0 ? totals : lists;
-    GroupScan scan = scans.computeIfAbsent(query, absent -> new GroupScan());
-    if (scans.size() > (query.limit() == 0 ? TOTALS_MAX : LISTS_MAX)) {
-      scans.remove(scans.keySet().iterator().next());
-    }
-    return scan.get(queries.pages, query);
+    return scans.computeIfAbsent(query, absent -> new GroupScan()).get(queries.pages, query);
   }
 }

@@ -105,15 +105,6 @@ class NodeCommandTest {
     assertThat(node.isStopWanted).isFalse();
   }
 
-  @Test
-  void shouldFailWhenTheNodeFailsLater() throws Exception {
-    PuppetNode node = PuppetNode.willing();
-    Future<Integer> run = run(node);
-    node.failure.fail("lost");
-
-    assertThat(code(run)).isEqualTo(Main.FAILED);
-    assertThat(node.isStopWanted).isTrue();
-  }
 
   @Test
   void shouldStopANodeThatIsStillStarting() throws Exception {

@@ -13,7 +13,6 @@ import io.vertx.core.Promise;
 final class PuppetNode implements NodeHandle {
   final Promise<Void> started = Promise.promise();
   final Promise<Void> stopped = Promise.promise();
-  final Promise<Void> failure = Promise.promise();
   final EventJournal events = new EventJournal(64);
   volatile boolean isStopWanted;
 
@@ -62,8 +61,4 @@ final class PuppetNode implements NodeHandle {
     return events;
   }
 
-  @Override
-  public Future<Void> failure() {
-    return failure.future();
-  }
 }

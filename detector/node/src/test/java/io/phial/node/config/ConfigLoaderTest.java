@@ -149,7 +149,7 @@ class ConfigLoaderTest {
     NodeConfig config = flags(Map.of("clients.max", "1000000", "clients.silence-max", "62d"));
 
     assertThat(CoreOptionsMapper.shard(config))
-        .isEqualTo(ShardOptions.defaults().withProfiles(config.clients().profiles()));
+        .usingRecursiveComparison().ignoringFields("profiles").isEqualTo(ShardOptions.defaults());
     assertThat(CoreOptionsMapper.member(config)).isEqualTo(MemberOptions.defaults());
   }
 

@@ -1,5 +1,6 @@
 package io.phial.node.ingress;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -35,10 +36,9 @@ class ClientProfilesTest {
       @ForAll @IntRange(max = 7) int load,
       @ForAll @IntRange(max = 40) int lossPercent)
       throws Exception {
-    Map<String, String> flags = Map.of("node.id", "n1");
-    NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
-    limits = ConfigOverride.with(limits, "intervalMin", Duration.ofSeconds(5));
-    limits = ConfigOverride.with(limits, "intervalMax", Duration.ofSeconds(30));
+    String shortest = "profiles." + List.of("game", "service", "im", "iot").get(number - 1) + ".interval-min";
+Map<String, String> flags = Map.of("node.id", "n1", shortest, "10ms", "clients.silence-max", "1m");
+NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
     Profiles profiles = CoreOptionsMapper.shard(limits).allProfiles();
     Profile profile = profiles.of(number);
     ClientTraits usage =
@@ -50,14 +50,14 @@ class ClientProfilesTest {
 
     ClientSpec chosen =
         new ClientProfiles(limits, new SimpleMeterRegistry()).profiled(declared, usage, true);
-    assertThat(chosen.intervalNanos()).isBetween(5 * SECOND, 30 * SECOND);
+    assertThat(chosen.intervalNanos()).isBetween(SECOND / 20, 30 * SECOND);
     IntervalPreferences terms = chosen.terms().following();
     assertThat(IntervalRule.chosenNanos(profile, terms, 0, 0) / 1_000_000)
         .as("without losses and load")
         .isEqualTo(chosen.intervalNanos() / 1_000_000);
     assertThat(IntervalRule.chosenNanos(profile, terms, lossPercent / 100.0, load))
-        .isBetween(5 * SECOND, 30 * SECOND);
-  }
+        .isBetween(SECOND / 20, 30 * SECOND);
+assertThat(profile.intervalNanosMin()).isEqualTo(SECOND / 20);}
 
   @Example
   void shouldIgnoreALaxerOrReservedProfile() throws Exception {

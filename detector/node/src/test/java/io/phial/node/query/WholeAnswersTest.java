@@ -71,7 +71,7 @@ class WholeAnswersTest {
   private void join() {
     members =
         Stream.of("n1", "n2")
-            .map(id -> new Member(node(id), 1, MemberState.ALIVE, 0, 0, 0, true, ""))
+            .map(id -> new Member(node(id), 1, MemberState.ALIVE, 0, 0, 0, true, true, false, ""))
             .toList();
   }
 

@@ -42,7 +42,7 @@ class ViewCoordinatorTest {
   }
 
   private static Member member(String id, MemberState state) {
-    return new Member(node(id), 1, state, 0, 0, 0, false, "");
+    return new Member(node(id), 1, state, 0, 0, 0, false, state == MemberState.ALIVE, false, "");
   }
 
   private static GossipLoop.Snapshot sees(Member... members) {
@@ -482,7 +482,7 @@ class ViewCoordinatorTest {
   private static Member reading(String id, int lowest, int highest) {
     Endpoint at = node(id).gossip();
     NodeInfo node = new NodeInfo(id, "", at, at, at, at, 0, 1, new FormatLevels(lowest, highest));
-    return new Member(node, 1, MemberState.ALIVE, 0, 0, 0, false, "");
+    return new Member(node, 1, MemberState.ALIVE, 0, 0, 0, false, true, false, "");
   }
 
   @Test

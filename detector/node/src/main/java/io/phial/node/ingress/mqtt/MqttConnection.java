@@ -280,13 +280,8 @@ final class MqttConnection extends AnsweringConnection {
 
   private int silence(MqttPublishMessage publish) {
     try {
-      int millis =
-          BeatUrlParameters.silenceMillis(publish.payload().toString(StandardCharsets.US_ASCII));
-      String tooLong =
-          ingress.profiles().quietProblem(Objects.requireNonNull(terms).profile(), millis);
-      if (tooLong != null) {
-        throw new BeatUrlParameters.Unreadable(tooLong);
-      }
+      String duration = publish.payload().toString(StandardCharsets.US_ASCII);
+int millis = ingress.profiles().quietMillis(Objects.requireNonNull(terms).profile(), duration);
       counters().beats.increment();
       silent = true;
       reportQuiet(millis);

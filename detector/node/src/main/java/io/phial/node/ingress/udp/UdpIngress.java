@@ -148,9 +148,9 @@ public final class UdpIngress {
     return sockets.size();
   }
 
-  /** Sets whether acknowledgements ask clients to use another node. Thread-safe. */
-  public void draining(boolean value) {
-    draining = value;
+  /** From now on, acknowledgements ask clients to use another node. Thread-safe. */
+  public void drain() {
+    draining = true;
   }
 
   /** Closes the sockets. */

@@ -166,11 +166,7 @@ final class WebSocketConnection extends ClientConnection {
 
   private void onSilence(String duration) {
     try {
-      int millis = BeatUrlParameters.silenceMillis(duration);
-      String tooLong = ingress.profiles().quietProblem(claim.spec().profile(), millis);
-      if (tooLong != null) {
-        throw new BeatUrlParameters.Unreadable(tooLong);
-      }
+      int millis = ingress.profiles().quietMillis(claim.spec().profile(), duration);
       counters().beats.increment();
       heardNanos = System.nanoTime();
       // Do not ping during the quiet period, because the browser's reply would end it.

@@ -114,7 +114,7 @@ class UdpIngressTest {
   @Test
   void shouldAskUnknownSessionsToRegisterAgain() throws Exception {
     sink.forgetful = true;
-    ingress.draining(true);
+    ingress.drain();
     send(BeatCodec.beat(KEY, SESSION, 1));
     byte[] data = receive();
     BeatCodec.Ack ack = BeatCodec.readAck(KEY, 1, data, data.length);
