@@ -1,10 +1,9 @@
 package io.phial.client;
 
-import io.phial.core.LruMap;
 import static io.phial.core.Nanos.SECOND;
 
+import io.phial.core.LruMap;
 import io.phial.core.wire.ClientTraits;
-import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**

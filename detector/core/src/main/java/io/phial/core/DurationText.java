@@ -2,6 +2,7 @@ package io.phial.core;
 
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
+
 import java.math.BigDecimal;
 import java.time.Duration;
 

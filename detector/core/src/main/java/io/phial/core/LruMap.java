@@ -8,8 +8,13 @@ public final class LruMap<K, V> extends LinkedHashMap<K, V> {
   private final int sizeMax;
 
   /** Creates an empty map. */
-  public LruMap(int sizeMax) { super(16, 0.75f, /* accessOrder= */ true); this.sizeMax = sizeMax; }
+  public LruMap(int sizeMax) {
+    super(16, 0.75f, /* accessOrder= */ true);
+    this.sizeMax = sizeMax;
+  }
 
   @Override
-  protected boolean removeEldestEntry(Map.Entry<K, V> eldest) { return size() > sizeMax; }
+  protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
+    return size() > sizeMax;
+  }
 }

@@ -1,6 +1,5 @@
 package io.phial.core;
 
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -26,7 +25,7 @@ public final class TokenBucket {
    */
   public static Function<String, TokenBucket> perKey(int keysMax, double burst, double perSecond) {
     Map<String, TokenBucket> buckets = new LruMap<>(keysMax);
-return key -> buckets.computeIfAbsent(key, first -> new TokenBucket(burst, perSecond));
+    return key -> buckets.computeIfAbsent(key, first -> new TokenBucket(burst, perSecond));
   }
 
   /** Returns the balance, which is negative while the bucket is overdrawn. */

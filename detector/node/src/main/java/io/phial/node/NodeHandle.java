@@ -35,5 +35,4 @@ public interface NodeHandle {
   default Future<Void> drainRequested() {
     return Promise.<Void>promise().future();
   }
-
 }

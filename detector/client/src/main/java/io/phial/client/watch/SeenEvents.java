@@ -2,7 +2,6 @@ package io.phial.client.watch;
 
 import io.phial.core.LruMap;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**

@@ -26,5 +26,4 @@ public record Member(
     boolean observed,
     boolean heard,
     boolean pausing,
-    String reason) {
-}
+    String reason) {}

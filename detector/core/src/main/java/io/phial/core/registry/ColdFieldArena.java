@@ -23,7 +23,6 @@ final class ColdFieldArena {
     void onMoved(String id, int from, int to);
   }
 
-
   private static final int UNIT = 2;
   private static final int PAGE_BITS = 15;
   private static final int PAGE_UNITS = 1 << PAGE_BITS;

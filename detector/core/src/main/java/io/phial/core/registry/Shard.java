@@ -32,7 +32,6 @@ public final class Shard {
   /** No such row. */
   public static final int NONE = -1;
 
-
   /** See {@link #silenceNanos}. */
   public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
 

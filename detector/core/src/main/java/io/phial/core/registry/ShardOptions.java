@@ -59,7 +59,6 @@ public record ShardOptions(
     check(deadRetentionNanos >= 0, "deadRetentionNanos", "0 or more", deadRetentionNanos);
   }
 
-
   /** Returns all profiles, starting with a default profile built from these thresholds. */
   public Profiles allProfiles() {
     Profile first =

@@ -1,6 +1,5 @@
 package io.phial.core.owner;
 
-import io.phial.core.registry.ProfiledOptions;
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
@@ -17,6 +16,7 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Profile;
+import io.phial.core.registry.ProfiledOptions;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.SharedCapacity;

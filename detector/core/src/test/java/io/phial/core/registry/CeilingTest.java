@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CeilingTest {
   private final ShardFixture fixture =
       new ShardFixture(
-          ProfiledOptions.of(ShardFixture.OPTIONS, 
+          ProfiledOptions.of(
+              ShardFixture.OPTIONS,
               List.of(
                   profile("derived", 4, 9_000, false),
                   profile("fixed", 4, 200, true),

@@ -72,7 +72,8 @@ class OverloadTrackerTest {
             2 * ClientSpec.JOB_NANOS_MAX,
             false,
             false);
-    ShardFixture f = new ShardFixture(ProfiledOptions.of(ShardFixture.OPTIONS, List.of(profile)), 0);
+    ShardFixture f =
+        new ShardFixture(ProfiledOptions.of(ShardFixture.OPTIONS, List.of(profile)), 0);
     PriorityQueue<Beater> fleet = new PriorityQueue<>(Comparator.comparing(Beater::nextNanos));
     for (int i = 0; i < CLIENTS; i++) {
       ClientSpec spec = ShardFixture.udp("c" + i, i + 1).withProfile("p", INTERVAL);

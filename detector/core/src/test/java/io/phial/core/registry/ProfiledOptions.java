@@ -4,6 +4,21 @@ import java.util.List;
 
 /** Gives a test's options other profiles. */
 public final class ProfiledOptions {
-private ProfiledOptions() {}
+  private ProfiledOptions() {}
 
-public static ShardOptions of(ShardOptions base, List<Profile> profiles) { return new ShardOptions(base.clientsMax(),base.tickNanos(),base.stallNanos(),base.suspectPhi(),base.deadPhi(),base.graceIntervals(),base.graceNanosMin(),base.reconnectGraceNanos(),base.learnIntervalNanosMax(),base.deadRetentionNanos(),profiles, base.silenceNanosMax());}}
+  public static ShardOptions of(ShardOptions base, List<Profile> profiles) {
+    return new ShardOptions(
+        base.clientsMax(),
+        base.tickNanos(),
+        base.stallNanos(),
+        base.suspectPhi(),
+        base.deadPhi(),
+        base.graceIntervals(),
+        base.graceNanosMin(),
+        base.reconnectGraceNanos(),
+        base.learnIntervalNanosMax(),
+        base.deadRetentionNanos(),
+        profiles,
+        base.silenceNanosMax());
+  }
+}

@@ -32,7 +32,8 @@ class ProfilesTest {
   @Test
   void shouldJudgeEachClientByItsOwnProfile() {
     ShardOptions options =
-        ProfiledOptions.of(ShardFixture.OPTIONS, 
+        ProfiledOptions.of(
+            ShardFixture.OPTIONS,
             List.of(profile("quick", 2, List.of()), profile("slow", 60, List.of())));
     ShardFixture fixture = new ShardFixture(options, 0);
     int none = fixture.register(ShardFixture.udp("none", 1));
@@ -63,7 +64,8 @@ class ProfilesTest {
   @Test
   void shouldChooseByTheLongestBeginningOfTheIdThenByName() {
     Profiles profiles =
-        ProfiledOptions.of(ShardFixture.OPTIONS, 
+        ProfiledOptions.of(
+                ShardFixture.OPTIONS,
                 List.of(profile("a", 3, List.of("dev-")), profile("b", 3, List.of("dev-b*", "x"))))
             .allProfiles();
     assertThat(profiles.choose("b", "dev-1")).isEqualTo("a");
@@ -127,7 +129,8 @@ class ProfilesTest {
   @Test
   void shouldNotCountAStarInTheLengthOfAPrefix() {
     Profiles profiles =
-        ProfiledOptions.of(ShardFixture.OPTIONS, 
+        ProfiledOptions.of(
+                ShardFixture.OPTIONS,
                 List.of(
                     profile("wide", 3, List.of("*", "ESP*")),
                     profile("narrow", 3, List.of("ESP-"))))

@@ -117,7 +117,6 @@ public record ClientRow(
         null);
   }
 
-
   /**
    * Returns a copy with what the owner knows beyond the snapshot. Any non-null protocol implies
    * TCP.
@@ -127,7 +126,8 @@ public record ClientRow(
       @Nullable String newProfile,
       @Nullable String newPayload,
       @Nullable Long newPayloadAgeMs,
-      @Nullable List<String> newDuplicateAddresses, boolean isPartial) {
+      @Nullable List<String> newDuplicateAddresses,
+      boolean isPartial) {
     return new ClientRow(
         id,
         verdict,
@@ -145,7 +145,8 @@ public record ClientRow(
         reason,
         suspectInMs,
         deadInMs,
-        isPartial, newProtocol,
+        isPartial,
+        newProtocol,
         newProfile,
         intervalReason,
         newPayload,

@@ -2,10 +2,10 @@ package io.phial.node.api;
 
 import io.phial.node.api.ExpectationsApi.Outcome;
 import io.phial.node.auth.Rights;
+import io.phial.node.expect.Mutes;
+import io.phial.node.expect.Mutes.Mute;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
-import io.phial.node.owner.Mutes;
-import io.phial.node.owner.Mutes.Mute;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Instant;

@@ -28,7 +28,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -128,7 +127,6 @@ final class NodeCommand implements Callable<Integer> {
     }
     return cause == null && isStopped ? Main.OK : Main.FAILED;
   }
-
 
   /** Waits until startup ends or a stop is requested. Returns true if the node started. */
   private boolean awaitStart(Future<Void> started) throws InterruptedException {

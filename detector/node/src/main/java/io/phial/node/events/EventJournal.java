@@ -1,8 +1,8 @@
 package io.phial.node.events;
 
-import io.phial.core.LruMap;
 import static io.phial.node.events.LogMark.AWAITED;
 
+import io.phial.core.LruMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -64,8 +64,7 @@ public final class EventJournal {
   private final ArrayDeque<LogMark> nodeEntries = new ArrayDeque<>();
 
   /** The latest verdict about each node. */
-  private final Map<String, String> nodes =
-      new LruMap<>(NODES_MAX);
+  private final Map<String, String> nodes = new LruMap<>(NODES_MAX);
 
   /** When the newest event in the ring was decided, for each client. */
   private final Map<String, Long> newestEpochMillis = new HashMap<>();

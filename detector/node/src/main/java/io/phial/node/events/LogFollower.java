@@ -1,8 +1,8 @@
 package io.phial.node.events;
 
-import io.phial.core.LruMap;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.LruMap;
 import io.phial.node.store.LogPage;
 import io.phial.node.store.SharedLog;
 import java.nio.charset.StandardCharsets;
@@ -45,8 +45,7 @@ final class LogFollower {
   private final Counter doubled;
   private final Counter malformed;
   private final Counter restarts;
-  private final Map<String, SeenSequenceNumbers> seen =
-      new LruMap<>(LIVES_MAX);
+  private final Map<String, SeenSequenceNumbers> seen = new LruMap<>(LIVES_MAX);
   private final Map<String, VerdictEvent> nodes = new LinkedHashMap<>();
 
   private final ArrayDeque<Gap> gaps = new ArrayDeque<>();

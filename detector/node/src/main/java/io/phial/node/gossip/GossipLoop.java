@@ -1,6 +1,5 @@
 package io.phial.node.gossip;
 
-import java.util.Objects;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.phial.Endpoint;
@@ -26,6 +25,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -94,7 +94,17 @@ public final class GossipLoop extends VerticleBase {
 
     private static Member outOfReach(Member member) {
       return member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT
-          ? new Member(member.node(), member.incarnation(), MemberState.UNREACHABLE, member.phi(), member.silenceNanos(), member.roundTripNanos(), member.observed(), false, false, "this node hears clients but no other node")
+          ? new Member(
+              member.node(),
+              member.incarnation(),
+              MemberState.UNREACHABLE,
+              member.phi(),
+              member.silenceNanos(),
+              member.roundTripNanos(),
+              member.observed(),
+              false,
+              false,
+              "this node hears clients but no other node")
           : member;
     }
   }

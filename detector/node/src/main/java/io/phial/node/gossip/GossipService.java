@@ -147,7 +147,7 @@ public final class GossipService implements MembershipSource {
   }
 
   /** Returns the misconfigurations that gossip has noticed. */
-public List<String> problems() {
+  public List<String> problems() {
     return problems.present(System.nanoTime());
   }
 

@@ -1,6 +1,5 @@
 package io.phial.node.gossip;
 
-import java.util.List;
 
 /** What gossip knows about the nodes right now. Thread-safe; never blocks. */
 public interface MembershipSource {
@@ -9,5 +8,4 @@ public interface MembershipSource {
 
   /** The nodes that share view and clients with this one: only itself without Hazelcast. */
   GossipLoop.Snapshot sharing();
-
 }

@@ -1,12 +1,11 @@
 package io.phial.node.gossip;
 
-import io.phial.core.LruMap;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
+import io.phial.core.LruMap;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -148,10 +148,15 @@ public final class ClientProfiles {
         : null;
   }
 
-/** Parses an announced silence, and refuses one that the profile does not allow. */
-public int quietMillis(String profile, String duration) throws BeatUrlParameters.Unreadable {
-int millis = BeatUrlParameters.silenceMillis(duration); String tooLong = quietProblem(profile, millis);
-if (tooLong != null) { throw new BeatUrlParameters.Unreadable(tooLong); } return millis; }
+  /** Parses an announced silence, and refuses one that the profile does not allow. */
+  public int quietMillis(String profile, String duration) throws BeatUrlParameters.Unreadable {
+    int millis = BeatUrlParameters.silenceMillis(duration);
+    String tooLong = quietProblem(profile, millis);
+    if (tooLong != null) {
+      throw new BeatUrlParameters.Unreadable(tooLong);
+    }
+    return millis;
+  }
 
   /** Returns the longest quiet time that a profile allows, in milliseconds. */
   public long quietMillisMax(String profile) {

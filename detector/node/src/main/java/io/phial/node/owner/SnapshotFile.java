@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param path the file's location
  * @param entriesMax how many entries a read returns at most
  */
-record SnapshotFile(Path path, int entriesMax) {
+public record SnapshotFile(Path path, int entriesMax) {
   private static final int KEPT_MAX = 3;
   private static final byte VERSION = 1;
   private static final int HEADER_INDEX = -1;
@@ -49,7 +49,7 @@ record SnapshotFile(Path path, int entriesMax) {
 
   /** Decodes an entry whose checksum matches. */
   @FunctionalInterface
-  interface Decoder<T> {
+  public interface Decoder<T> {
     /**
      * Returns the value, or null to skip the entry. A skipped entry does not count as lost.
      *
@@ -80,7 +80,7 @@ record SnapshotFile(Path path, int entriesMax) {
    * @throws IllegalArgumentException if an entry is too long
    * @throws IOException if the write fails
    */
-  void write(long atEpochMillis, List<byte[]> entries) throws IOException {
+  public void write(long atEpochMillis, List<byte[]> entries) throws IOException {
     Path beside = sibling(".new");
     ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
     header.put(VERSION).putLong(atEpochMillis).putInt(entries.size());

@@ -358,7 +358,7 @@ public final class WarmRestart {
   }
 
   /** Reads what is intact, and shows any damage as a problem. Blocks. */
-  <T> List<T> read(SnapshotFile file, SnapshotFile.Decoder<T> decoder) {
+  public <T> List<T> read(SnapshotFile file, SnapshotFile.Decoder<T> decoder) {
     if (!file.exists()) {
       return List.of();
     }
@@ -534,7 +534,7 @@ public final class WarmRestart {
         .otherwise(away -> era);
   }
 
-  void onWrite(String what, AsyncResult<?> result) {
+  public void onWrite(String what, AsyncResult<?> result) {
     if (result.succeeded()) {
       problems.remove(what);
       return;

@@ -284,7 +284,8 @@ final class ClientPages {
             profileOf(client.spec()),
             hasPayload ? PayloadText.of(latest.bytes()) : null,
             hasPayload ? Math.max(0, (nowNanos - latest.atNanos()) / 1_000_000) : null,
-            shard.duplicates().addresses(id, nowNanos), isPartial);
+            shard.duplicates().addresses(id, nowNanos),
+            isPartial);
   }
 
   private static boolean hasReported(ShardLoop shard, String id) {

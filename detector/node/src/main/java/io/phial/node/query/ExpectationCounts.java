@@ -9,7 +9,7 @@ import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
-import io.phial.node.owner.Expectations;
+import io.phial.node.expect.Expectations;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.phial.node.store.NodeBus;

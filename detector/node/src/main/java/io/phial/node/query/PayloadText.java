@@ -6,13 +6,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /** Converts payloads to text for display and JSON. */
-final class PayloadText {
+public final class PayloadText {
   private static final String BASE64 = "base64:";
 
   private PayloadText() {}
 
   /** Like {@link #of}, but for people: a log loses its colours, and survives a few stray bytes. */
-  static String readable(byte[] payload) {
+  public static String readable(byte[] payload) {
     String text = new String(payload, StandardCharsets.UTF_8);
     boolean isBinary = 8 * text.chars().filter(c -> c == 0xFFFD).count() > text.length();
     return isBinary ? of(payload) : text.replaceAll("\\e\\[[0-9;?]*[A-Za-z]", "");

@@ -1,7 +1,7 @@
 package io.phial.node.query;
 
-import io.phial.core.LruMap;
 import io.phial.Verdict;
+import io.phial.core.LruMap;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
 import io.phial.node.api.Json;
@@ -14,7 +14,6 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

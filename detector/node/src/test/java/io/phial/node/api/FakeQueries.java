@@ -95,7 +95,18 @@ final class FakeQueries implements NodeQueries {
             new Endpoint("::1", 4),
             100);
     return NodeRow.of(
-        new Member(node, 1764000000L, state, 2.00049, 120_500_000L, 345_678L, true, state == MemberState.ALIVE, false, "heard"), 2048);
+        new Member(
+            node,
+            1764000000L,
+            state,
+            2.00049,
+            120_500_000L,
+            345_678L,
+            true,
+            state == MemberState.ALIVE,
+            false,
+            "heard"),
+        2048);
   }
 
   @Override

@@ -105,7 +105,6 @@ class NodeCommandTest {
     assertThat(node.isStopWanted).isFalse();
   }
 
-
   @Test
   void shouldStopANodeThatIsStillStarting() throws Exception {
     PuppetNode node = new PuppetNode();

@@ -60,5 +60,4 @@ final class PuppetNode implements NodeHandle {
   public EventJournal events() {
     return events;
   }
-
 }

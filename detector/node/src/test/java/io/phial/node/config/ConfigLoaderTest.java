@@ -149,7 +149,9 @@ class ConfigLoaderTest {
     NodeConfig config = flags(Map.of("clients.max", "1000000", "clients.silence-max", "62d"));
 
     assertThat(CoreOptionsMapper.shard(config))
-        .usingRecursiveComparison().ignoringFields("profiles").isEqualTo(ShardOptions.defaults());
+        .usingRecursiveComparison()
+        .ignoringFields("profiles")
+        .isEqualTo(ShardOptions.defaults());
     assertThat(CoreOptionsMapper.member(config)).isEqualTo(MemberOptions.defaults());
   }
 

@@ -23,9 +23,21 @@ class EventLogServiceTest {
   private static GossipLoop.Snapshot sees(MemberState n1, boolean impaired, boolean majority) {
     List<Member> members =
         List.of(
-            new Member(ShardsFixture.node("n1"), 1, n1, 0, 0, 0, false, n1 == MemberState.ALIVE, false, ""),
-            new Member(ShardsFixture.node("n2"), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""),
-            new Member(ShardsFixture.node("n3"), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""));
+            new Member(
+                ShardsFixture.node("n1"),
+                1,
+                n1,
+                0,
+                0,
+                0,
+                false,
+                n1 == MemberState.ALIVE,
+                false,
+                ""),
+            new Member(
+                ShardsFixture.node("n2"), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""),
+            new Member(
+                ShardsFixture.node("n3"), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""));
     return new GossipLoop.Snapshot(members, impaired, majority, 1);
   }
 

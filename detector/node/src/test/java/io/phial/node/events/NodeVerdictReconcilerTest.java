@@ -30,7 +30,8 @@ class NodeVerdictReconcilerTest {
   }
 
   private static Member member(String id, MemberState state) {
-    return new Member(node(id), 1, state, 0, 0, 0, false, state == MemberState.ALIVE, false, "because");
+    return new Member(
+        node(id), 1, state, 0, 0, 0, false, state == MemberState.ALIVE, false, "because");
   }
 
   private static VerdictEvent event(String id, String from, String to) {

@@ -26,7 +26,19 @@ class JoinFailureCheckTest {
   private List<String> after(int seconds, String... alive) {
     List<Member> members =
         Arrays.stream(alive)
-            .map(id -> new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""))
+            .map(
+                id ->
+                    new Member(
+                        ShardsFixture.node(id),
+                        1,
+                        MemberState.ALIVE,
+                        0,
+                        0,
+                        0,
+                        false,
+                        true,
+                        false,
+                        ""))
             .toList();
     for (int i = 0; i < seconds; i += 5) {
       now += 5 * SECOND;

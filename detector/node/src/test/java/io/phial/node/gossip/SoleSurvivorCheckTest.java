@@ -21,7 +21,8 @@ class SoleSurvivorCheckTest {
       new SoleSurvivorCheck("n1", nanos -> Future.succeededFuture(true), () -> members, () -> deaf);
 
   private static Member member(String id) {
-    return new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, "");
+    return new Member(
+        ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, "");
   }
 
   /** Advances time without messages from any other node. */

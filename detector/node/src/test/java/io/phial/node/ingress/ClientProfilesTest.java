@@ -1,6 +1,5 @@
 package io.phial.node.ingress;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -14,10 +13,9 @@ import io.phial.core.registry.Schedule;
 import io.phial.core.report.Reply;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
-import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -36,9 +34,11 @@ class ClientProfilesTest {
       @ForAll @IntRange(max = 7) int load,
       @ForAll @IntRange(max = 40) int lossPercent)
       throws Exception {
-    String shortest = "profiles." + List.of("game", "service", "im", "iot").get(number - 1) + ".interval-min";
-Map<String, String> flags = Map.of("node.id", "n1", shortest, "10ms", "clients.silence-max", "1m");
-NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
+    String shortest =
+        "profiles." + List.of("game", "service", "im", "iot").get(number - 1) + ".interval-min";
+    Map<String, String> flags =
+        Map.of("node.id", "n1", shortest, "10ms", "clients.silence-max", "1m");
+    NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
     Profiles profiles = CoreOptionsMapper.shard(limits).allProfiles();
     Profile profile = profiles.of(number);
     ClientTraits usage =
@@ -57,7 +57,8 @@ NodeConfig limits = ConfigLoader.load(null, Map.of(), flags).config();
         .isEqualTo(chosen.intervalNanos() / 1_000_000);
     assertThat(IntervalRule.chosenNanos(profile, terms, lossPercent / 100.0, load))
         .isBetween(SECOND / 20, 30 * SECOND);
-assertThat(profile.intervalNanosMin()).isEqualTo(SECOND / 20);}
+    assertThat(profile.intervalNanosMin()).isEqualTo(SECOND / 20);
+  }
 
   @Example
   void shouldIgnoreALaxerOrReservedProfile() throws Exception {

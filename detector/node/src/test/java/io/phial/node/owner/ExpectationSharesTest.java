@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.expect.Expectations;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;

@@ -88,7 +88,9 @@ public final class ShardsFixture {
     // A takeover would wait for a handover from any node that gossip has not listed yet.
     router.onMembers(
         Stream.of("n1", "n2", "n3", "n4")
-            .map(other -> new Member(node(other), 1, MemberState.LEFT, 0, 0, 0, true, false, false, ""))
+            .map(
+                other ->
+                    new Member(node(other), 1, MemberState.LEFT, 0, 0, 0, true, false, false, ""))
             .toList(),
         nowNanos);
     takeover = new Takeover(id, shards.all().size(), 0, router, wiring);
@@ -290,7 +292,6 @@ public final class ShardsFixture {
       public GossipLoop.Snapshot sharing() {
         return gossip.get();
       }
-
     };
   }
 }

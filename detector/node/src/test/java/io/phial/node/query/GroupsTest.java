@@ -43,7 +43,19 @@ class GroupsTest {
   private ClusterQueries queries(ShardsFixture parts) {
     List<Member> members =
         Stream.of("n1", "n2")
-            .map(id -> new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, true, true, false, ""))
+            .map(
+                id ->
+                    new Member(
+                        ShardsFixture.node(id),
+                        1,
+                        MemberState.ALIVE,
+                        0,
+                        0,
+                        0,
+                        true,
+                        true,
+                        false,
+                        ""))
             .toList();
     return new ClusterQueries(
         vertx,

@@ -51,7 +51,17 @@ class SummaryAndTracesTest {
         Stream.of("n1", "n2", "n3")
             .map(
                 id ->
-                    new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, true, true, false, "why"))
+                    new Member(
+                        ShardsFixture.node(id),
+                        1,
+                        MemberState.ALIVE,
+                        0,
+                        0,
+                        0,
+                        true,
+                        true,
+                        false,
+                        "why"))
             .toList();
     return ShardsFixture.members(() -> new GossipLoop.Snapshot(all, node.id.equals("n3"), true, 1));
   }

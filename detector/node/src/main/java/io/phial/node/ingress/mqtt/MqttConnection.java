@@ -24,7 +24,6 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.LineParser;
-import io.phial.node.ingress.AnsweringConnection;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.Denial;
 import io.phial.node.ingress.IngressCounters;
@@ -281,7 +280,8 @@ final class MqttConnection extends AnsweringConnection {
   private int silence(MqttPublishMessage publish) {
     try {
       String duration = publish.payload().toString(StandardCharsets.US_ASCII);
-int millis = ingress.profiles().quietMillis(Objects.requireNonNull(terms).profile(), duration);
+      int millis =
+          ingress.profiles().quietMillis(Objects.requireNonNull(terms).profile(), duration);
       counters().beats.increment();
       silent = true;
       reportQuiet(millis);

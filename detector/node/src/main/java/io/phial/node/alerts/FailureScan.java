@@ -1,4 +1,4 @@
-package io.phial.node.query;
+package io.phial.node.alerts;
 
 import io.phial.Transport;
 import io.phial.Verdict;
@@ -14,10 +14,11 @@ import io.phial.core.registry.Shard;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.PodIds;
 import io.phial.node.api.ClientRow;
-import io.phial.node.owner.Expectations;
+import io.phial.node.expect.Expectations;
 import io.phial.node.owner.FailedRuns;
 import io.phial.node.owner.LatestPayloads;
 import io.phial.node.owner.ShardLoop;
+import io.phial.node.query.PayloadText;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;

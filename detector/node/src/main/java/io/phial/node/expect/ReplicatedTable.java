@@ -1,7 +1,9 @@
-package io.phial.node.owner;
+package io.phial.node.expect;
 
 import io.phial.core.FairShares;
 import io.phial.core.wire.ClientIds;
+import io.phial.node.owner.SnapshotFile;
+import io.phial.node.owner.WarmRestart;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,4 +1,4 @@
-package io.phial.node.owner;
+package io.phial.node.expect;
 
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
@@ -6,7 +6,10 @@ import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
-import io.phial.node.owner.ReplicatedTable.RefusedException;
+import io.phial.node.expect.ReplicatedTable.RefusedException;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.Shards;
+import io.phial.node.owner.WarmRestart;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,8 +1,9 @@
-package io.phial.node.owner;
+package io.phial.node.expect;
 
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.wire.ClientIds;
+import io.phial.node.owner.WarmRestart;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -20,7 +21,7 @@ import java.util.function.Predicate;
 public final class Mutes {
 
   /** With as many removals, and with the longest texts, the table still fits into the store. */
-  static final int COUNT_MAX = 400;
+  public static final int COUNT_MAX = 400;
 
   /**
    * One mute; see the schema {@code Mute}.

@@ -1,12 +1,13 @@
-package io.phial.node.ingress;
+package io.phial.node.ingress.mqtt;
 
 import io.netty.channel.Channel;
+import io.phial.node.ingress.ClientConnection;
 
 /**
  * A connection that replies to each message and applies backpressure. It stops reading while too
  * many replies are unsent, which bounds their memory.
  */
-public abstract class AnsweringConnection extends ClientConnection {
+abstract class AnsweringConnection extends ClientConnection {
   private static final int ANSWERS_WAITING_MAX = 1_024;
 
   private int answersWaiting;
