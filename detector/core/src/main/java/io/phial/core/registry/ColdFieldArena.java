@@ -23,6 +23,9 @@ final class ColdFieldArena {
     void onMoved(String id, int from, int to);
   }
 
+  /** Maximum length of an id, in bytes. */
+  static final int ID_CHARS_MAX = 128;
+
   private static final int UNIT = 2;
   private static final int PAGE_BITS = 15;
   private static final int PAGE_UNITS = 1 << PAGE_BITS;
