@@ -1,6 +1,5 @@
 package io.phial.node.gossip;
 
-
 /** What gossip knows about the nodes right now. Thread-safe; never blocks. */
 public interface MembershipSource {
   /** All nodes. */

@@ -12,7 +12,7 @@ abstract class AnsweringConnection extends ClientConnection {
 
   private int answersWaiting;
 
-  /** Wraps a channel from a {@link ConnectionIngress}. Call {@link #takeOver} to start reading. */
+  /** Wraps a channel from a {@code ConnectionIngress}. Call {@link #takeOver} to start reading. */
   protected AnsweringConnection(Channel channel) {
     super(channel);
   }
