@@ -64,14 +64,17 @@
     <dependency>
       <groupId>org.testcontainers</groupId>
       <artifactId>testcontainers</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.marcnuri.helm-java</groupId>
       <artifactId>helm-java</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.kubernetes</groupId>
       <artifactId>client-java-api</artifactId>
+      <scope>test</scope>
       <exclusions>
         <!-- Unused, or provided in another version by other dependencies. -->
         <exclusion>
@@ -107,7 +110,7 @@
       <groupId>io.phial</groupId>
       <artifactId>phial-testkit</artifactId>
       <exclusions>
-        <!-- Only property tests need these; the malformed-input generators do not. -->
+        <!-- Only property tests need these; the MQTT packets do not. -->
         <exclusion>
           <groupId>net.jqwik</groupId>
           <artifactId>jqwik-api</artifactId>
@@ -126,8 +129,20 @@
         <directory>scenarios</directory>
         <targetPath>io/phial/chaos/scenario</targetPath>
       </resource>
-      <!-- Bundle the charts so that tests run the pods they render. -->
       <resource>
+        <directory>../image</directory>
+        <includes>
+          <include>node.jvm</include>
+        </includes>
+        <targetPath>io/phial/chaos/job</targetPath>
+      </resource>
+    </resources>
+    <testResources>
+      <testResource>
+        <directory>src/test/resources</directory>
+      </testResource>
+      <!-- Bundle the charts so that tests run the pods they render. -->
+      <testResource>
         <directory>../helm</directory>
         <excludes>
           <!-- Output of helm dependency build. -->
@@ -135,8 +150,8 @@
           <exclude>examples/*/Chart.lock</exclude>
         </excludes>
         <targetPath>io/phial/chaos/container/helm</targetPath>
-      </resource>
-    </resources>
+      </testResource>
+    </testResources>
     <plugins>
       <!-- These tests need the packaged jars. -->
       <plugin>
@@ -189,6 +204,31 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
+      </plugin>
+      <!-- Records the commit for the claims page. Works without git; -Dphial.commit overrides it. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <execution>
+            <id>commit</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <exec executable="git" dir="${project.basedir}" outputproperty="phial.commit"
+                      discardError="true" failifexecutionfails="false">
+                  <arg line="describe --always --dirty --abbrev=12 --exclude=*"/>
+                </exec>
+                <property name="phial.commit" value=""/>
+                <echo file="${project.build.outputDirectory}/io/phial/chaos/prove/commit" message="${phial.commit}"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -82,10 +82,10 @@ class ArrowsTest {
   }
 
   @Test
-  void shouldKeepTheClaimModelAndTheInputFreeOfTheRest() {
+  void shouldKeepTheClaimModelFreeOfTheRest() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.phial.chaos.prove..", "io.phial.chaos.input..")
+        .resideInAnyPackage("io.phial.chaos.prove..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(

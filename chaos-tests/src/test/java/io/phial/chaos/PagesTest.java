@@ -31,6 +31,15 @@ class PagesTest {
     assertThat(Files.readAllLines(Path.of("../README.md"))).hasSizeLessThanOrEqualTo(120);
   }
 
+  @Test
+  void shouldListFewClaimsThatAllHold() throws IOException {
+    String page = Files.readString(Path.of("../docs/claims.md"));
+    assertThat(page.lines().filter(line -> line.startsWith("| ") && !line.startsWith("| claim |")))
+        .hasSizeBetween(1, 60)
+        .allMatch(row -> row.endsWith("| yes |"));
+    assertThat(page).contains("built from commit");
+  }
+
   @ParameterizedTest
   @MethodSource("pages")
   void shouldSayWhomThePageIsFor(Path page) throws IOException {

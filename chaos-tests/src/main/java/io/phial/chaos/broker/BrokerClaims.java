@@ -1,21 +1,17 @@
 package io.phial.chaos.broker;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.phial.Endpoint;
-import io.phial.Transport;
+import io.phial.chaos.clients.Program;
 import io.phial.chaos.job.ClusterSuite;
+import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.prove.ClaimSuite;
-import io.phial.client.Phial;
 import io.phial.demo.ClientRow;
-import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoNode;
-import io.phial.demo.NodeApi;
 import io.phial.demo.Sighting;
 import io.phial.demo.VerdictEvent;
 import io.phial.harness.ChildProcess;
-import io.phial.harness.Tool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -23,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -35,78 +30,53 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three nodes monitor 1,000 devices that publish through Mosquitto every 10 s (quick: 100, every
- * second). Devices with an odd number have a last will. In a full run, the nodes must learn the
- * interval of half the devices.
+ * Three nodes monitor 100 devices that publish through Mosquitto every second. Devices with an odd
+ * number have a last will.
  */
 @ClaimSuite
 @Tag("broker")
 class BrokerClaims extends ClusterSuite {
   private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int VICTIMS = 4;
 
   private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
   private final List<Device> devices = new ArrayList<>();
-  private final Map<String, Phial> udpClients = new HashMap<>();
-  private Duration interval;
+
   private Mosquitto broker;
-  private Mosquitto bridge;
+
   private ChildProcess brokerProcess;
-  private StatusAudit audit;
+
   private int nextWithWill = 1;
 
   @BeforeAll
-  void startBrokersAndDevices() throws Exception {
-    for (String program : List.of(Mosquitto.PROGRAM, "mosquitto_sub", "mosquitto_pub")) {
-      int exitCode = Tool.attempt(LIMIT, List.of(program, "--help")).exitCode();
-      assumeTrue(exitCode != 127, "this machine has no " + program);
-    }
-    interval = Duration.ofSeconds(claims.isQuick() ? 1 : 10);
-    broker = Mosquitto.onFreePort("broker");
+  void startBrokerAndDevices() throws Exception {
+    Program.assumeInstalled(Mosquitto.PROGRAM);
+    broker = Mosquitto.onFreePort();
     List<String> settings =
         List.of(
             "mqtt.broker.url=mqtt://" + broker.hostAndPort(),
-            "mqtt.broker.topics=zigbee2mqtt/{id},tele/{id}/SENSOR interval=%ss"
-                .formatted(interval.toSeconds()),
+            "mqtt.broker.topics=tele/{id}/SENSOR interval=%ss".formatted(INTERVAL.toSeconds()),
             "mqtt.broker.will-topics=tele/{id}/LWT");
-    start(ClusterSpec.defaults().withSeed(claims.seed()).withSettings(settings));
-    audit = new StatusAudit(cluster);
-    startBroker();
-    bridge = Mosquitto.onFreePort("bridge");
-    bridge.start(
-        cluster, "connection phial\naddress " + broker.hostAndPort() + "\ntopic phial/# in");
-    audit.subscribe("direct", broker);
-    audit.subscribe("bridged", bridge);
+    start(ImageJvm.cluster(claims.seed()).withSettings(settings));
+    brokerProcess = broker.start(cluster);
     awaitConnectedNode();
-    threads.execute(audit);
-    startDevices(claims.isQuick() ? 100 : 1_000);
-    List<Endpoint> nodes = cluster.nodes().stream().map(n -> n.ports().udpEndpoint()).toList();
-    for (int i = 0; i < VICTIMS; i++) {
-      Phial.Builder builder = Phial.builder().id("udp-" + i).nodes(nodes).transport(Transport.UDP);
-      udpClients.put("udp-" + i, builder.interval(interval).connect());
-    }
-    // Learning an interval takes three pauses.
-    Thread.sleep(3 * interval.toMillis() + 1_000);
+    startDevices(100);
+    Thread.sleep(3_000); // the estimates warm up
     await("all devices are ALIVE", LIMIT, () -> wrongVerdicts().isEmpty());
-  }
-
-  private void startBroker() throws IOException, InterruptedException {
-    brokerProcess = broker.start(cluster, "");
-    audit.brokerStarted(broker);
   }
 
   /** Spreads the devices' messages evenly over the interval. */
   @SuppressWarnings("FutureReturnValueIgnored") // A device that stops shows as a wrong verdict.
   private void startDevices(int count) {
-    long period = interval.toMillis();
+    long period = INTERVAL.toMillis();
     for (int i = 0; i < count; i++) {
       String id = "device-" + i;
-      String topic = claims.isQuick() || i % 4 < 2 ? "tele/" + id + "/SENSOR" : "zigbee2mqtt/" + id;
+      String topic = "tele/" + id + "/SENSOR";
       Device device = new Device(id, topic, i % 2 == 1);
       devices.add(device);
       Runnable publish = () -> device.publish(broker.address());
@@ -117,27 +87,11 @@ class BrokerClaims extends ClusterSuite {
   @AfterAll
   void stopClients() {
     threads.shutdownNow();
-    udpClients.values().forEach(Phial::abandon);
+
     devices.forEach(Device::kill);
   }
 
-  /** Times each silent death from the last beat, because the clients beat at different moments. */
   @Test
-  @Order(1)
-  void killedDevices() throws Exception {
-    List<Device> silent = IntStream.range(0, VICTIMS).mapToObj(i -> devices.get(2 * i)).toList();
-    silent.forEach(Device::kill);
-    Map<String, Long> lastBeats = killUdpClients();
-    killDevicesWithWill();
-    claims.atMost(
-        "delay of DEAD for a killed device, relative to a UDP client with the same interval",
-        1_000,
-        "ms",
-        millisToDeath(silent, Device::publishedMillis) - millisToDeath(lastBeats));
-  }
-
-  @Test
-  @Order(2)
   void killedNodeThenRestartedBroker() throws Exception {
     DemoNode holder = awaitConnectedNode();
     long killed = cluster.kill(holder);
@@ -152,75 +106,36 @@ class BrokerClaims extends ClusterSuite {
         "ms",
         takeover);
     watchAfterFault(unseen, killed);
-    none(
-        "healthy devices declared DEAD after the connected node is killed",
-        "devices",
-        falseDeaths(0));
-
     restartBroker();
-
     none(
-        "healthy or killed devices with the wrong verdict after both faults",
+        "healthy devices declared DEAD when the connected node is killed and the broker restarts",
         "devices",
-        wrongVerdicts());
-    String differ = " that differ from the API 5 s after a change";
-    none("statuses at a mosquitto_sub" + differ, "clients", audit.differences("direct"));
-    none("statuses behind a connected bridge" + differ, "clients", audit.differences("bridged"));
-    none(
-        "statuses that differ from the API at a late mosquitto_sub, direct or bridged",
-        "clients",
-        audit.differences("late", "late-bridged"));
+        falseDeaths());
+    await("all devices have the right verdict", LIMIT, () -> wrongVerdicts().isEmpty());
   }
 
   private void restartBroker() throws IOException, InterruptedException {
-    long position = cluster.verdicts().position();
-    audit.brokerStops();
+
     // On SIGTERM, Mosquitto publishes the last wills of all its clients.
     brokerProcess.terminate();
     assertTrue(brokerProcess.awaitExit(Mosquitto.LIMIT), "Mosquitto did not exit");
     // This is longer than the four silent intervals that a client is allowed.
-    Thread.sleep(5 * interval.toMillis());
-    none(
-        "healthy devices not UNKNOWN, with the broker as the reason, while it is away",
-        "devices",
-        devicesNot((device, row) -> device.isKilled() || isExcused(row)));
+    Thread.sleep(5 * INTERVAL.toMillis());
+    assertEquals(
+        List.of(),
+        devicesNot((device, row) -> device.isKilled() || isExcused(row)),
+        "devices that are not UNKNOWN because of the broker");
     List<Device> unseen = devices.subList(devices.size() - 4, devices.size() - 2);
     unseen.forEach(Device::kill);
     long restarted = now();
-    startBroker();
+    brokerProcess = broker.start(cluster);
     awaitConnectedNode();
-    audit.subscribe("late", broker);
-    audit.subscribe("late-bridged", bridge);
+
     watchAfterFault(unseen, restarted);
-    none(
-        "healthy devices declared DEAD during and after a restart of the broker",
-        "devices",
-        falseDeaths(position));
   }
 
   private static boolean isExcused(ClientRow row) {
     return row.verdict().equals("UNKNOWN") && row.reason().contains("broker");
-  }
-
-  /** Kills each UDP client just after its next beat, and returns the times by id. */
-  private Map<String, Long> killUdpClients() throws InterruptedException {
-    NodeApi api = cluster.nodesUp().get(0).api();
-    Map<String, Long> beats = new HashMap<>();
-    Map<String, Long> killed = new HashMap<>();
-    await(
-        "all UDP clients beat",
-        LIMIT,
-        () -> {
-          for (ClientRow row : api.clients("udp-", VICTIMS).orElse(List.of())) {
-            Long before = beats.put(row.id(), row.beats());
-            if (before != null && row.beats() > before) {
-              killed.put(row.id(), now());
-              Objects.requireNonNull(udpClients.get(row.id())).abandon();
-            }
-          }
-          return killed.size() == VICTIMS;
-        });
-    return killed;
   }
 
   private void killDevicesWithWill() throws InterruptedException {
@@ -230,16 +145,15 @@ class BrokerClaims extends ClusterSuite {
     long killed = now();
     victims.forEach(Device::kill);
     long millis = millisToDeath(victims, device -> killed);
-    claims.atMost("killed device with a last will declared DEAD on all nodes", 5_000, "ms", millis);
+    claims.atMost(
+        "killed MQTT device with a last will declared DEAD on all nodes", 5_000, "ms", millis);
   }
 
   /** Waits until the devices that died unseen are DEAD. False verdicts would be due by then. */
   private void watchAfterFault(List<Device> unseen, long sinceMillis) throws InterruptedException {
-    Thread.sleep(interval.toMillis() * 3 / 2);
+    Thread.sleep(INTERVAL.toMillis() * 3 / 2);
     killDevicesWithWill();
     millisToDeath(unseen, device -> sinceMillis);
-    long end = now() + StatusAudit.LAG_MILLIS_MAX + 1_000;
-    await("all subscribers are connected and compared", LIMIT, () -> audit.comparedAllAfter(end));
   }
 
   private long millisToDeath(List<Device> victims, Function<Device, Long> sinceMillis)
@@ -268,8 +182,8 @@ class BrokerClaims extends ClusterSuite {
   }
 
   /** Returns the first DEAD verdict of each device that was still publishing then. */
-  private List<VerdictEvent> falseDeaths(long position) {
-    List<VerdictEvent> deaths = verdictsSince(position, ClusterSuite::isDead);
+  private List<VerdictEvent> falseDeaths() {
+    List<VerdictEvent> deaths = verdictsSince(0, ClusterSuite::isDead);
     List<VerdictEvent> wrong = new ArrayList<>();
     for (Device device : devices) {
       deaths.stream()

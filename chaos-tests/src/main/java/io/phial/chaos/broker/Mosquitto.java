@@ -15,14 +15,14 @@ import java.time.Duration;
 import java.util.List;
 
 /** A real Mosquitto that ends with the cluster. It keeps retained messages through a restart. */
-record Mosquitto(String name, int port) {
+record Mosquitto(int port) {
   static final String PROGRAM = "/usr/sbin/mosquitto";
   static final Duration LIMIT = Duration.ofSeconds(20);
 
   /** Chooses a port without starting the broker. */
-  static Mosquitto onFreePort(String name) throws IOException {
+  static Mosquitto onFreePort() throws IOException {
     try (ServerSocket free = new ServerSocket(0)) {
-      return new Mosquitto(name, free.getLocalPort());
+      return new Mosquitto(free.getLocalPort());
     }
   }
 
@@ -34,14 +34,8 @@ record Mosquitto(String name, int port) {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  /** Returns the command line of one of Mosquitto's clients for this broker. */
-  List<String> command(String programAndArgs) {
-    return List.of((programAndArgs + " -h " + NodePorts.HOST + " -p " + port).split(" "));
-  }
-
-  ChildProcess start(DemoCluster cluster, String extraSettings)
-      throws IOException, InterruptedException {
-    Path settings = cluster.logs().resolve(name + ".conf");
+  ChildProcess start(DemoCluster cluster) throws IOException, InterruptedException {
+    Path settings = cluster.logs().resolve("broker.conf");
     Files.write(
         settings,
         List.of(
@@ -49,10 +43,9 @@ record Mosquitto(String name, int port) {
             "allow_anonymous true",
             "user " + System.getProperty("user.name"),
             "persistence true",
-            "persistence_file " + cluster.logs().resolve(name + ".db"),
-            extraSettings));
+            "persistence_file " + cluster.logs().resolve("broker.db")));
     ChildProcess process =
-        cluster.startChild(name, List.of(PROGRAM, "-c", settings.toString()), line -> {});
+        cluster.startChild("broker", List.of(PROGRAM, "-c", settings.toString()), line -> {});
     ClusterSuite.await("Mosquitto opens " + hostAndPort(), LIMIT, this::isOpen);
     return process;
   }

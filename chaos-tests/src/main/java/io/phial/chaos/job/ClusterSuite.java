@@ -41,10 +41,10 @@ public abstract class ClusterSuite {
     claims = current;
   }
 
-  /** Calls {@link #afterTests}, unless the setup failed or tests were left out. */
+  /** Calls {@link #afterTests}, unless the setup failed. */
   @AfterAll
   protected final void finish(Claims ofClass) throws IOException {
-    if (!ofClass.equals(claims) && !ofClass.isPartial()) {
+    if (!ofClass.equals(claims)) {
       claims = ofClass;
       afterTests();
     }

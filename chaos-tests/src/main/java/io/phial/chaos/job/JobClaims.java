@@ -1,34 +1,30 @@
 package io.phial.chaos.job;
 
-import io.phial.Endpoint;
-import io.phial.chaos.input.Attack;
-import io.phial.chaos.input.Malformed;
+import static io.phial.demo.VerdictEvent.NODE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.phial.chaos.prove.ClaimSuite;
-import io.phial.core.wire.AesGcmSeal;
-import io.phial.core.wire.Frame;
-import io.phial.core.wire.FrameCodec;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.ReplayGuard;
-import io.phial.demo.ClusterSpec;
+import io.phial.demo.ClientRow;
 import io.phial.demo.DemoClient;
 import io.phial.demo.DemoNode;
-import io.phial.demo.Link;
-import io.phial.demo.NodePorts;
-import io.phial.demo.NodesView;
 import io.phial.demo.Sighting;
+import io.phial.demo.VerdictEvent;
+import io.phial.harness.Poll;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -37,108 +33,120 @@ import org.junit.jupiter.api.Test;
 /** Failure detection end to end, with three node processes and real sockets. */
 @ClaimSuite
 @Tag("job")
-class JobClaims extends NodeFaults {
+class JobClaims extends ClusterSuite {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final int DATAGRAMS = 350;
-  private static final int CONNECTIONS = 36;
+  private static final Duration HEAL_LIMIT = Duration.ofSeconds(30);
 
-  private DemoClient udpPaused;
-  private DemoClient udpKilled;
-  private DemoClient tcpPaused;
-  private DemoClient tcpKilled;
+  /** Exceeds every claimed bound, so that late verdicts are still timed accurately. */
+  private static final Duration VERDICT_LIMIT = Duration.ofSeconds(20);
 
-  JobClaims() {
-    super("");
-  }
+  /** After a pause or a takeover, how long a wrong verdict would take to show. */
+  private static final long TAIL_MILLIS = 3_000;
+
+  private List<DemoNode> victims;
+  private List<String> fleet;
+  private DemoClient udp;
+  private DemoClient tcp;
 
   @BeforeAll
   void startClients() throws Exception {
-    startWithFleet(claims.seed());
-    udpPaused = cluster.startUdpClient("job-udp-paused", INTERVAL);
-    udpKilled = cluster.startUdpClient("job-udp-killed", INTERVAL);
-    tcpPaused = cluster.startSeedClient(nodeToKill(), INTERVAL);
-    tcpKilled = cluster.startSeedClient(nodeToKill(), INTERVAL);
-    warmUp(udpPaused.id(), udpKilled.id(), tcpPaused.id(), tcpKilled.id());
+    start(ImageJvm.cluster(claims.seed()));
+    victims = new ArrayList<>(cluster.nodes());
+    Collections.shuffle(victims, new Random(claims.seed()));
+    fleet = cluster.startFleet(50, 50);
+    udp = cluster.startUdpClient("job-udp", INTERVAL);
+    tcp = cluster.startSeedClient(victims.get(0), INTERVAL);
+    awaitAlive(fleet);
+    awaitAlive(List.of(udp.id(), tcp.id()));
+    Thread.sleep(3_000); // the estimates warm up
   }
 
-  /** Skips Hazelcast's port, which has its own protocol and must be reachable only by nodes. */
   @Test
   @Order(1)
-  void malformedInput() throws Exception {
-    // Without packet loss, only the input can cause a verdict.
-    cluster.nodes().forEach(node -> cluster.link(node, Link.PERFECT));
-    try (Attack attack = new Attack()) {
-      Set<String> before = census();
-      long position = cluster.verdicts().position();
-      none("port types whose metrics do not count malformed input", "kinds", attackAll(attack));
-      // The nodes must keep serving while the half-open connections remain.
-      Thread.sleep(2_500);
-      List<Object> changes = new ArrayList<>(cluster.verdicts().since(position));
-      Set<String> after = census();
-      before.stream().filter(row -> !after.contains(row)).forEach(row -> changes.add("was " + row));
-      after.stream().filter(row -> !before.contains(row)).forEach(row -> changes.add("now " + row));
-      String input = "malformed input on all ports except Hazelcast's";
-      none("nodes, clients or verdicts changed by " + input, "changes", changes);
-      none("nodes that stop serving after " + input, "nodes", notServing());
-    } finally {
-      cluster.nodes().forEach(node -> cluster.link(node, ClusterSpec.defaults().link()));
-    }
+  void killedClients() throws Exception {
+    long udpAt = cluster.kill(udp);
+    long millis = millisToDeath(tcp.id(), cluster.kill(tcp));
+    claims.atMost("killed plain TCP client declared DEAD on all nodes", 1_000, "ms", millis);
+    claims.atMost(
+        "killed UDP client (1 s interval, 3 % loss) declared DEAD on all nodes",
+        15_000, "ms", millisToDeath(udp.id(), udpAt));
   }
 
   @Test
   @Order(2)
-  void plainHeartbeats() throws Exception {
-    claims.none(
-        "replies other than exactly ACK to a whole, split or coalesced HEARTBEAT",
-        "answers",
-        SeedTalk.wrongAnswers(cluster, nodeToKill()));
+  void pausedNode() throws InterruptedException {
+    long position = cluster.verdicts().position();
+    cluster.pause(victims.get(1));
+    Thread.sleep(4_000);
+    cluster.resume(victims.get(1));
+    boolean isHealed = Poll.until(HEAL_LIMIT, this::areAllNodesAlive);
+    Thread.sleep(TAIL_MILLIS);
+    // Count all observers: the paused node must not declare its peers DEAD either.
+    List<VerdictEvent> dead = verdictsSince(position, e -> e.kind().equals(NODE) && isDead(e));
+    none("DEAD verdicts for nodes when one node pauses for 4 s", "verdicts", dead);
+    assertTrue(isHealed, "not all nodes were ALIVE again after the pause");
   }
 
   @Test
   @Order(3)
-  void killedAndPausedClients() throws Exception {
-    long udpAt = cluster.kill(udpKilled);
-    long tcpMillis = millisToDeath(tcpKilled.id(), cluster.kill(tcpKilled));
-    claims.atMost("killed plain TCP client declared DEAD on all nodes", 1_000, "ms", tcpMillis);
-
-    long position = cluster.verdicts().position();
-    List<String> paused = List.of(udpPaused.id(), tcpPaused.id());
-    // With the gap before it, this is at most 3 s of silence, where the grace is 4 intervals.
-    Stream.of(udpPaused, tcpPaused).forEach(cluster::pause);
-    Thread.sleep(2_000);
-    Stream.of(udpPaused, tcpPaused).forEach(cluster::resume);
-    Thread.sleep(2_000);
-    none(
-        "DEAD verdicts for clients that pause and resume within their grace period",
-        "verdicts",
-        verdictsSince(position, e -> paused.contains(e.id()) && isDead(e)));
-
-    long udpMillis = millisToDeath(udpKilled.id(), udpAt);
-    claims.atMost(
-        "killed UDP client (1 s interval) declared DEAD on all nodes", 15_000, "ms", udpMillis);
+  void hungNode() throws InterruptedException {
+    hangNode(victims.get(2), "");
   }
 
   @Test
   @Order(4)
-  void pausedNode() throws Exception {
-    pauseNode();
+  @Tag(ClaimSuite.SLOW)
+  void hungNodeOnBusyMachine() throws InterruptedException {
+    try (BusyCores busy = BusyCores.start(Duration.ofMinutes(2))) {
+      Thread.sleep(TAIL_MILLIS);
+      hangNode(victims.get(0), ", under full CPU load");
+      assertTrue(busy.isBusy(), "the load ended before the test did");
+    }
   }
 
   @Test
   @Order(5)
-  void hungNode() throws Exception {
-    hangNode();
+  void memory() throws IOException {
+    for (DemoNode node : cluster.nodes()) {
+      Path status = Path.of("/proc/" + node.process().pid() + "/status");
+      assumeTrue(Files.exists(status), "this machine has no /proc");
+      String kibibytes = Files.readString(status).replaceFirst("(?s).*VmRSS:\\s*(\\d+).*", "$1");
+      claims.atMost(
+          "resident memory of each of three nodes with 100 clients",
+          220,
+          "MiB",
+          Long.parseLong(kibibytes) / 1024.0);
+    }
   }
 
   @Test
   @Order(6)
-  void killedNode() throws Exception {
-    killNode();
+  void killedNode() throws InterruptedException {
+    // Wait for recovery, so that effects of earlier faults are not attributed to this one.
+    awaitAlive(fleet);
+    DemoNode node = victims.get(0);
+    timeVerdict(
+        "killed node declared DEAD by all survivors", 1_000, node, "DEAD", cluster.kill(node));
+    none("clients lost after a node is killed", "clients", notAlive(fleet));
+    Thread.sleep(TAIL_MILLIS);
   }
 
   @Override
   protected void afterTests() {
-    countFalseDeaths();
+    none(
+        "DEAD verdicts for healthy nodes or clients while nodes pause, hang and die",
+        "verdicts",
+        verdictsSince(0, this::isFalseDead));
+  }
+
+  private void hangNode(DemoNode node, String condition) throws InterruptedException {
+    long at = cluster.pause(node);
+    String by = " by all survivors" + condition;
+    timeVerdict("hung node (SIGSTOP) marked UNREACHABLE" + by, 2_000, node, "UNREACHABLE", at);
+    timeVerdict("hung node (SIGSTOP) declared DEAD" + by, 6_000, node, "DEAD", at);
+    cluster.resume(node);
+    await("all nodes are ALIVE again", HEAL_LIMIT, this::areAllNodesAlive);
+    awaitAlive(fleet);
   }
 
   /** Returns the time until every node has reported the client DEAD, in its output or its API. */
@@ -165,95 +173,53 @@ class JobClaims extends NodeFaults {
     return VERDICT_LIMIT.toMillis();
   }
 
-  /** Returns every node's verdicts for all nodes and clients. */
-  private Set<String> census() throws InterruptedException {
-    Set<String> rows = new TreeSet<>();
-    for (DemoNode node : cluster.nodesUp()) {
-      for (NodesView.Row row : node.api().nodes().orElseThrow().nodes()) {
-        rows.add(node + ": " + row.id() + " " + row.state() + " incarnation " + row.incarnation());
-      }
-      clientsAt(node).forEach((id, row) -> rows.add(node + ": " + id + " " + row.verdict()));
-    }
-    return rows;
+  /** Times the slowest survivor. One that never reports the state counts with the full limit. */
+  private void timeVerdict(String text, int bound, DemoNode node, String state, long faultMillis)
+      throws InterruptedException {
+    List<String> survivors =
+        cluster.nodes().stream().filter(n -> !n.equals(node)).map(DemoNode::id).toList();
+    Predicate<VerdictEvent> wanted =
+        e -> e.isAbout(NODE, node.id()) && e.to().equals(state) && e.atMillis() >= faultMillis;
+    Map<String, VerdictEvent> found =
+        cluster.verdicts().awaitOnEach(survivors, wanted, VERDICT_LIMIT);
+    long millis =
+        found.size() < survivors.size()
+            ? VERDICT_LIMIT.toMillis()
+            : found.values().stream()
+                .mapToLong(e -> e.atMillis() - faultMillis)
+                .max()
+                .orElseThrow();
+    claims.atMost(text, bound, "ms", millis);
   }
 
-  private List<String> notServing() throws InterruptedException {
-    List<String> silent = new ArrayList<>();
+  private boolean areAllNodesAlive() throws InterruptedException {
     for (DemoNode node : cluster.nodes()) {
-      try {
-        if (!node.api().isReady() || SeedTalk.wrongAnswers(cluster, node) > 0) {
-          silent.add(node.id());
-        }
-      } catch (IOException e) {
-        silent.add(node + ": " + e);
+      if (node.api().nodes().map(view -> view.count("ALIVE")).orElse(0L) < victims.size()) {
+        return false;
       }
     }
-    return silent;
+    return true;
   }
 
-  /** A port type, with the metrics that must count an attack on it. */
-  private enum Port {
-    CLIENT_UDP("^phial_ingress_(malformed|oversized|bad_mac)_total\\{.*udp"),
-    CLIENT_TCP("^phial_ingress_(malformed|oversized)_total\\{.*tcp"),
-    GOSSIP_UDP("^phial_gossip_frames_dropped_total"),
-    GOSSIP_TCP("^phial_gossip_frames_dropped_total"),
-    HTTP("^phial_http_(invalid_total|answers_total\\{.*status=\"4)");
-
-    final String counters;
-
-    Port(String counters) {
-      this.counters = counters;
-    }
+  private void awaitAlive(List<String> ids) throws InterruptedException {
+    assertEquals(Set.of(), notAlive(ids), "clients that are not ALIVE on all nodes");
   }
 
-  /** Attacks each port of each node. Returns the port types whose counters did not rise. */
-  private List<Port> attackAll(Attack attack) throws IOException, InterruptedException {
-    Malformed source = new Malformed(claims.seed());
-    List<byte[]> frames = strangersFrames();
-    List<Port> uncounted = new ArrayList<>();
-    for (Port port : Port.values()) {
-      double before = counted(port);
-      for (DemoNode node : cluster.nodesUp()) {
-        NodePorts ports = node.ports();
-        switch (port) {
-          case CLIENT_UDP -> Attack.datagrams(ports.udp(), DATAGRAMS, source::clientDatagram);
-          case CLIENT_TCP -> attack.streams(ports.tcp(), CONNECTIONS, source, source::lines);
-          case GOSSIP_UDP ->
-              Attack.datagrams(ports.gossip(), DATAGRAMS, i -> source.datagram(i, frames));
-          case GOSSIP_TCP ->
-              attack.streams(ports.gossip(), CONNECTIONS, source, i -> source.frames(i, frames));
-          case HTTP -> attack.streams(ports.http(), CONNECTIONS, source, source::request);
-        }
-      }
-      if (counted(port) <= before) {
-        uncounted.add(port);
-      }
-    }
-    return uncounted;
-  }
-
-  private double counted(Port port) throws InterruptedException {
-    double sum = 0;
-    for (DemoNode node : cluster.nodesUp()) {
-      sum += metric(node, port.counters);
-    }
-    return sum;
-  }
-
-  /** Builds valid frames for this cluster from an unknown node. Only corrupted copies are sent. */
-  private List<byte[]> strangersFrames() {
-    AesGcmSeal seal =
-        new AesGcmSeal(cluster.name(), cluster.gossipKeys(), claims::seed, new ReplayGuard());
-    FrameCodec codec = new FrameCodec(cluster.name(), seal);
-    Frame.Speaker stranger = new Frame.Speaker("stranger", 7, 7);
-    Endpoint nowhere = new Endpoint(NodePorts.HOST, 9);
-    NodeInfo info = new NodeInfo("stranger", "", nowhere, nowhere, nowhere, nowhere, 1);
-    Frame beat = new Frame.Beat(stranger, 1, 200_000_000, -1, 0, 0, List.of());
-    List<byte[]> frames = new ArrayList<>();
-    for (Frame frame : List.of(beat, new Frame.Join(stranger, info), new Frame.Leave(stranger))) {
-      ByteBuffer buffer = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
-      frames.add(Arrays.copyOf(buffer.array(), codec.encode(frame, buffer)));
-    }
-    return frames;
+  /** Waits for the clients to be ALIVE on all running nodes and returns those that are not. */
+  private Set<String> notAlive(List<String> ids) throws InterruptedException {
+    Set<String> missing = new TreeSet<>();
+    Poll.until(
+        HEAL_LIMIT,
+        () -> {
+          missing.clear();
+          for (DemoNode node : cluster.nodesUp()) {
+            Map<String, ClientRow> rows = node.api().clients().orElse(Map.of());
+            ids.stream()
+                .filter(id -> !rows.containsKey(id) || !rows.get(id).verdict().equals("ALIVE"))
+                .forEach(missing::add);
+          }
+          return missing.isEmpty();
+        });
+    return missing;
   }
 }

@@ -1,12 +1,5 @@
 package io.phial.chaos.job;
 
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -18,23 +11,10 @@ import java.util.regex.Pattern;
  * @param samples by name with labels, exactly as printed
  */
 public record Scrape(Map<String, Double> samples) {
-  private static final Duration LIMIT = Duration.ofSeconds(5);
 
   /** A name, perhaps labels (whose values may hold blanks), a number, perhaps a time stamp. */
   private static final Pattern SAMPLE =
       Pattern.compile("([a-zA-Z_:][\\w:]*(?:\\{.*\\})?) ([-+\\w.]+)(?: \\d+)?");
-
-  /** Scrapes a node. */
-  public static Scrape of(String url) throws IOException, InterruptedException {
-    HttpClient client = HttpClient.newBuilder().connectTimeout(LIMIT).build();
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(url + "/metrics")).timeout(LIMIT).GET().build();
-    HttpResponse<String> answer = client.send(request, BodyHandlers.ofString());
-    if (answer.statusCode() != 200) {
-      throw new IOException("/metrics answered " + answer.statusCode());
-    }
-    return parse(answer.body());
-  }
 
   /** Reads the Prometheus text format; lines that are no sample are skipped. */
   public static Scrape parse(String text) {

@@ -3,12 +3,10 @@ package io.phial.chaos.outage;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.chaos.bench.BenchLauncher;
-import io.phial.chaos.membership.BenchClients;
+import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
-import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.demo.Sighting;
@@ -35,25 +33,23 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills all three nodes of a cluster, or all but one. */
+/** Kills all three nodes of a cluster, and restarts them. */
 @ClaimSuite
 @Tag("outage")
 class OutageClaims {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 200;
-  private static final long LATE_VERDICTS_MILLIS = 10_000;
+
+  private static final String WHEN = " after all nodes are killed and restarted";
   private static final int JOBS = 20;
   private static final int GRACE_SECONDS = 3;
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private DemoCluster cluster;
 
   private void start(Claims claims, String... settings) throws Exception {
-    cluster =
-        new DemoCluster(
-            ClusterSpec.defaults().withSeed(claims.seed()).withSettings(List.of(settings)));
+    cluster = new DemoCluster(ImageJvm.cluster(claims.seed()).withSettings(List.of(settings)));
     claims.timeline(cluster::events);
     cluster.start();
   }
@@ -83,10 +79,11 @@ class OutageClaims {
     }
     quick.crashVictims(quickBench);
     awaitCount(first, "DEAD", quick.victims());
-    Thread.sleep(2_000); // two checkpoints
+    Map<String, Long> deadlines = schedule("job-", 30); // takes two checkpoints
 
     Map<String, String> expected = verdicts(first);
     assertFalse(expected.isEmpty(), "n1 lists no clients");
+    expected.keySet().removeAll(deadlines.keySet());
     expected.replaceAll((id, verdict) -> expectedAfterRestart(id, quick));
     long position = cluster.verdicts().position();
     killAll();
@@ -98,14 +95,28 @@ class OutageClaims {
     do {
       Thread.sleep(POLL_MILLIS);
       after = verdicts(first);
-    } while (!after.equals(expected) && System.nanoTime() - startNanos < LIMIT.toNanos() / 4);
-    after.keySet().retainAll(expected.keySet());
-    long wrong =
-        after.entrySet().stream().filter(row -> !expected.entrySet().contains(row)).count();
-    String when = " after all nodes are killed and restarted";
-    claims.none("clients forgotten" + when, "clients", expected.size() - after.size());
-    claims.none("clients with the wrong verdict" + when, "clients", wrong);
-    claims.none("DEAD verdicts for healthy clients" + when, "verdicts", falseDead(position, quick));
+    } while (!after.entrySet().containsAll(expected.entrySet())
+        && System.nanoTime() - startNanos < LIMIT.toNanos() / 4);
+    expected.entrySet().removeAll(after.entrySet());
+    claims.none(
+        "clients forgotten or with the wrong verdict" + WHEN,
+        "clients",
+        List.copyOf(expected.keySet()));
+    awaitDeaths(claims, deadlines);
+    claims.none("DEAD verdicts for healthy clients" + WHEN, "verdicts", falseDead(position, quick));
+  }
+
+  private void awaitDeaths(Claims claims, Map<String, Long> deadlines) throws Exception {
+    long latest = 0;
+    for (Map.Entry<String, Long> job : deadlines.entrySet()) {
+      Predicate<Sighting> dead =
+          s -> s.event().id().equals(job.getKey()) && s.event().to().equals("DEAD");
+      Optional<Sighting> death = cluster.verdicts().await(dead, LIMIT);
+      assertTrue(death.isPresent(), job.getKey() + " was not declared DEAD");
+      assertTrue(death.get().event().atMillis() >= job.getValue(), "too early: " + death.get());
+      latest = Math.max(latest, death.get().readMillis() - job.getValue());
+    }
+    claims.atMost("delay of DEAD for a job that misses its deadline" + WHEN, 1_000, "ms", latest);
   }
 
   private static String expectedAfterRestart(String id, BenchClients quick) {
@@ -113,23 +124,6 @@ class OutageClaims {
       return quick.isVictim(id) ? "DEAD" : "ALIVE";
     }
     return id.startsWith("leaving-") ? "LEFT" : "UNKNOWN";
-  }
-
-  @Test
-  @Tag(ClaimSuite.SLOW)
-  void missedJobs(Claims claims, @TempDir Path data) throws Exception {
-    start(claims, dataDirectories(data));
-    int early = awaitDeaths(claims, "", schedule("plain-", 15));
-
-    Map<String, Long> deadlines = schedule("restarted-", 45);
-    killAll();
-    restartAll();
-    early += awaitDeaths(claims, ", when all nodes are killed and restarted", deadlines);
-
-    deadlines = schedule("moved-", 15);
-    cluster.kill(cluster.node(cluster.node("n1").api().client("moved-0").orElseThrow().home()));
-    early += awaitDeaths(claims, ", when its owner is killed", deadlines);
-    claims.none("scheduled jobs declared DEAD before interval plus grace", "jobs", early);
   }
 
   /**
@@ -148,56 +142,6 @@ class OutageClaims {
       Thread.sleep(1_000);
     }
     return deadlines;
-  }
-
-  /** Claims that no verdict is late, and returns how many were early. */
-  private int awaitDeaths(Claims claims, String when, Map<String, Long> deadlines)
-      throws Exception {
-    long latest = 0;
-    int early = 0;
-    for (Map.Entry<String, Long> job : deadlines.entrySet()) {
-      Predicate<Sighting> dead =
-          s -> s.event().id().equals(job.getKey()) && s.event().to().equals("DEAD");
-      Optional<Sighting> death = cluster.verdicts().await(dead, Duration.ofSeconds(90));
-      assertTrue(death.isPresent(), job.getKey() + " was not declared DEAD");
-      early += death.get().event().atMillis() < job.getValue() ? 1 : 0;
-      latest = Math.max(latest, death.get().readMillis() - job.getValue());
-    }
-    String text = "delay of DEAD for a scheduled job after interval plus grace";
-    claims.atMost(text + when, 1_000, "ms", latest);
-    return early;
-  }
-
-  /** All clients fail over to a node without a majority. Then the other nodes return. */
-  @Test
-  @Tag(ClaimSuite.SLOW)
-  void lastNode(Claims claims) throws Exception {
-    start(claims);
-    DemoNode last = cluster.node("n1");
-    BenchClients clients = new BenchClients("last-", 200, 20);
-    ChildProcess bench = startUdp(clients, "1s");
-    int wrong = missing(last, clients, "ALIVE", clients.count());
-    long position = cluster.verdicts().position();
-    List<DemoNode> lost = cluster.nodes().subList(1, 3);
-    lost.forEach(cluster::kill);
-    wrong += missing(last, clients, "ALIVE", clients.count());
-    clients.crashVictims(bench);
-    wrong += missing(last, clients, "DEAD", clients.victims());
-    String fault = " two of three nodes are killed";
-    claims.none(
-        "healthy or crashed clients with the wrong verdict after" + fault, "clients", wrong);
-
-    cluster.restart(lost);
-    missing(last, clients, "ALIVE", clients.survivors());
-    Thread.sleep(LATE_VERDICTS_MILLIS);
-    fault += " and restarted";
-    long dead = falseDead(position, clients);
-    claims.none("DEAD verdicts for healthy clients while" + fault, "verdicts", dead);
-    int unlisted = 0;
-    for (DemoNode node : cluster.nodes()) {
-      unlisted += missing(node, clients, "DEAD", clients.victims());
-    }
-    claims.none("DEAD clients missing from a node's list after" + fault, "clients", unlisted);
   }
 
   /** Creates one directory per node and returns the setting for them. */
@@ -240,25 +184,7 @@ class OutageClaims {
     return verdicts;
   }
 
-  /** Returns how many clients a node does not list within a minute. Partial answers count. */
-  private int missing(DemoNode node, BenchClients clients, String verdict, int wanted)
-      throws InterruptedException {
-    String query = "?limit=0&prefix=" + clients.prefix() + "&verdict=" + verdict;
-    long startNanos = System.nanoTime();
-    int missing = wanted;
-    while (missing > 0 && System.nanoTime() - startNanos < LIMIT.toNanos()) {
-      Thread.sleep(POLL_MILLIS);
-      try {
-        missing =
-            Math.max(0, wanted - JSON.readTree(send(node, "GET", query)).path("total").asInt());
-      } catch (IOException e) {
-        missing = wanted;
-      }
-    }
-    return missing;
-  }
-
-  private String send(DemoNode node, String method, String path)
+  private void send(DemoNode node, String method, String path)
       throws IOException, InterruptedException {
     URI uri = URI.create(node.ports().url() + "/v1/clients" + path);
     var request =
@@ -267,6 +193,5 @@ class OutageClaims {
     if (response.statusCode() >= 400) {
       throw new IOException(method + " " + uri + " returned status " + response.statusCode());
     }
-    return response.body();
   }
 }

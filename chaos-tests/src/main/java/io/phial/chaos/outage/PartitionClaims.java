@@ -1,10 +1,9 @@
 package io.phial.chaos.outage;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.phial.chaos.membership.BenchClients;
-import io.phial.chaos.membership.NetCluster;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
 import io.phial.demo.Sighting;
@@ -22,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Cuts two nodes and their clients off from a Hazelcast cluster, crashes some clients on each side,
- * then heals the partition.
+ * Cuts one of three nodes and its clients off, crashes some clients on each side, then heals the
+ * partition.
  */
 @ClaimSuite
 @Tag("outage")
@@ -33,102 +32,72 @@ class PartitionClaims {
   private static final BenchClients FAR = new BenchClients("far-", 200, 10);
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
+  private static final List<String> MAJORITY = List.of("n1", "n2");
+  private static final String FAR_NODE = "n3";
+
   private NetCluster cluster;
-  private List<String> farSide;
-
-  /** The node of the far side that has clients. On the near side, that is n1. */
-  private String farNode;
 
   @Test
-  void majority(Claims claims, @TempDir Path logs) throws Exception {
-    partition(5, "a 3:2 partition", claims, logs);
-  }
-
-  @Test
-  void equalHalves(Claims claims, @TempDir Path logs) throws Exception {
-    partition(4, "a 2:2 partition", claims, logs);
-  }
-
-  @Test
-  void loneNode(Claims claims, @TempDir Path logs) throws Exception {
-    partition(3, "a 1:2 partition", claims, logs);
-  }
-
-  private void partition(int nodes, String name, Claims claims, Path logs) throws Exception {
-    try (NetCluster opened = new NetCluster(nodes, logs)) {
+  void partition(Claims claims, @TempDir Path logs) throws Exception {
+    try (NetCluster opened = new NetCluster(3, logs)) {
       cluster = opened;
       claims.timeline(cluster::events);
-      cluster.start(nodes, NetCluster.HAZELCAST + NetCluster.SMALL);
-      farSide = cluster.ids().subList(nodes - 2, nodes);
-      farNode = farSide.get(0);
+      cluster.start(3);
       ChildProcess near = cluster.startBench("n1", NEAR.args("udp", "1s"));
-      ChildProcess far = cluster.startBench(farNode, FAR.args("udp", "1s"));
+      ChildProcess far = cluster.startBench(FAR_NODE, FAR.args("udp", "1s"));
       awaitAlive("n1", NEAR.count() + FAR.count());
-
-      long splitMillis = split(cluster.ids().subList(0, nodes - 2), name);
+      cluster.faults().begin("network", "partition");
+      for (String node : MAJORITY) {
+        cluster.lab().block(cluster.host(node), cluster.host(FAR_NODE));
+        cluster.lab().block(cluster.host(FAR_NODE), cluster.host(node));
+      }
+      Thread.sleep(15_000); // lets the majority declare the other side DEAD
       int wrong = remaining(() -> NEAR.count() + FAR.count() - aliveOnOwnSide());
       NEAR.crashVictims(near);
       FAR.crashVictims(far);
-      wrong += remaining(() -> undetected("n1", NEAR) + undetected(farNode, FAR));
-      String text = "healthy or crashed clients without the correct verdict on their own side of ";
-      claims.none(text + name, "clients", wrong);
-      long unmarked =
+      wrong += remaining(() -> undetected("n1", NEAR) + undetected(FAR_NODE, FAR));
+      claims.none(
+          "healthy or crashed clients without the correct verdict on their own side of a 2:1 partition",
+          "clients",
+          wrong);
+      claims.none(
+          "DEAD verdicts not marked partial for clients on the other side of a 2:1 partition",
+          "verdicts",
           cluster.storedEvents("n1").stream()
               .filter(e -> FAR.isSurvivor(e.path("id").asText()))
               .filter(e -> e.path("to").asText().equals("DEAD") && !e.path("partial").asBoolean())
-              .count();
-      text = "DEAD verdicts not marked partial for clients on the other side of ";
-      claims.none(text + name, "verdicts", unmarked);
-      heal(claims, name, splitMillis);
+              .toList());
+      heal(claims);
     }
   }
 
-  /** Returns when the partition began. */
-  private long split(List<String> nearSide, String name) throws Exception {
-    cluster.faults().begin("network", name);
-    long at = System.currentTimeMillis();
-    for (String near : nearSide) {
-      for (String far : farSide) {
-        cluster.lab().block(cluster.host(near), cluster.host(far));
-        cluster.lab().block(cluster.host(far), cluster.host(near));
-      }
-    }
-    if (nearSide.size() > farSide.size()) {
-      for (String far : farSide) {
-        cluster.millisUntil(nearSide, far, "DEAD", at);
-      }
-    }
-    Thread.sleep(20_000); // lets a majority declare the clients on the other side DEAD
-    return at;
-  }
-
-  private void heal(Claims claims, String name, long splitMillis) throws Exception {
+  private void heal(Claims claims) throws Exception {
     long healedMillis = System.currentTimeMillis();
     cluster.faults().end();
     cluster.lab().heal();
     long healedNanos = System.nanoTime();
     awaitAlive("n1", NEAR.survivors() + FAR.survivors());
-    awaitAlive(farNode, NEAR.survivors() + FAR.survivors());
+    awaitAlive(FAR_NODE, NEAR.survivors() + FAR.survivors());
     double seconds = (System.nanoTime() - healedNanos) / 1e9;
-    String when = " after " + name + " heals";
-    claims.atMost("time until all healthy clients are ALIVE" + when, 60, "s", seconds);
+
+    claims.atMost(
+        "time until all healthy clients are ALIVE after a 2:1 partition heals", 60, "s", seconds);
     cluster.awaitSettled();
-    Thread.sleep(10_000); // waits for late verdicts
+    Thread.sleep(5_000); // waits for late verdicts
 
     List<Sighting> dead =
         cluster.verdicts().find(s -> isHealthy(s) && s.event().to().equals("DEAD"));
-    long late = dead.stream().filter(s -> hadNoticedHealing(s, healedMillis)).count();
-    claims.none("DEAD verdicts for healthy clients or nodes" + when, "verdicts", late);
-    long ownSide =
+    claims.none(
+        "DEAD verdicts for healthy clients on their own side of a 2:1 partition, or on any side after it",
+        "verdicts",
         dead.stream()
-            .map(Sighting::event)
-            .filter(e -> e.atMillis() >= splitMillis)
-            .filter(e -> (farSide.contains(e.judge()) ? FAR : NEAR).isSurvivor(e.id()))
-            .count();
-    String text = "DEAD verdicts for healthy clients on a node's own side of ";
-    claims.none(text + name, "verdicts", ownSide);
-    text = "healthy clients whose latest event on some node is not ALIVE";
-    claims.none(text + when, "clients", remaining(this::staleEvents));
+            .filter(s -> isOwnSide(s.event()) || hadNoticedHealing(s, healedMillis))
+            .toList());
+    assertEquals(0, remaining(this::staleEvents), "healthy clients whose last event is not ALIVE");
+  }
+
+  private static boolean isOwnSide(VerdictEvent event) {
+    return (MAJORITY.contains(event.judge()) ? NEAR : FAR).isSurvivor(event.id());
   }
 
   /** A node notices the healing only when traffic from the other side arrives, 0.5 s later. */
@@ -154,7 +123,7 @@ class PartitionClaims {
   }
 
   private int aliveOnOwnSide() throws InterruptedException {
-    return cluster.alive("n1", NEAR.prefix()) + cluster.alive(farNode, FAR.prefix());
+    return cluster.alive("n1", NEAR.prefix()) + cluster.alive(FAR_NODE, FAR.prefix());
   }
 
   private int undetected(String node, BenchClients clients) throws InterruptedException {

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * Publishes the measured numbers of a test in a {@link ClaimSuite}. A missed bound fails the test
  * when it ends, so its other claims are still measured. Thread-safe.
  *
- * <p>The text of a claim must make sense alone and be unique in its area. The unit may be empty.
+ * <p>The text of a claim must make sense alone and be unique in its area. Numbers with the same
+ * text share a row, and the worst counts. The unit may be empty.
  */
 public final class Claims {
   static final String SEED = "phial.seed";
   static final String QUICK = "phial.quick";
-  static final String PARTIAL = "phial.partial";
   static final ObjectMapper JSON = new ObjectMapper();
 
   private final ExtensionContext context;
@@ -36,11 +36,6 @@ public final class Claims {
   /** True if the test should measure at a smaller scale. */
   public boolean isQuick() {
     return context.getConfigurationParameter(QUICK, Boolean::valueOf).orElse(false);
-  }
-
-  /** True if {@code --only} may have left out some tests of the class. */
-  public boolean isPartial() {
-    return context.getConfigurationParameter(PARTIAL, Boolean::valueOf).orElse(false);
   }
 
   /** Claims that the measured number does not exceed the bound. */

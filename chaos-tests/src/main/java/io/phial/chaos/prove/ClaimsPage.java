@@ -1,82 +1,71 @@
 package io.phial.chaos.prove;
 
-import java.util.LinkedHashMap;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
-/** {@code docs/claims.md}. Each area is updated separately, because measuring all takes hours. */
+/** {@code docs/claims.md}, which always comes from one run. */
 final class ClaimsPage {
-  private static final String INTRODUCTION =
-      """
-      # Claims
+  private ClaimsPage() {}
 
-      For readers who want to check Phial's claims against measurements.
+  /** Returns the page for a run of {@code prove} with these options. */
+  static String of(List<Result> results, String options) throws IOException {
+    StringBuilder page =
+        new StringBuilder(
+"""
+# Claims
 
-      Do not edit this page. The command below each heading generates that section, and `--only` updates single rows.
-      A claim holds if its worst run meets the bound. The median is taken over all runs.
-      """;
+For readers who want to check Phial's claims against measurements.
 
-  private final Map<String, String> sections = new LinkedHashMap<>();
+Do not edit this page. One run of this command wrote all of it:
 
-  /** Reads the page so far, which may be empty. */
-  ClaimsPage(String existing) {
-    for (String section : existing.split("(?m)^(?=## )", -1)) {
-      if (section.startsWith("## ")) {
-        sections.put(section.substring(3, section.indexOf('\n')), section.strip() + "\n");
-      }
+    java -jar chaos-tests/target/phial-chaos.jar prove %s --docs docs/claims.md
+
+The jar was built from %s.
+Machine: JDK %s, %s %s, %s cores for all nodes and clients together.
+
+%s. A claim that is measured several times holds if its worst number meets the bound.
+To repeat one section, give its name instead of `--docs`.
+"""
+                .formatted(
+                    options,
+                    origin(),
+                    Runtime.version().feature(),
+                    System.getProperty("os.name"),
+                    System.getProperty("os.arch"),
+                    Runtime.getRuntime().availableProcessors(),
+                    Result.summary(results.stream().map(Result::outcome).toList())));
+    for (String area : results.stream().map(Result::area).distinct().toList()) {
+      page.append("\n## " + area + "\n\n" + row(Result.HEADER) + "|---|---|---|---|---|\n");
+      results.stream()
+          .filter(result -> result.area().equals(area))
+          .forEach(result -> page.append(row(result.cells())));
+    }
+    return page.toString();
+  }
+
+  /** The build records the commit, because the working tree may have moved on since. */
+  private static String origin() throws IOException {
+    try (InputStream file = ClaimsPage.class.getResourceAsStream("commit")) {
+      return origin(file == null ? "" : new String(file.readAllBytes(), StandardCharsets.UTF_8));
     }
   }
 
-  /**
-   * Writes the section of an area.
-   *
-   * @param command repeats the measurement
-   * @param keepsOthers true keeps the numbers of claims that were not measured this time
-   */
-  void put(String area, List<Result> results, String command, boolean keepsOthers) {
-    Map<String, String> rows = new LinkedHashMap<>();
-    if (keepsOthers) {
-      sections
-          .getOrDefault(area, "")
-          .lines()
-          .filter(line -> line.matches("\\| .* \\| [<>]?= .*"))
-          .forEach(line -> rows.put(line.substring(0, line.indexOf(" | ")), line));
+  /** Puts the output of {@code git describe --dirty} into words. */
+  static String origin(String described) {
+    if (!described.matches("[0-9a-f]+(-dirty)?")) {
+      return "an unknown commit";
     }
-    for (Result result : results) {
-      String line = row(result.cells());
-      rows.put(line.substring(0, line.indexOf(" | ")), line);
-    }
-    List<String> outcomes =
-        rows.values().stream().map(row -> row.replaceAll(".* \\| (.*) \\|$", "$1")).toList();
-    String machine =
-        "JDK %s (%s), %s %s, %s cores"
-            .formatted(
-                Runtime.version().feature(),
-                System.getProperty("java.vm.name"),
-                System.getProperty("os.name"),
-                System.getProperty("os.arch"),
-                Runtime.getRuntime().availableProcessors());
-    sections.put(
-        area,
-        "## %s\n\n    %s\n\n%s. Machine: %s.\n\n%s\n|---|---|---|---|---|\n%s\n"
-            .formatted(
-                area,
-                command,
-                Result.summary(outcomes),
-                machine,
-                row(Result.HEADER),
-                String.join("\n", rows.values())));
+    return "commit `%s`, %s uncommitted changes"
+        .formatted(
+            described.replace("-dirty", ""), described.endsWith("-dirty") ? "with" : "without");
   }
 
   private static String row(List<String> cells) {
     return cells.stream()
         .map(cell -> cell.replace("|", "\\|"))
-        .collect(Collectors.joining(" | ", "| ", " |"));
-  }
-
-  @Override
-  public String toString() {
-    return INTRODUCTION + "\n" + String.join("\n", sections.values());
+        .collect(Collectors.joining(" | ", "| ", " |\n"));
   }
 }

@@ -80,7 +80,7 @@ public final class ProveCommand implements Callable<Integer> {
   @Option(
       names = "--docs",
       paramLabel = "FILE",
-      description = "Update the measured areas on this claims page; with --only, just their rows.")
+      description = "Measure all claims, and write them to this page.")
   private @Nullable Path docs;
 
   @Mixin private Report report = new Report();
@@ -110,15 +110,19 @@ public final class ProveCommand implements Callable<Integer> {
       LauncherFactory.create().execute(request(seed + run, this::isSelected), listener);
     }
     if (docs != null) {
-      writeDocs(docs, report.results());
+      String options = (runs == 1 ? "" : "--runs " + runs + " ") + "--seed " + seed;
+      Files.writeString(docs, ClaimsPage.of(report.results(), options));
     }
     return report.write(line, "area");
   }
 
-  /** Returns the selected tests. Fails now rather than after hours of measuring. */
+  /** Returns the selected tests. Fails now rather than after measuring. */
   private List<TestIdentifier> checkOptions(CommandLine line) {
     if (runs < 1 || runs > RUNS_MAX) {
       throw new ParameterException(line, "--runs must be 1 to " + RUNS_MAX + ", was " + runs);
+    }
+    if (docs != null && (isQuick || !only.isEmpty() || !areas.isEmpty())) {
+      throw new ParameterException(line, "--docs needs a whole run: no AREA, --only or --quick");
     }
     Report.checkWritable(line, docs);
     Report.checkWritable(line, report.html());
@@ -158,25 +162,10 @@ public final class ProveCommand implements Callable<Integer> {
         .filters(ClassNameFilter.includeClassNamePatterns(suitePattern), filter)
         .filters(EngineFilter.includeEngines("junit-jupiter"))
         .configurationParameter(Claims.SEED, Long.toString(runSeed))
-        .configurationParameter(Claims.PARTIAL, Boolean.toString(!only.isEmpty()))
         .configurationParameter(Claims.QUICK, Boolean.toString(isQuick))
         .configurationParameter("junit.jupiter.execution.timeout.default", "30 m")
         .configurationParameter(
             ClassOrderer.DEFAULT_ORDER_PROPERTY_NAME, ClassOrderer.ClassName.class.getName())
         .build();
-  }
-
-  private void writeDocs(Path file, List<Result> results) throws IOException {
-    ClaimsPage page = new ClaimsPage(Files.exists(file) ? Files.readString(file) : "");
-    String options = (isQuick ? " --quick" : "") + (runs == 1 ? "" : " --runs " + runs);
-    for (String area : results.stream().map(Result::area).distinct().toList()) {
-      page.put(
-          area,
-          results.stream().filter(result -> result.area().equals(area)).toList(),
-          "java -jar chaos-tests/target/phial-chaos.jar prove%s --seed %s %s"
-              .formatted(options, seed, area),
-          !only.isEmpty());
-    }
-    Files.writeString(file, page.toString());
   }
 }

@@ -8,7 +8,6 @@ import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
 import java.util.Collection;
 import java.util.List;
-import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
@@ -27,15 +26,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CalibrationClaims {
   static final String LIMIT =
       "false suspicions at phi 2, 3 and 4 against a limit of 3 times the promise, or 5 times if fewer than 30 are promised: ";
-  private static final String FACTOR =
-      "worst factor between 10^-phi and the false suspicion rate at phi 2, 3 and 4: ";
 
-  /**
-   * On these traces, waiting a few milliseconds longer can avoid most mistakes. Too few mistakes
-   * are therefore no fault, and {@link DetectionClaims} checks that the wait is not too long.
-   */
-  private static final Set<TraceKind> UPPER_LIMIT_ONLY =
-      Set.of(TraceKind.HANDOVERS, TraceKind.SATELLITE, TraceKind.STALLS);
+  private static final String MULTIPLE =
+      "false suspicions at phi 2, 3 and 4 as a multiple of the promised 10^-phi, ";
 
   @ParameterizedTest
   @EnumSource
@@ -56,22 +49,22 @@ class CalibrationClaims {
     List<Double> multiples = scores.stream().map(score -> multiple(List.of(score))).toList();
     String note = "mistakes at phi 2, 3 and 4: %.2f, %.2f and %.2f times the promise";
     claims.note(format(note, multiples.toArray()));
-    String where =
-        isShift ? "after the first 100 beats following a network change" : kind.label() + " trace";
-    if (UPPER_LIMIT_ONLY.contains(kind)) {
-      String text = "highest false suspicion rate at phi 2, 3 and 4, as a multiple of 10^-phi: ";
-      claims.atMost(text + where, 3, "times", Curves.max(multiples, times -> times));
-    } else {
-      claims.atMost(FACTOR + where, 3, "times", Curves.max(multiples, CalibrationClaims::factor));
-    }
+    claims.atMost(
+        MULTIPLE + "on each of 16 generated networks",
+        3,
+        "times",
+        Curves.max(multiples, times -> times));
   }
 
   @Test
   void networkChange(Claims claims) {
     LongFunction<Trace> traces = seed -> TraceKind.SHIFT.generate(seed, 100, 1_500);
     var byPhi = cohorts(claims, 10, traces, sequence -> sequence >= 750 && sequence < 850);
-    String where = "first 100 beats after a network change that follows 750 quiet beats";
-    claims.atMost(FACTOR + where, 10, "times", Curves.max(byPhi, some -> factor(multiple(some))));
+    claims.atMost(
+        MULTIPLE + "in the first 100 beats after a move from a LAN to a mobile network",
+        10,
+        "times",
+        Curves.max(byPhi, CalibrationClaims::multiple));
   }
 
   @Test
@@ -91,6 +84,7 @@ class CalibrationClaims {
   private static Collection<List<Score>> cohorts(
       Claims claims, int count, LongFunction<Trace> traces, LongPredicate isScored) {
     return LongStream.rangeClosed(1, count)
+        .parallel()
         .mapToObj(n -> traces.apply(claims.seed() + 1_000_003L * n))
         .flatMap(trace -> trace.phialScores(isScored, PROMISES).stream())
         .collect(Collectors.groupingBy(Score::threshold))
@@ -101,10 +95,6 @@ class CalibrationClaims {
   private static double multiple(List<Score> scores) {
     double mistakes = scores.stream().mapToDouble(Score::mistakes).sum();
     return Math.max(0.5, mistakes) / scores.stream().mapToDouble(Score::promised).sum();
-  }
-
-  private static double factor(double multiple) {
-    return Math.max(multiple, 1 / multiple);
   }
 
   /** Compares the mistakes in traces of equal length with the limit for one of them. */

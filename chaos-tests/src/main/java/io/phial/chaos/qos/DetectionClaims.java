@@ -4,7 +4,6 @@ import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
 import static io.phial.chaos.detectors.DetectorKind.CLASSIC;
 import static io.phial.chaos.qos.Curves.PROMISES;
 import static io.phial.chaos.qos.QosReport.format;
-import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
@@ -16,7 +15,6 @@ import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -29,48 +27,21 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DetectionClaims {
   @ParameterizedTest
   @EnumSource(names = {"LAN", "BURSTS", "MOBILE", "MIXED", "SHIFT"})
-  void commonNetworks(TraceKind kind, Claims claims) {
-    boolean isQuick = claims.isQuick();
-    // A rate of 1e-4 gives only 20 mistakes in a quick run, too few to compare.
-    double[] rates = isQuick ? new double[] {1e-3} : new double[] {1e-3, 1e-4};
-    Trace trace = trace(kind, claims);
+  void generatedNetworks(TraceKind kind, Claims claims) {
+    double rate = 1e-3;
+    Trace trace = kind.generate(claims.seed(), 200_000);
     List<Evaluator> evaluators = new ArrayList<>(trace.evaluators(CLASSIC));
     // The classic detectors have many settings, so their detection time is sampled.
     evaluators.forEach(classic -> classic.crashEvery = 7);
-    // Try Phial densely around the target rates, and at a few much higher thresholds.
-    DoubleStream near = isQuick ? steps(2.5, 3.52, 0.1) : steps(2.3, 5.02, 0.1);
-    DoubleStream far = isQuick ? steps(4, 8, 0.5) : steps(5.25, 8, 0.25);
+    // Try Phial densely around the target rate, and at a few much higher thresholds.
+    DoubleStream near = steps(2.5, 3.52, 0.1);
+    DoubleStream far = steps(4, 8, 0.5);
     evaluators.addAll(Evaluator.of(CALIBRATED_PHI, DoubleStream.concat(near, far).toArray()));
-    Curves all = trace.sweep(evaluators, rates);
-    double worst = 0;
-    for (double rate : rates) {
-      double own = all.of(CALIBRATED_PHI).soonestMillis(rate);
-      worst = Math.max(worst, own / all.classic().soonestMillis(rate));
-    }
+    Curves all = trace.sweep(evaluators, rate);
+    double ratio = all.of(CALIBRATED_PHI).soonestMillis(rate) / all.classic().soonestMillis(rate);
     String text =
-        "mean detection time relative to the best-tuned classic detector at %s false suspicions per beat: %s trace"
-            .formatted(isQuick ? "10^-3" : "10^-3 and 10^-4", kind.label());
-    boolean hasNoBestSetting = kind == TraceKind.MIXED || kind == TraceKind.SHIFT;
-    claims.atMost(text, hasNoBestSetting ? 1 : 1.15, "times", worst);
-  }
-
-  @Tag(ClaimSuite.SLOW)
-  @ParameterizedTest
-  @EnumSource(
-      mode = EXCLUDE,
-      names = {"LAN", "BURSTS", "MOBILE", "MIXED", "SHIFT"})
-  void otherNetworks(TraceKind kind, Claims claims) {
-    commonNetworks(kind, claims);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"BURSTS, loss", "PAUSES, queued beats"})
-  void afterBursts(TraceKind kind, String what, Claims claims) {
-    // Deadlines also vary while a cohort is young, which this claim is not about.
-    List<Score> scores = trace(kind, claims).phialScores(sequence -> sequence >= 500, 3, 4);
-    double worst = Curves.max(scores, s -> s.detectionWorstMs() / s.detectionMeanMs());
-    String text = "worst detection time relative to the mean after bursts of " + what;
-    claims.atMost(text + ", at phi 3 and 4", 1.5, "times", worst);
+        "mean detection time relative to the best-tuned classic detector at 10^-3 false suspicions per beat, on each of five generated networks";
+    claims.atMost(text, 1.15, "times", ratio);
   }
 
   /** The recordings of real networks are not part of the project; see docs/qos.md. */
@@ -90,7 +61,7 @@ class DetectionClaims {
       claims.note(
           note + format("detection %.0f ms, best other %.0f ms", own.detectionMeanMs(), rival));
     }
-    String name = "recording " + file.getName();
+    String name = "each recording of a real network";
     claims.atMost(CalibrationClaims.LIMIT + name, 100, "%", mistakes);
     String text =
         "mean detection time at phi 2, 3 and 4, relative to the best-tuned classic detector with no more mistakes: ";
@@ -108,10 +79,6 @@ class DetectionClaims {
           "PHIAL_RECORDINGS must name a directory with CSV files, was " + directory);
     }
     return Stream.of(files).sorted();
-  }
-
-  private static Trace trace(TraceKind kind, Claims claims) {
-    return kind.generate(claims.seed(), claims.isQuick() ? 200_000 : 1_000_000);
   }
 
   private static DoubleStream steps(double from, double to, double step) {

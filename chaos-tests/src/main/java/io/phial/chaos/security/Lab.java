@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.phial.Endpoint;
 import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.clients.Program;
+import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.job.Scrape;
-import io.phial.chaos.prove.Claims;
 import io.phial.demo.JavaCommand;
 import io.phial.demo.VerdictEvent;
 import io.phial.harness.ChildProcess;
@@ -39,22 +39,18 @@ final class Lab implements AutoCloseable {
   static final int ATTACKER_HOST = 4;
   private static final int CLIENTS_HOST = 3;
 
-  /** The image's heap and reaction to its exhaustion, under the chart's memory limit. */
-  private static final List<String> CHART_JVM = List.of("-Xmx154m", "-XX:+ExitOnOutOfMemoryError");
-
   final KeyFiles keys;
   final NetLab network;
 
   /** The verdicts that the nodes printed, except about the attacker's own clients. */
   final Set<VerdictEvent> verdicts = ConcurrentHashMap.newKeySet();
 
-  private final Claims claims;
   private final Warden warden = Warden.start();
   private final Map<String, Program> programs = new HashMap<>();
   private String lastMetric = "";
 
-  Lab(Claims claims, KeyFiles keys) throws IOException, InterruptedException {
-    this.claims = claims;
+  Lab(KeyFiles keys) throws IOException, InterruptedException {
+
     this.keys = keys;
     network = NetLab.open(5);
   }
@@ -103,13 +99,10 @@ final class Lab implements AutoCloseable {
         (name, port) ->
             settings.addAll(
                 List.of(name + ".port=" + port, name + ".tls-port=" + (port + Wire.TLS_OFFSET))));
-    if (claims.isQuick()) {
-      // A stall of the machine must not look like a successful attack.
-      settings.addAll(List.of("clients.grace-min=8s", "member.stability=30s"));
-    }
+
     List<String> args = settings.stream().flatMap(setting -> Stream.of("--set", setting)).toList();
     List<String> command =
-        JavaCommand.node(Path.of(System.getProperty("java.home")), CHART_JVM, args);
+        JavaCommand.node(Path.of(System.getProperty("java.home")), ImageJvm.options(), args);
     Consumer<String> events =
         line ->
             VerdictEvent.parse(line)
@@ -122,13 +115,13 @@ final class Lab implements AutoCloseable {
   private void startFleet(String protocol, int clients) throws IOException {
     boolean udp = protocol.equals("udp");
     int port = udp ? Wire.BEATS : Wire.CLIENT_PORTS.getOrDefault(protocol, 0) + Wire.TLS_OFFSET;
-    String udpInterval = claims.isQuick() ? "300ms" : "1s";
+
     List<String> args =
         new ArrayList<>(
             List.of(
                 "--protocol=" + protocol,
                 "--clients=" + clients,
-                "--interval=" + (udp ? udpInterval : "10s"),
+                "--interval=" + (udp ? "1s" : "10s"),
                 "--duration=1h",
                 "--starts-per-second=20",
                 "--payload=8",

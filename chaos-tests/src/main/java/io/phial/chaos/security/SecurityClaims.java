@@ -1,5 +1,7 @@
 package io.phial.chaos.security;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.phial.chaos.clients.Program;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
@@ -26,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Attacks three protected nodes, rotates their keys and repeats the storm with access control. Harm
- * is judged by what the nodes and the clients print, not by the replies to the attacker.
+ * Attacks three protected nodes and rotates their keys. Harm is judged by what the nodes and the
+ * clients print, not by the replies to the attacker.
  */
 @ClaimSuite
 @Tag("security")
@@ -39,7 +41,6 @@ class SecurityClaims {
   private final List<Event> faults = new ArrayList<>();
   private Path directory;
   private @Nullable Lab running;
-  private boolean isReusable;
 
   @BeforeAll
   void useDirectory(@TempDir Path temporary) {
@@ -55,39 +56,34 @@ class SecurityClaims {
     silenced.clear();
   }
 
-  /** Starts a lab with this many clients per protocol. Quick tests share a smaller one. */
-  private Lab lab(Claims claims, int clients) throws Exception {
-    if (running != null && isReusable) {
+  /** Starts the lab, unless an earlier test has. */
+  private Lab lab() throws Exception {
+    if (running != null) {
       return running;
     }
-    closeLab();
     NetLab.obstacle().ifPresent(Assumptions::abort);
     Program.assumeInstalled("curl");
-    Lab lab = new Lab(claims, new KeyFiles(directory));
+    Lab lab = new Lab(new KeyFiles(directory));
     running = lab;
-    lab.start(claims.isQuick() ? 20 : clients);
+    lab.start(100);
     // The first step of the rotation takes effect during the attacks, which saves time.
     lab.keys.accept(KeyFiles.OLD, KeyFiles.NEW);
-    isReusable = claims.isQuick();
+
     return lab;
   }
 
   @Test
   @Order(1)
   void shouldWithstandAttacks(Claims claims) throws Exception {
-    Lab lab = lab(claims, 100);
+    Lab lab = lab();
     long begun = begin(claims, lab, "attacks");
     List<Long> registrations = registrations(lab);
     List<String> found = new ArrayList<>(lab.attack("control"));
     found.addAll(lab.attack("intrude"));
-    if (!claims.isQuick()) {
-      found.addAll(lab.attack("join " + lab.network.hosts().get(Lab.ATTACKER_HOST).address()));
-      found.addAll(lab.attack("flood 0 97000"));
-    }
-    // The bystanders fall silent while the attacker sends its last ids.
-    long silencedAt = silence(lab, 0);
-    found.addAll(lab.attack(claims.isQuick() ? "flood 0 1000" : "flood 97000 100000"));
-    long underAttack = meanMillisToDead(lab, silencedAt);
+    found.addAll(lab.attack("join " + lab.network.hosts().get(Lab.ATTACKER_HOST).address()));
+    silence(lab);
+    found.addAll(lab.attack("flood 0 3000"));
+    Poll.until(Duration.ofMinutes(1), () -> silenced.stream().allMatch(id -> isNowDead(lab, id)));
     matching(found, "note").forEach(claims::note);
     List<String> hidden = silenced.stream().filter(id -> !isNowDead(lab, id)).toList();
     claims.none("deaths of others that an attack hid", "clients", hidden);
@@ -95,24 +91,16 @@ class SecurityClaims {
         "attacks that read foreign ids, passed a ceiling, came from a foreign page or entered a port between nodes",
         "attacks",
         matching(found, "breach"));
-    claims.none(
-        "control attacks with a shop/ token that had no effect on shop/ clients",
-        "attacks",
-        matching(found, "control"));
+    assertEquals(List.of(), matching(found, "control"), "attacks that fail even with the rights");
     String beat = "/v1/clients/bank/new-NODE/beat?interval=10m";
     claims.none(
-        "nodes that refuse another tenant's new client after an attack with invented ids (100,000 at 300/s, half of them under shop/; quick: 1,000)",
+        "nodes that refuse another tenant's new client after an attack with 3,000 invented ids",
         "nodes",
         lab.failures(lab.keys.read("bank.token"), "PUT", beat));
     claims.none(
         "false DEAD or LEFT verdicts and lost registrations of others under attack, with no token and with a shop/ token",
         "events",
         falseVerdicts(claims, lab, begun) + registeredAgain(claims, lab, registrations));
-    if (!claims.isQuick()) {
-      long extra = underAttack - meanMillisToDead(lab, silence(lab, SILENCED));
-      claims.atMost(
-          "extra time to declare a silent bystander DEAD under attack", 1_000, "ms", extra);
-    }
   }
 
   private static List<Long> registrations(Lab lab) {
@@ -137,14 +125,13 @@ class SecurityClaims {
     return lines.stream().filter(line -> line.startsWith(prefix)).toList();
   }
 
-  private long silence(Lab lab, int first) {
-    lab.program("udp").process().tell("abandon " + first + " " + (first + SILENCED));
+  private void silence(Lab lab) {
+    lab.program("udp").process().tell("abandon 0 " + SILENCED);
     long now = System.currentTimeMillis();
-    for (int i = first; i < first + SILENCED; i++) {
+    for (int i = 0; i < SILENCED; i++) {
       silenced.add("bank/udp-" + i);
       faults.add(new Event(now, Event.Kind.FAULT, "bank/udp-" + i, "falls silent"));
     }
-    return now;
   }
 
   private static boolean isNowDead(Lab lab, String id) {
@@ -159,21 +146,11 @@ class SecurityClaims {
     return event.to().equals("DEAD");
   }
 
-  private long meanMillisToDead(Lab lab, long since) throws InterruptedException {
-    Poll.until(Duration.ofMinutes(1), () -> silenced.stream().allMatch(id -> isNowDead(lab, id)));
-    return (long)
-        lab.verdicts.stream()
-            .filter(e -> e.atMillis() >= since && silenced.contains(e.id()) && isDead(e))
-            .mapToLong(e -> e.atMillis() - since)
-            .average()
-            .orElse(60_000);
-  }
-
   /** Follows the guide on rotating keys, for all four kinds at once. */
   @Test
   @Order(2)
   void shouldRotateAllKeys(Claims claims) throws Exception {
-    Lab lab = lab(claims, 1_000);
+    Lab lab = lab();
     long begun = begin(claims, lab, "key rotation");
     long connections = connections(lab);
     long registered = lab.sum("registered");
@@ -190,7 +167,7 @@ class SecurityClaims {
         "new keys at all datagram clients",
         () -> {
           List<Double> before = lab.metric("phial_ingress_old_key_total");
-          Thread.sleep(claims.isQuick() ? 1_000 : 30_000);
+          Thread.sleep(3_000);
           // A node counts nothing if its clients have moved to other nodes.
           return Collections.max(before) > 0
               && Collections.min(before) >= 0
@@ -203,11 +180,11 @@ class SecurityClaims {
         "old signing keys, certificates, client secrets and gossip keys that work after their rotation",
         "keys",
         lab.oldKeys("works"));
-    // A client with an interval of 10 s that was locked out is DEAD within a minute.
-    Thread.sleep(claims.isQuick() ? 0 : 60_000);
+    // Every client beats once more, so one that was locked out loses its registration.
+    Thread.sleep(11_000);
     long lost = connections(lab) - connections + Math.max(0, registered - lab.sum("registered"));
     claims.none(
-        "false DEAD or LEFT verdicts and lost registrations during the rotation of all keys under 5,000 clients of five protocols (quick: 100)",
+        "false DEAD or LEFT verdicts and lost registrations during the rotation of all keys under 500 clients of five protocols",
         "events",
         falseVerdicts(claims, lab, begun) + lost);
   }

@@ -7,8 +7,10 @@ import com.sun.jdi.VirtualMachine;
 import com.sun.jdi.connect.AttachingConnector;
 import com.sun.jdi.connect.Connector.Argument;
 import com.sun.jdi.connect.IllegalConnectorArgumentsException;
+import io.phial.harness.Tool;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
@@ -16,9 +18,9 @@ import java.util.Map;
  * Suspends some threads of another JVM with a debugger. Its other threads keep running, and its
  * connections stay open.
  */
-public final class ThreadsPaused {
+final class ThreadsPaused {
   /** The option that the other JVM must be started with. */
-  public static final String JVM_OPTION =
+  static final String JVM_OPTION =
       "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0,onjcmd=y,quiet=y";
 
   private static final int TRIES = 100;
@@ -30,9 +32,10 @@ public final class ThreadsPaused {
    *
    * @throws IOException if the debugger cannot attach or no thread matches; none stays suspended
    */
-  public static Closeable suspend(long pid, String threadNamePrefix)
+  static Closeable suspend(long pid, String threadNamePrefix)
       throws IOException, InterruptedException {
-    Jcmd.run(pid, "VM.start_java_debugging");
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    Tool.run(jcmd.toString(), Long.toString(pid), "VM.start_java_debugging");
     VirtualMachine machine = attach(pid);
     try {
       List<ThreadReference> threads =

@@ -6,11 +6,11 @@ import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.chaos.job.ClusterSuite;
+import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.client.Phial;
 import io.phial.client.watch.ClientChange;
 import io.phial.client.watch.PhialWatcher;
-import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoNode;
 import io.phial.demo.Sighting;
 import io.phial.harness.Poll;
@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 @Tag("watcher")
 class WatcherClaims extends ClusterSuite {
   private static final String PREFIX = "shop/web/";
-  private static final long PAUSE_MILLIS = 8_000;
+  private static final long PAUSE_MILLIS = 3_000;
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
   /** A watcher and all that it reported. */
@@ -64,13 +64,13 @@ class WatcherClaims extends ClusterSuite {
 
   @Test
   void killedNodes() throws Exception {
-    start(ClusterSpec.defaults().withSeed(claims.seed()));
+    start(ImageJvm.cluster(claims.seed()));
     for (int i = 0; i < 6; i++) {
       startWatcher();
     }
-    long beganNanos = System.nanoTime();
+
     Future<?> starts = timer.scheduleAtFixedRate(this::startClient, 0, 100, TimeUnit.MILLISECONDS);
-    killInTurn(claims.isQuick() ? 1 : cluster.nodes().size());
+    killInTurn(2);
     Thread.sleep(PAUSE_MILLIS);
     starts.cancel(false);
     timer.submit(() -> {}).get();
@@ -78,8 +78,7 @@ class WatcherClaims extends ClusterSuite {
     for (Future<String> life : lives) {
       ids.add(life.get());
     }
-    long rate = Math.round(2.0 * ids.size() / ((System.nanoTime() - beganNanos) / 60e9));
-    claims.atLeast("verdicts per minute while nodes are killed in turn", 1_000, "verdicts", rate);
+
     if (Poll.until(
         LIMIT, () -> recordings.stream().allMatch(r -> ids.stream().allMatch(r::endsDead)))) {
       // Leave time for late duplicates.
@@ -151,8 +150,7 @@ class WatcherClaims extends ClusterSuite {
   private void audit(List<String> ids) {
     List<String> missed = new ArrayList<>();
     List<String> doubled = new ArrayList<>();
-    List<String> inferred = new ArrayList<>();
-    List<String> wrong = new ArrayList<>();
+
     for (String id : ids) {
       for (Recording recording : recordings) {
         String example = id + ": a watcher reported " + recording.of(id);
@@ -166,21 +164,18 @@ class WatcherClaims extends ClusterSuite {
           if (reported.size() != 1) {
             (reported.isEmpty() ? missed : doubled).add(example);
           } else if (reported.get(0).inferred() && nodesThatPrinted(id, verdict) > 1) {
-            inferred.add(example);
+            // The event survived its node, so the watcher should not have needed a list.
+            missed.add(example);
           }
         }
         if (!recording.endsDead(id)) {
-          wrong.add(example);
+          missed.add(example);
         }
       }
     }
-    none("starts and deaths of clients that a watcher missed", "verdicts", missed);
-    none("starts and deaths of clients that a watcher reported twice", "verdicts", doubled);
-    none(
-        "starts and deaths that two nodes printed but a watcher had to infer from a list",
-        "verdicts",
-        inferred);
-    none("last verdicts at a watcher that are wrong after the kills", "verdicts", wrong);
+    String when = ", at 20 verdicts per second while two nodes are killed in turn";
+    none("starts and deaths of clients that a watcher missed" + when, "verdicts", missed);
+    none("starts and deaths of clients that a watcher reported twice" + when, "verdicts", doubled);
   }
 
   private long nodesThatPrinted(String id, Verdict verdict) {

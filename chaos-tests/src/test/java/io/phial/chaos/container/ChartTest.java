@@ -2,25 +2,81 @@ package io.phial.chaos.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.phial.chaos.prove.ClaimSuite;
 import io.phial.node.config.Setting;
 import io.phial.node.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the charts with a real Helm. Inherits the claims, so that the build runs them too. */
-@ClaimSuite
-class ChartTest extends ChartClaims {
+/** Tests the charts with a real Helm. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ChartTest {
   private static final int STACKS_AND_JVM_MEBIBYTES = 64;
   private static final String CA = "phial: {ca: PEM}";
   private static final String OTHER_JOB = "job=(?!\"rel-phial\", namespace=\"ns\")";
+
+  private Charts charts;
+
+  @BeforeAll
+  void copyCharts(@TempDir Path dir) throws IOException {
+    charts = new Charts(dir);
+  }
+
+  @Test
+  void shouldRenderEveryValueSet() throws IOException {
+    List<String> sets = new ArrayList<>(List.of("{}"));
+    for (String file : charts.valueFiles()) {
+      sets.add(charts.read(file));
+    }
+    List<String> problems = new ArrayList<>();
+    for (String values : sets) {
+      assertTrue(charts.lints(Charts.NODES, values), "Helm's lint rejects these values: " + values);
+      problems.addAll(ChartReview.of(Manifests.of(charts.nodes(values))));
+    }
+    assertThat(sets).hasSizeGreaterThanOrEqualTo(9);
+    assertThat(problems).isEmpty();
+  }
+
+  @Test
+  void shouldRejectMisspelledValuesByName() throws IOException {
+    List<String> accepted = acceptedTypos(Manifests.parse(charts.read("values.yaml")), "%s");
+    assertThat(accepted).isEmpty();
+  }
+
+  /** Misspells each key in turn. The format puts a value at the place of these defaults. */
+  private List<String> acceptedTypos(JsonNode defaults, String format) throws IOException {
+    List<String> accepted = new ArrayList<>();
+    for (Map.Entry<String, JsonNode> entry : defaults.properties()) {
+      String typo = entry.getKey() + "x";
+      String values = String.format(Locale.ROOT, format, "{" + typo + ": 1}");
+      try {
+        charts.nodes(values);
+        accepted.add(values);
+      } catch (RuntimeException e) {
+        if (!String.valueOf(e.getMessage()).contains("'" + typo + "'")) {
+          accepted.add(values + ": " + e.getMessage());
+        }
+      }
+      accepted.addAll(
+          acceptedTypos(
+              entry.getValue(),
+              String.format(Locale.ROOT, format, "{" + entry.getKey() + ": %s}")));
+    }
+    return accepted;
+  }
 
   @Test
   void shouldNoticeWhatDoesNotFit() throws IOException {

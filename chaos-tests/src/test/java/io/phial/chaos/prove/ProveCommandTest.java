@@ -68,22 +68,33 @@ class ProveCommandTest {
   }
 
   @Test
-  void shouldUpdateOnlyWhatWasMeasured() throws IOException {
-    Path page = Files.writeString(directory.resolve("page"), "## other\n\nkept\n");
-    prove("--seed 1 --docs " + page);
-    assertThat(page).content().contains("5 claims: 2 hold, 2 failed, 1 could not be measured");
-    prove("--only seeded --seed 2 --docs " + page);
-    assertThat(page)
-        .content()
-        .contains("## other\n\nkept\n\n## sample", "| not a number | = 0 | NaN | NaN | NO |")
-        .contains("| the seed | <= 2 ms | 2 ms | 2 ms | yes |", "| a \\| b | >= 1 | 1.235 |")
-        .containsOnlyOnce("the seed");
-  }
-
-  @Test
   void shouldEscapeEventsInTheReport() {
     Path report = directory.resolve("report");
     prove("--only seeded --html " + report);
     assertThat(report).content().contains("gone", "the seed").containsOnlyOnce("</script>");
+  }
+
+  @Test
+  void shouldWriteThePageOnlyFromAWholeRun() throws IOException {
+    Path page = Files.writeString(directory.resolve("page"), "## stale");
+    for (String part : List.of("--only seeded", "--quick", "sample")) {
+      assertThat(prove(part + " --docs " + page)).isEqualTo(2);
+      assertThat(page).hasContent("## stale");
+    }
+    prove("--seed 1 --docs " + page);
+    assertThat(page)
+        .content()
+        .contains("5 claims: 2 hold, 2 failed, 1 could not be measured", "The jar was built from")
+        .contains(
+            "## sample", "| not a number | = 0 | NaN | NaN | NO |", "| a \\| b | >= 1 | 1.235 |")
+        .doesNotContain("stale");
+  }
+
+  @Test
+  void shouldNameTheCommit() {
+    assertThat(ClaimsPage.origin("0a1b")).isEqualTo("commit `0a1b`, without uncommitted changes");
+    assertThat(ClaimsPage.origin("0a1b-dirty"))
+        .isEqualTo("commit `0a1b`, with uncommitted changes");
+    assertThat(ClaimsPage.origin("")).isEqualTo("an unknown commit");
   }
 }

@@ -1,4 +1,4 @@
-package io.phial.chaos.membership;
+package io.phial.chaos.outage;
 
 import io.phial.demo.Sighting;
 import io.phial.harness.Event;
@@ -7,16 +7,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /** Records faults for the timeline of the report. Thread-safe. */
-public final class FaultLog {
+final class FaultLog {
   private final List<Event> faults = new CopyOnWriteArrayList<>();
 
   /** Records that a fault begins now. */
-  public void begin(String subject, String text) {
+  void begin(String subject, String text) {
     faults.add(new Event(System.currentTimeMillis(), Event.Kind.FAULT, subject, text));
   }
 
   /** Records that the latest fault ends now, unless it has ended. */
-  public void end() {
+  void end() {
     Event last = faults.isEmpty() ? null : faults.get(faults.size() - 1);
     if (last != null && last.kind() == Event.Kind.FAULT) {
       String text = "healed: " + last.text();
@@ -25,7 +25,7 @@ public final class FaultLog {
   }
 
   /** Returns the faults together with these verdicts, except first sightings. */
-  public List<Event> with(List<Sighting> verdicts) {
+  List<Event> with(List<Sighting> verdicts) {
     Stream<Sighting> changes = verdicts.stream().filter(s -> !s.event().from().equals("UNKNOWN"));
     return Stream.concat(faults.stream(), changes.map(FaultLog::event)).toList();
   }

@@ -1,4 +1,4 @@
-package io.phial.chaos.membership;
+package io.phial.chaos.outage;
 
 import io.phial.harness.ChildProcess;
 import java.util.List;
@@ -10,9 +10,9 @@ import java.util.List;
  * @param count of all clients
  * @param victims how many of them {@link #crashVictims} stops
  */
-public record BenchClients(String prefix, int count, int victims) {
+record BenchClients(String prefix, int count, int victims) {
   /** Returns the arguments of the bench command. */
-  public List<String> args(String protocol, String interval) {
+  List<String> args(String protocol, String interval) {
     return List.of(
         "--protocol=" + protocol,
         "--interval=" + interval,
@@ -22,22 +22,22 @@ public record BenchClients(String prefix, int count, int victims) {
   }
 
   /** Returns how many clients are not victims. */
-  public int survivors() {
+  int survivors() {
     return count - victims;
   }
 
   /** Stops the victims without a goodbye. */
-  public void crashVictims(ChildProcess bench) {
+  void crashVictims(ChildProcess bench) {
     bench.tell("abandon " + survivors() + " " + count);
   }
 
   /** True if this id belongs to a survivor. */
-  public boolean isSurvivor(String id) {
+  boolean isSurvivor(String id) {
     return id.startsWith(prefix) && !isVictim(id);
   }
 
   /** True if this id belongs to a victim. */
-  public boolean isVictim(String id) {
+  boolean isVictim(String id) {
     return id.startsWith(prefix) && Integer.parseInt(id.substring(prefix.length())) >= survivors();
   }
 }

@@ -1,6 +1,5 @@
-package io.phial.chaos.membership;
+package io.phial.chaos.outage;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.phial.Endpoint;
 import io.phial.chaos.bench.BenchLauncher;
+import io.phial.chaos.job.ImageJvm;
 import io.phial.core.wire.KeyRing;
 import io.phial.demo.JavaCommand;
 import io.phial.demo.Sighting;
@@ -27,9 +27,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
@@ -38,17 +36,8 @@ import org.junit.jupiter.api.Assumptions;
  * Runs nodes with encrypted gossip on the hosts n1, n2, … of a {@link NetLab}, and collects their
  * verdicts. All processes stop on close or when this process dies. Not thread-safe.
  */
-public final class NetCluster implements AutoCloseable {
-  /** Node options for a cluster without Hazelcast. */
-  public static final String EMBEDDED = " --view embedded";
-
-  /** Node options for a cluster with Hazelcast. */
-  public static final String HAZELCAST = " --view hazelcast --hazelcast-port 5701";
-
-  /** Node options that let many nodes share few cores. */
-  public static final String SMALL = " --set node.event-loops=1";
-
-  static final Path JAVA_HOME = Path.of(System.getProperty("java.home"));
+final class NetCluster implements AutoCloseable {
+  private static final Path JAVA_HOME = Path.of(System.getProperty("java.home"));
   private static final Duration UP_LIMIT = Duration.ofMinutes(3);
   private static final int HTTP_PORT = 8080;
   private static final int BEAT_PORT = 7070;
@@ -64,7 +53,7 @@ public final class NetCluster implements AutoCloseable {
   private final List<ChildProcess> children = new ArrayList<>();
 
   /** Creates the network, or aborts the test if this machine cannot. */
-  public NetCluster(int hosts, Path logs) throws IOException, InterruptedException {
+  NetCluster(int hosts, Path logs) throws IOException, InterruptedException {
     NetLab.obstacle().ifPresent(Assumptions::abort);
     this.logs = logs;
     lab = NetLab.open(hosts);
@@ -72,36 +61,34 @@ public final class NetCluster implements AutoCloseable {
   }
 
   /** Starts nodes on the first hosts and waits for them. All hosts are on their join list. */
-  public void start(int count, String options) throws IOException, InterruptedException {
+  void start(int count) throws IOException, InterruptedException {
     for (int i = 1; i <= count; i++) {
-      nodes.put("n" + i, startNode("n" + i, "n" + i, 1, options));
+      nodes.put("n" + i, startNode("n" + i));
     }
     awaitSettled();
   }
 
-  /** Starts a node with the right cluster id. Only the gossip key 1 is right. */
-  ChildProcess startNode(String host, String id, int key, String options) throws IOException {
+  private ChildProcess startNode(String host) throws IOException {
     String join = lab.hosts().stream().map(Host::address).collect(Collectors.joining(","));
     String line =
         "--id %s --bind %s --join %s --http-port %s --gossip-port 7946 --cluster lab"
-                .formatted(id, host(host).address(), join, HTTP_PORT)
-            + " --auth-open --print-events"
-            + options;
+                .formatted(host, host(host).address(), join, HTTP_PORT)
+            + " --auth-open --print-events --view hazelcast --hazelcast-port 5701";
     byte[] secret = new byte[32];
-    secret[0] = (byte) key;
+    secret[0] = 1;
     byte[] clusterId = new byte[KeyRing.CLUSTER_BYTES];
     clusterId[0] = 1;
     String keys = KeyRing.of(1, secret).withCluster(clusterId).text().strip();
     return spawn(
         host,
         host,
-        JavaCommand.node(JAVA_HOME, List.of(), List.of(line.split(" ", -1))),
+        JavaCommand.node(JAVA_HOME, ImageJvm.options(), List.of(line.split(" ", -1))),
         Map.of("PHIAL_GOSSIP_KEYS", keys, "PHIAL_CLIENTS_SECRET", "00".repeat(16)),
         text -> VerdictEvent.parse(text).ifPresent(e -> verdicts.add(Sighting.now(host, e))));
   }
 
   /** Starts {@code phial-chaos bench} on a node's host, with that node as its target. */
-  public ChildProcess startBench(String id, List<String> args) throws IOException {
+  ChildProcess startBench(String id, List<String> args) throws IOException {
     List<Endpoint> ports = List.of(new Endpoint(host(id).address(), BEAT_PORT));
     List<String> command = BenchLauncher.command(BENCH_MEGABYTES, ports, args);
     return spawn("bench-" + id, id, command, Map.of(), line -> {});
@@ -121,65 +108,37 @@ public final class NetCluster implements AutoCloseable {
   }
 
   /** Returns the network. Record its faults in {@link #faults}. */
-  public NetLab lab() {
+  NetLab lab() {
     return lab;
   }
 
   /** Returns the record of faults. */
-  public FaultLog faults() {
+  FaultLog faults() {
     return faults;
   }
 
   /** Returns the verdicts that the nodes have printed. */
-  public VerdictLog verdicts() {
+  VerdictLog verdicts() {
     return verdicts;
   }
 
   /** Returns the faults and verdicts so far. Works after closing. */
-  public List<Event> events() {
+  List<Event> events() {
     return faults.with(verdicts.since(0));
   }
 
   /** Returns a host by its name, such as n1. */
-  public Host host(String name) {
+  Host host(String name) {
     return lab.hosts().get(Integer.parseInt(name.substring(1)) - 1);
   }
 
   /** Returns the node ids in start order. */
-  public List<String> ids() {
+  List<String> ids() {
     return List.copyOf(nodes.keySet());
   }
 
-  List<String> others(String id) {
-    return ids().stream().filter(other -> !other.equals(id)).toList();
-  }
-
-  List<ChildProcess> processes() {
-    return List.copyOf(nodes.values());
-  }
-
-  /** Sends SIGSTOP and returns the time just before the signal. */
-  long pause(String id) {
-    faults.begin(id, "SIGSTOP");
-    return nodes.get(id).pause();
-  }
-
-  /** Sends SIGKILL and returns the time just before the signal. */
-  long kill(String id) {
-    faults.begin(id, "SIGKILL");
-    return nodes.get(id).kill();
-  }
-
-  /** Resumes paused nodes, repairs the network and waits until the cluster has settled. */
-  void heal() throws IOException, InterruptedException {
-    nodes.values().stream().filter(ChildProcess::isPaused).forEach(ChildProcess::resume);
-    lab.heal();
-    faults.end();
-    awaitSettled();
-  }
-
   /** Waits until all nodes see each other as ALIVE and none is impaired. */
-  public void awaitSettled() throws IOException, InterruptedException {
+  void awaitSettled() throws IOException, InterruptedException {
     for (String id : ids()) {
       assertTrue(
           Poll.until(UP_LIMIT, () -> isSettled(id)),
@@ -202,21 +161,8 @@ public final class NetCluster implements AutoCloseable {
     }
   }
 
-  /** Returns the time from a fault until the last observer reached this verdict about a node. */
-  public long millisUntil(List<String> observers, String id, String verdict, long faultMillis)
-      throws InterruptedException {
-    Predicate<VerdictEvent> wanted =
-        e ->
-            e.isAbout(VerdictEvent.NODE, id)
-                && e.to().equals(verdict)
-                && e.atMillis() >= faultMillis;
-    var said = verdicts.awaitOnEach(observers, wanted, Duration.ofMinutes(1));
-    assertEquals(Set.copyOf(observers), said.keySet(), "nodes at which " + id + " is " + verdict);
-    return said.values().stream().mapToLong(e -> e.atMillis() - faultMillis).max().orElseThrow();
-  }
-
   /** Queries a node's API. Returns a missing node if the request fails. */
-  public JsonNode ask(String id, String path) throws InterruptedException {
+  JsonNode ask(String id, String path) throws InterruptedException {
     try {
       return JSON.readTree(lab.get(host(id), HTTP_PORT, path));
     } catch (IOException e) {
@@ -225,12 +171,12 @@ public final class NetCluster implements AutoCloseable {
   }
 
   /** Returns how many clients with this id prefix a node lists as ALIVE. */
-  public int alive(String id, String prefix) throws InterruptedException {
+  int alive(String id, String prefix) throws InterruptedException {
     return ask(id, "/v1/clients?verdict=ALIVE&limit=0&prefix=" + prefix).path("total").asInt();
   }
 
   /** Returns the cluster's stored events as a node serves them. */
-  public List<JsonNode> storedEvents(String id) throws IOException, InterruptedException {
+  List<JsonNode> storedEvents(String id) throws IOException, InterruptedException {
     List<JsonNode> events = new ArrayList<>();
     for (String line : lab.stream(host(id), HTTP_PORT, "/v1/events?after=0").split("\n", -1)) {
       if (line.startsWith("data: {\"at\"")) {
@@ -238,14 +184,6 @@ public final class NetCluster implements AutoCloseable {
       }
     }
     return events;
-  }
-
-  /** Returns what one node knows about another. */
-  JsonNode row(String observer, String id) throws InterruptedException {
-    return rows(observer)
-        .filter(row -> row.path("id").asText().equals(id))
-        .findFirst()
-        .orElseThrow(() -> new IllegalStateException(observer + " does not list " + id));
   }
 
   private Stream<JsonNode> rows(String observer) throws InterruptedException {

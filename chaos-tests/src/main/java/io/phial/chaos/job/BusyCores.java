@@ -1,4 +1,4 @@
-package io.phial.chaos.load;
+package io.phial.chaos.job;
 
 import java.time.Duration;
 

@@ -1,4 +1,4 @@
-package io.phial.chaos.load;
+package io.phial.chaos.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

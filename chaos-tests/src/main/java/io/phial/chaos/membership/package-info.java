@@ -1,2 +1,0 @@
-/** Claims about node failure detection. */
-package io.phial.chaos.membership;
