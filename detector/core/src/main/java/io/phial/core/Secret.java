@@ -48,6 +48,10 @@ public final class Secret {
 
   /** Masks what is secret in any text: tokens, ping secrets, and a URL's user and query. */
   public static String hideIn(String text) {
+    // Every log line comes here, and the patterns were 2 % of a node's time in a storm.
+    if (!text.contains("://") && !text.contains("/ping/") && !text.contains("eyJ")) {
+      return text;
+    }
     return QUERY.matcher(CERTAIN.matcher(text).replaceAll(MASK)).replaceAll("$1" + MASK);
   }
 

@@ -167,6 +167,8 @@ final class HazelcastSettings {
     set(config, "hazelcast.logging.type", "slf4j");
     set(config, "hazelcast.logging.details.enabled", false);
     set(config, "hazelcast.member.naming.moby.enabled", false);
+    // Each partition sends its own backups. With the default of 271, most carry a single record.
+    set(config, "hazelcast.partition.count", 31);
     joining(config, options);
     failures(config, options);
     threads(config);
@@ -193,7 +195,7 @@ final class HazelcastSettings {
     // How long a write waits for a backup that hangs; it then counts as done.
     set(config, "hazelcast.operation.backup.timeout.millis", 1_000);
     set(config, "hazelcast.invocation.retry.pause.millis", 100);
-    // At this interval, each of the 271 partitions checks its backups for missing writes. At 5 s,
+    // At this interval, each partition checks its backups for missing writes. At 5 s,
     // that was most of an idle node's traffic. The check only matters for a lost last write: the
     // next write reveals a gap, and membership changes copy backups immediately.
     set(config, "hazelcast.partition.backup.sync.interval", 3_600);

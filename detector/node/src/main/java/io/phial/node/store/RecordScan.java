@@ -22,7 +22,7 @@ import java.util.concurrent.TimeoutException;
  * their bytes in memory.
  */
 final class RecordScan {
-  /** Queries per scan. Each covers an equal share of the partitions (usually 271). */
+  /** Queries per scan. Each covers an equal share of the partitions. */
   static final int PARTS = 9;
 
   private final IMap<String, byte[]> clients;

@@ -27,9 +27,7 @@ final class RecordWriter {
   private static final long PAUSE_MILLIS_MIN = 250;
   private static final long PAUSE_MILLIS_MAX = 4_000;
 
-  /**
-   * Each of the 271 partitions sends its own backups, so a small batch pays them for each record.
-   */
+  /** Each partition sends its own backups, so a small batch pays them for each record. */
   private static final int BATCH_MAX = 4_096;
 
   /** An unanswered batch fails after this many operation timeouts. */
