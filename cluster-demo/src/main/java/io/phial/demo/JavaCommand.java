@@ -39,16 +39,10 @@ public final class JavaCommand {
     return likeNode(javaHome, jvmArgs, "io.phial.node.cli.Main", concat(List.of("node"), args));
   }
 
-  /**
-   * Another main class in a JVM like that of a node. An {@code @file} of options replaces the small
-   * heap and compiler.
-   */
+  /** Another main class in a JVM like that of a node. */
   public static List<String> likeNode(
       Path javaHome, List<String> jvmArgs, String main, List<String> args) {
-    boolean hasFile = jvmArgs.stream().anyMatch(arg -> arg.startsWith("@"));
-    List<String> size =
-        hasFile ? List.of("-XX:TieredStopAtLevel=4") : List.of("-Xms48m", "-Xmx192m");
-    List<String> options = concat(size, concat(OPENS, jvmArgs));
+    List<String> options = concat(List.of("-Xms48m", "-Xmx192m"), concat(OPENS, jvmArgs));
     return command(javaHome, options, main, args);
   }
 

@@ -25,7 +25,7 @@ import javax.net.ssl.SSLSocketFactory;
  * its response, which bounds the queue. Thread-safe.
  */
 final class SessionFetcher implements AutoCloseable {
-  private static final int THREADS = 128;
+  private static final int THREADS = 512;
   private static final int TIMEOUT_MILLIS = 10_000;
 
   private final List<URI> urls;

@@ -1,9 +1,9 @@
 package io.phial.chaos.clients;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.Endpoint;
+import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.job.Scrape;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
@@ -13,6 +13,7 @@ import io.phial.demo.DemoNode;
 import io.phial.harness.Tool;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,8 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(ClaimSuite.SLOW)
 final class StormClaims {
   private static final int KILLED = 2;
-  private static final Duration LIMIT = Duration.ofMinutes(2);
-  private static final Path JVM_OPTIONS = Path.of("image/node.jvm").toAbsolutePath();
+  private static final Duration LIMIT = Duration.ofMinutes(3);
 
   @Test
   void shouldHoldClientsWithChartDefaults(Claims claims) throws Exception {
@@ -63,14 +63,17 @@ final class StormClaims {
       cluster.start();
       String urls =
           cluster.nodes().stream().map(node -> node.ports().url()).collect(Collectors.joining(","));
+      Fleet udp =
+          Fleet.start(
+              cluster, "udp", 50_000, " --token-file=" + shared + " --sessions-url=" + urls);
+      udp.awaitRegistered();
+      claims.note("the UDP clients have their keys");
+      Fleet tcp = Fleet.start(cluster, "tcp", tokens.size(), " --token-file=" + own);
       storm(
           claims,
           cluster,
           "50,000 UDP and 15,000 TCP clients with access control",
-          List.of(
-              Fleet.start(
-                  cluster, "udp", 50_000, " --token-file=" + shared + " --sessions-url=" + urls),
-              Fleet.start(cluster, "tcp", tokens.size(), " --token-file=" + own)));
+          List.of(udp, tcp));
     }
   }
 
@@ -100,12 +103,9 @@ final class StormClaims {
   }
 
   /** Nodes as in a container with the chart's memory limit. */
-  private static ClusterSpec spec(Claims claims, String... settings) {
-    assumeTrue(Files.exists(JVM_OPTIONS), "run this in the root of the repository");
+  private static ClusterSpec spec(Claims claims, String... settings) throws IOException {
     // Reading about 200,000 printed verdicts would take CPU time from the nodes.
-    return ClusterSpec.defaults()
-        .withSeed(claims.seed())
-        .withJvmArgs("@" + JVM_OPTIONS, "-XX:MaxRAM=1g")
+    return ImageJvm.cluster(claims.seed())
         .withSettings(Stream.concat(Stream.of("events.print=false"), Stream.of(settings)).toList());
   }
 

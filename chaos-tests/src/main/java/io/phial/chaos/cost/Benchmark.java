@@ -2,8 +2,8 @@ package io.phial.chaos.cost;
 
 import io.phial.Endpoint;
 import io.phial.chaos.bench.BenchLauncher;
+import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.prove.Claims;
-import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.demo.JavaCommand;
@@ -30,9 +30,8 @@ final class Benchmark {
   static final int CONNECTIONS = 256;
   private static final Duration WINDOW = Duration.ofSeconds(2);
   private static final int WINDOWS = 3;
-  private static final int WARM_UP_WINDOWS_MAX = 45;
-  private static final ClusterSpec SPEC =
-      ClusterSpec.defaults().withJvmArgs("-Xmx256m", "-XX:TieredStopAtLevel=4");
+  private static final int WARM_UP_WINDOWS_MAX = 20;
+  private static final Path JAVA_HOME = Path.of(System.getProperty("java.home"));
 
   enum Protocol {
     UDP,
@@ -65,11 +64,18 @@ final class Benchmark {
     }
 
     /** Runs until the JIT compilers have been almost idle for three windows. */
-    void warmUp() throws Exception {
+    void warmUp(boolean mayRest) throws Exception {
       for (int i = 0, steady = 0; i < WARM_UP_WINDOWS_MAX && steady < WINDOWS; i++) {
         long compiled = compilerNanos();
         load.call();
         steady = compilerNanos() - compiled < WINDOW.toNanos() / 10 ? steady + 1 : 0;
+        // With few cores, the compilers finish much sooner while the load rests.
+        for (int rests = 0;
+            mayRest && rests < 20 && compilerNanos() - compiled > 200_000_000;
+            rests++) {
+          compiled = compilerNanos();
+          Thread.sleep(500);
+        }
       }
     }
 
@@ -99,7 +105,7 @@ final class Benchmark {
   static Cost measure(Protocol protocol, int nodes, int connections) throws Exception {
     TokenIssuer issuer = TokenIssuer.generate();
     Path keys = Files.writeString(Files.createTempFile("phial-", ".json"), issuer.jwks());
-    List<String> settings = new ArrayList<>(List.of("log.level=warn"));
+    List<String> settings = new ArrayList<>(List.of("log.level=warn", "events.print=false"));
     boolean hasToken = protocol == Protocol.HTTP_TOKEN;
     if (hasToken) {
       settings.add("auth.jwks=" + keys);
@@ -108,7 +114,8 @@ final class Benchmark {
     IntFunction<String> token =
         i -> issuer.issue(new Rights("proxy-" + i, List.of("*"), List.of("*"), false, expiry));
     try (var cluster =
-        new DemoCluster(SPEC.withNodes(nodes).withSettings(settings), token.apply(0))) {
+        new DemoCluster(
+            ImageJvm.cluster(1).withNodes(nodes).withSettings(settings), token.apply(0))) {
       cluster.start();
       List<ChildProcess> servers = cluster.nodes().stream().map(DemoNode::process).toList();
       long idleBytes = liveBytes(servers);
@@ -118,7 +125,7 @@ final class Benchmark {
       var lines = new LinkedBlockingQueue<String>();
       var command =
           JavaCommand.likeNode(
-              SPEC.javaHome(), SPEC.jvmArgs(), BareServer.class.getName(), List.of());
+              JAVA_HOME, ImageJvm.options(), BareServer.class.getName(), List.of());
       ChildProcess bare = cluster.startChild("bare", command, lines::add);
       IntFunction<String> header =
           i -> hasToken ? "Authorization: Bearer " + token.apply(i) + "\r\n" : "";
@@ -139,7 +146,7 @@ final class Benchmark {
   /** Measures the nodes, which come last, and then the bare server if there is one. */
   private static Cost compare(List<Loaded> all, long idleBytes) throws Exception {
     for (Loaded each : all) {
-      each.warmUp();
+      each.warmUp(all.size() > 1);
     }
     Loaded nodes = all.get(all.size() - 1);
     List<Window> own = new ArrayList<>();
@@ -189,7 +196,7 @@ final class Benchmark {
 
   private static long liveBytes(List<ChildProcess> servers) throws Exception {
     long bytes = 0;
-    String jcmd = SPEC.javaHome().resolve("bin/jcmd").toString();
+    String jcmd = JAVA_HOME.resolve("bin/jcmd").toString();
     for (ChildProcess server : servers) {
       String histogram = Tool.run(jcmd, Long.toString(server.pid()), "GC.class_histogram").strip();
       bytes += Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));

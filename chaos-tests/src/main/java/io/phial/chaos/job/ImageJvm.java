@@ -16,9 +16,9 @@ public final class ImageJvm {
 
   /** Returns the JVM options, followed by those that override them. */
   public static List<String> options(String... overrides) throws IOException {
-    // These undo the demo's options. The heap is what Java chooses under a limit of 512 MiB.
+    // These undo the demo's options. The heap is what Java chooses under a limit of 1 GiB.
     List<String> options =
-        new ArrayList<>(List.of("-XX:TieredStopAtLevel=4", "-Xms8m", "-Xmx154m"));
+        new ArrayList<>(List.of("-XX:TieredStopAtLevel=4", "-Xms16m", "-Xmx308m"));
     try (InputStream file = ImageJvm.class.getResourceAsStream("node.jvm")) {
       new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.UTF_8)
           .lines()

@@ -329,7 +329,8 @@ class ChartTest {
   void shouldGiveANodeTheMemoryThatJavaMayTake() throws IOException {
     JsonNode resources = Manifests.of(charts.nodes()).container().path("resources");
     assertThat(resources.at("/requests/memory").asText()).isEqualTo("256Mi");
-    double limit = Integer.parseInt(resources.at("/limits/memory").asText().replace("Mi", ""));
+    double limit =
+        1024.0 * Integer.parseInt(resources.at("/limits/memory").asText().replace("Gi", ""));
     String options = Files.readString(Path.of("../image/node.jvm"));
     double heap = limit * number(options, "MaxRAMPercentage=") / 100;
     double rest = number(options, "MaxMetaspaceSize=") + number(options, "ReservedCodeCacheSize=");
