@@ -73,6 +73,7 @@ final class StormClaims {
           claims,
           cluster,
           "50,000 UDP and 15,000 TCP clients with access control",
+          30_000,
           List.of(udp, tcp));
     }
   }
@@ -93,7 +94,7 @@ final class StormClaims {
               .map(node -> new Endpoint("127.0.0.1", node.sparePort()))
               .toList();
       Fleet fleet = Fleet.start(cluster, ports, "tcp", 3_000, " --ca-file=" + cert);
-      storm(claims, cluster, "3,000 TLS connections", List.of(fleet));
+      storm(claims, cluster, "3,000 TLS connections", 60_000, List.of(fleet));
     }
   }
 
@@ -138,7 +139,8 @@ final class StormClaims {
   }
 
   /** Kills a node and at once forces every client to register again. */
-  private static void storm(Claims claims, DemoCluster cluster, String who, List<Fleet> fleets)
+  private static void storm(
+      Claims claims, DemoCluster cluster, String who, int millisMax, List<Fleet> fleets)
       throws Exception {
     for (Fleet fleet : fleets) {
       fleet.awaitRegistered();
@@ -158,7 +160,7 @@ final class StormClaims {
     String storm = " in a reconnect storm of " + who + ", one of three nodes killed";
     claims.atMost(
         "time until all are registered again" + storm,
-        30_000,
+        millisMax,
         "ms",
         System.currentTimeMillis() - killed);
     claims.none(

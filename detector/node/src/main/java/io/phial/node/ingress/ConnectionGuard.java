@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Access control for the connections of one protocol. A connection stays under the limits of an
  * {@link UntrustedPool} until it has shown a right, and under those of {@link SubjectAllowances}
- * afterwards. On an open node, the guard admits everybody and limits nothing. Confined to the
- * protocol's event loop.
+ * afterwards. On an open node, the guard admits everybody and only paces TLS handshakes, because a
+ * storm of them would block the loop for seconds. Confined to the protocol's event loop.
  */
 public final class ConnectionGuard {
   // Setting up TLS takes longer, so those ports accept in smaller batches.
@@ -105,7 +105,7 @@ public final class ConnectionGuard {
 
   /** Limits the connections of a port from before their TLS handshake. */
   public void limitPort(int port, boolean isTls) {
-    if (!isOpen()) {
+    if (!isOpen() || isTls) {
       int room = isTls ? Math.min(untrustedMax, TLS_ACCEPT_ROOM) : untrustedMax;
       files.acceptInBatches(port, room, channel -> limit(channel, isTls));
     }
@@ -113,8 +113,10 @@ public final class ConnectionGuard {
 
   /** Limits a new connection. Any thread may call this before the channel has an event loop. */
   void limit(Channel channel, boolean isTls) {
-    if (!isOpen() && untrusted(channel) == null) {
-      channel.pipeline().addFirst(UNTRUSTED, new UntrustedConnection(channel, isTls, pool));
+    if ((!isOpen() || isTls) && untrusted(channel) == null) {
+      var caller = new UntrustedConnection(channel, isTls, pool);
+      caller.needsOnlyHandshake = isOpen();
+      channel.pipeline().addFirst(UNTRUSTED, caller);
     }
   }
 
@@ -173,7 +175,7 @@ public final class ConnectionGuard {
    */
   @Nullable Denial admit(Channel channel, @Nullable String id) {
     UntrustedConnection caller = untrusted(channel);
-    if (caller == null) {
+    if (caller == null || isOpen()) {
       return isOpen() ? null : Denial.NO_CREDENTIALS;
     }
     // A TCP client may name its id long after it sent its token.

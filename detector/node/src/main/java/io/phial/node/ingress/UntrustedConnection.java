@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.core.TokenBucket;
 import io.phial.node.auth.Authenticator;
@@ -42,7 +43,8 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   long turns;
   int weightBytes;
   long spentNanos;
-  // The guard keeps these four.
+  // The guard keeps these five.
+  boolean needsOnlyHandshake;
   Rights rights = Rights.NONE;
   @Nullable Denial denial = Denial.NO_CREDENTIALS;
   int checksPending;
@@ -154,6 +156,8 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
         || channel.pipeline().context(this) == null) {
       return;
     }
+    SslHandler tls = needsOnlyHandshake ? channel.pipeline().get(SslHandler.class) : null;
+    isTrusted |= tls != null && tls.handshakeFuture().isSuccess();
     if (isTrusted) {
       pool.refund(this);
       deliver();

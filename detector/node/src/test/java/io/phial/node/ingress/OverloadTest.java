@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
+import io.phial.node.NodeFixture;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.AdmissionBacklog;
@@ -146,6 +147,22 @@ class OverloadTest {
 
   private long waitingNanos() {
     return AdmissionBacklog.of(vertx).waitingNanos(System.nanoTime());
+  }
+
+  @Test
+  void shouldPaceHandshakesOnAnOpenNodeToo() throws Exception {
+    var openGuard =
+        new ConnectionGuard(
+            vertx, Authenticator.OPEN, 1_000, counters.connectionsExpelled, counters.throttled);
+    var server = vertx.createNetServer().connectHandler(this::onConnection);
+    int openPort = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+    openGuard.limitPort(openPort, true);
+    for (int i = 0; i < NEWCOMERS; i++) {
+      sockets.add(new Socket("127.0.0.1", openPort));
+    }
+    NodeFixture.until("all connections", () -> open.get() == NEWCOMERS);
+
+    assertThat(openGuard.otherUntrusted()).isEqualTo(NEWCOMERS - 1);
   }
 
   @Test
