@@ -53,7 +53,9 @@ class StrainTest {
 
   @Test
   void shouldLimitProcessorTimeAlsoAfterAKill() throws Exception {
-    assumeTrue(Files.isWritable(Quota.ROOT.resolve("cgroup.procs")), "needs control groups");
+    assumeTrue(
+        Files.isWritable(Quota.ROOT) && Files.isWritable(Quota.ROOT.resolve("cgroup.procs")),
+        "needs control groups");
     try (Cluster cluster = Cluster.open(1, Isolation.PROCESSES, directory)) {
       Member member = cluster.member("m1");
       member.start(List.of("sh", "-c", "while :; do :; done & wait"));

@@ -318,7 +318,9 @@ public abstract class ConnectionIngress<
 
   /** Whether a new connection is over the limit. Untrusted ones have a limit of their own. */
   protected final boolean isFull() {
-    return connections.size() - guard.otherUntrusted() >= options.connectionsMax();
+    // An open node has only handshakes in its pool, and those are no connections yet.
+    return connections.size() - (guard.isOpen() ? 0 : guard.otherUntrusted())
+        >= options.connectionsMax();
   }
 
   /** Returns the connections that were added and have not ended. */

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.NetUtil;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.SharedCapacity;
 import io.phial.core.report.Caller;
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * thresholds, Choudhury and Hahne 1998). One holder can use most of the node, but never all. The
  * multiples differ, so that a subject is stopped before its tenant or its address is.
  *
- * <p>All amounts are in the units of {@link ClientSize}. A listed client may grow only while its
+ * <p>All amounts are in the units of {@link ClientSize}. A saved history may grow only while its
  * holders could get another id.
  *
  * <p>Holders are counted by hash in fixed tables. Two that share a counter share a quota.
@@ -146,20 +145,12 @@ final class IdQuotas {
 
     /**
      * Runs a step that adds a client if it is new, or returns why not. An id that the shard lists
-     * is refused only if it declares more than before.
+     * is never refused, because it would then become DEAD. What it can declare is bounded.
      *
      * @param returning true if it may come from another node, which lets it use the reserve
      */
-    @Nullable Refused list(
-        Shard shard, ClientSpec spec, Caller caller, boolean returning, Runnable add) {
-      String id = spec.id();
-      int row = shard.rowOf(id);
-      if (row != Shard.NONE) {
-        Refused refusal = refuseGrowth(row, id, ClientSize.of(spec));
-        if (refusal != null) {
-          return refusal;
-        }
-      } else {
+    @Nullable Refused list(Shard shard, String id, Caller caller, boolean returning, Runnable add) {
+      if (shard.rowOf(id) == Shard.NONE) {
         int tag =
             counter(caller.subjectHash())
                 | (counter(network(caller)) << BITS)
@@ -178,14 +169,11 @@ final class IdQuotas {
       }
     }
 
-    /** Returns why a listed client may not have this size, or null if it may. */
-    @Nullable Refused refuseGrowth(int row, String id, int size) {
-      if (size <= sizes[row]) {
-        return null;
-      }
-      // The reserve is for takeovers alone.
-      boolean fits = total.get() + size - sizes[row] <= registeredMax;
-      return fits ? refusal(id, tags[row] & ~TAKEN_OVER) : NODE_FULL;
+    /** Whether a listed client may have this size, if growth may fill this share of the node. */
+    boolean mayGrow(int row, String id, int size, double shareMax) {
+      return size <= sizes[row]
+          || (total.get() + size - sizes[row] <= shareMax * registeredMax
+              && refusal(id, tags[row] & ~TAKEN_OVER) == null);
     }
 
     int size(int row) {

@@ -140,7 +140,9 @@ final class ShardHost implements Owner.Actions {
     String id = bare.spec().id();
     ClientRecord record = bare.withHistory(histories.of(id));
     int row = loop.shard().rowOf(id);
-    if (row != Shard.NONE && quotas.refuseGrowth(row, id, ClientSize.of(record)) != null) {
+    // The past of a live client must not keep new ones out. The reason of a death matters more.
+    double shareMax = bare.isOver() ? 1 : 0.7;
+    if (row != Shard.NONE && !quotas.mayGrow(row, id, ClientSize.of(record), shareMax)) {
       record = bare.withHistory(histories.shortened(id));
     }
     charge(row, record);
@@ -173,7 +175,7 @@ final class ShardHost implements Owner.Actions {
   @Override
   public Reply.@Nullable Refused withinQuotas(
       ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
-    Reply.Refused full = quotas.list(loop.shard(), spec, caller, mayBeKnown, list);
+    Reply.Refused full = quotas.list(loop.shard(), spec.id(), caller, mayBeKnown, list);
     return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);
   }
 

@@ -168,6 +168,7 @@ final class HazelcastSettings {
     set(config, "hazelcast.logging.details.enabled", false);
     set(config, "hazelcast.member.naming.moby.enabled", false);
     // Each partition sends its own backups. With the default of 271, most carry a single record.
+    // Never change this: members with another count cannot join.
     set(config, "hazelcast.partition.count", 31);
     joining(config, options);
     failures(config, options);

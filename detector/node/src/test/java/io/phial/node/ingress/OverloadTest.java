@@ -155,8 +155,16 @@ class OverloadTest {
         new ConnectionGuard(
             vertx, Authenticator.OPEN, 1_000, counters.connectionsExpelled, counters.throttled);
     var server = vertx.createNetServer().connectHandler(this::onConnection);
-    int openPort = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
-    openGuard.limitPort(openPort, true);
+    int openPort =
+        Await.completed(
+            vertx
+                .timer(1)
+                .compose(onLoop -> server.listen(0, "127.0.0.1"))
+                .map(
+                    bound -> {
+                      openGuard.limitPort(bound.actualPort(), true);
+                      return bound.actualPort();
+                    }));
     for (int i = 0; i < NEWCOMERS; i++) {
       sockets.add(new Socket("127.0.0.1", openPort));
     }

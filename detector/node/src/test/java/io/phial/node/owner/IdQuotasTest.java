@@ -31,7 +31,7 @@ class IdQuotasTest {
   private String register(String id, String address, String subject) {
     var refused =
         quotas.list(
-            shard, udp(id), Caller.of(address, subject), false, () -> shard.register(udp(id), 0));
+            shard, id, Caller.of(address, subject), false, () -> shard.register(udp(id), 0));
     return refused == null ? "" : refused.reason();
   }
 
@@ -115,9 +115,24 @@ class IdQuotasTest {
     ClientSpec larger =
         udp("evil/0").withZone("z".repeat(64)).withMachine("m".repeat(60)).withGrace(1_000_000_000);
     assertThat(node.report(new Report.Register(larger, Caller.UNKNOWN)))
-        .isInstanceOf(Reply.Refused.class);
+        .isInstanceOf(Reply.Applied.class);
     assertThat(report("evil/0", Caller.UNKNOWN)).isEmpty();
     assertThat(report("shop/web", Caller.UNKNOWN)).isEmpty();
+  }
+
+  @Test
+  void shouldNotLetThePastOfLiveClientsKeepNewOnesOut() {
+    node.adopt(ShardsFixture.view("n1"));
+    IntStream.range(0, 65).forEach(i -> report("shop/" + i, Caller.UNKNOWN));
+    for (int i = 0; i < 65; i++) {
+      node.pass(Duration.ofMillis(20));
+      node.report(new Report.Failure(new Sender.Named("shop/" + i), "x".repeat(400)));
+      node.pass(Duration.ofMillis(20));
+      report("shop/" + i, Caller.UNKNOWN);
+    }
+    assertThat(node.verdict("shop/64")).isEqualTo(Verdict.ALIVE);
+    assertThat(roomUsed()).isBetween(0.66, 0.75);
+    assertThat(report("shop/new", Caller.UNKNOWN)).isEmpty();
   }
 
   @Test
@@ -142,7 +157,7 @@ class IdQuotasTest {
   void shouldLetAClientWhoseRecordIsUnreadReconnectBeyondTheQuota() {
     assertThat(accepted(i -> register("shop/" + i, "", ""))).isEqualTo(89);
     Runnable add = () -> shard.register(tcp("shop/known"), 0);
-    assertThat(quotas.list(shard, tcp("shop/known"), Caller.UNKNOWN, true, add)).isNull();
+    assertThat(quotas.list(shard, "shop/known", Caller.UNKNOWN, true, add)).isNull();
   }
 
   @Test
