@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.phial.demo.NodePorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -28,7 +29,8 @@ final class HttpLoad implements AutoCloseable {
     this.clients = clients;
     for (int i = 0; i < connections; i++) {
       String end = " HTTP/1.1\r\nHost: " + NodePorts.HOST + "\r\n" + headers.apply(i) + "\r\n";
-      SocketChannel socket = SocketChannel.open(new InetSocketAddress(NodePorts.HOST, port));
+      SocketChannel socket =
+          SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       send(socket.configureBlocking(false).register(selector, SelectionKey.OP_READ, end));
     }
   }
