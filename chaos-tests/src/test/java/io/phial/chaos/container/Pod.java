@@ -87,6 +87,7 @@ record Pod(Manifests manifests, String name, String address, Path files) {
     List<String> dropped = Manifests.strings(own.at("/capabilities/drop"));
     host.withCapDrop(dropped.stream().map(Capability::valueOf).toArray(Capability[]::new));
     String memory = spec.at("/resources/limits/memory").asText("0");
-    host.withMemory(Long.parseLong(memory.replace("Mi", "")) << 20);
+    host.withMemory(
+        Long.parseLong(memory.replaceAll("[MG]i", "")) << (memory.endsWith("Gi") ? 30 : 20));
   }
 }
