@@ -253,8 +253,15 @@ final class BeatHandler {
     long[] page = records.page(row);
     int at = records.at(row);
     long interval = model.intervalNanos(page, at);
+    boolean wasFoundOut = model.isFoundOut(page, at);
     model.onArrival(page, at, clock.localNanos(), beats, learn);
-    if (model.intervalNanos(page, at) < interval && judge.verdict(row) == Verdict.ALIVE) {
+    if (model.intervalNanos(page, at) >= interval) {
+      return;
+    }
+    if (!wasFoundOut && clients.is(row, RowFlags.DECLARED) && !clients.terms(row).chosen()) {
+      // A client that beats after each piece of work may return to its own interval at any time.
+      model.changeInterval(page, at, interval, clock.localNanos());
+    } else if (judge.verdict(row) == Verdict.ALIVE) {
       judge.arm(row);
     }
   }

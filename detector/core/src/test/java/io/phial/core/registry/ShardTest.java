@@ -205,6 +205,21 @@ class ShardTest {
   }
 
   @Test
+  void shouldLetAClientReturnToItsDeclaredIntervalAfterFasterBeats() {
+    for (long gap : new long[] {30 * MILLI, 200 * MILLI, 400 * MILLI, 700 * MILLI}) {
+      for (int first : new int[] {-1, 1}) {
+        ShardFixture g = new ShardFixture();
+        int row = g.register(ShardFixture.udp("a", 1));
+        int next = g.beat(row, first, 500, gap);
+        g.beat(row, first < 0 ? first : next, 20, SECOND);
+        assertThat(g.verdicts("a")).as("after gaps of %d ns", gap).containsExactly(ALIVE);
+        g.pass(15 * SECOND);
+        assertThat(g.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);
+      }
+    }
+  }
+
+  @Test
   void shouldLearnAChangedCadenceButNotAnOutage() {
     int row = f.register(ShardFixture.tcp("tcp:1", true, 0));
     f.beat(row, -1, 20, SECOND);
