@@ -4,10 +4,12 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks who holds the places of a limited resource, so that the largest holder gives one up first.
- * Operations take logarithmic time in the number of holders. Not thread-safe.
+ * Operations take amortised logarithmic time in the number of holders. Not thread-safe.
  *
  * @param <T> what takes places
  */
@@ -42,6 +44,7 @@ public final class FairShares<T> {
       new TreeSet<>(
           Comparator.<Share>comparingLong(share -> -share.places)
               .thenComparingLong(share -> share.oldest().getValue().number));
+  private final Set<Share> unranked = new LinkedHashSet<>();
   private long added;
   private long places;
 
@@ -74,21 +77,23 @@ public final class FairShares<T> {
 
   /** Adds an item that takes several places, such as bytes, as the newest, or moves it there. */
   public void add(T item, String holder, long itemPlaces) {
-    remove(item);
-    Share share = byHolder.computeIfAbsent(holder, name -> new Share(name));
-    if (!share.oldestFirst.isEmpty()) {
-      largestFirst.remove(share);
+    Share share = byItem.get(item);
+    if (share == null || !share.holder.equals(holder)) {
+      remove(item);
+      share = byHolder.computeIfAbsent(holder, name -> new Share(name));
+      byItem.put(item, share);
     }
+    unrank(share);
+    Entry before = share.oldestFirst.remove(item);
     share.oldestFirst.put(item, new Entry(added++, itemPlaces));
-    byItem.put(item, share);
-    resize(share, itemPlaces);
+    resize(share, itemPlaces - (before == null ? 0 : before.places));
   }
 
   /** Removes an item if it is present. */
   public void remove(T item) {
     Share share = byItem.remove(item);
     if (share != null) {
-      largestFirst.remove(share);
+      unrank(share);
       resize(share, -Objects.requireNonNull(share.oldestFirst.remove(item)).places);
     }
   }
@@ -98,9 +103,22 @@ public final class FairShares<T> {
     places += change;
     if (share.oldestFirst.isEmpty()) {
       byHolder.remove(share.holder);
-    } else {
-      largestFirst.add(share);
+      unranked.remove(share);
     }
+  }
+
+  /** Call before a share changes. Items move with every request, but few callers need the order. */
+  private void unrank(Share share) {
+    if (unranked.add(share) && !share.oldestFirst.isEmpty()) {
+      largestFirst.remove(share);
+    }
+  }
+
+  private Share largest() {
+    for (var shares = unranked.iterator(); shares.hasNext(); shares.remove()) {
+      largestFirst.add(shares.next());
+    }
+    return largestFirst.first();
   }
 
   /** True if the item has a place. */
@@ -126,14 +144,12 @@ public final class FairShares<T> {
 
   /** Returns the oldest item of the largest holder, or null if none has more places than this. */
   public @Nullable T oldestOfLargest(long above) {
-    return largestFirst.isEmpty() || largestFirst.first().places <= above
-        ? null
-        : largestFirst.first().oldest().getKey();
+    return byItem.isEmpty() || largest().places <= above ? null : largest().oldest().getKey();
   }
 
   /** Removes and returns the oldest item of the largest holder. There must be one. */
   public T evict() {
-    T item = largestFirst.first().oldest().getKey();
+    T item = largest().oldest().getKey();
     remove(item);
     return item;
   }

@@ -45,8 +45,10 @@ public final class BeatUrlParameters {
           "zone",
           "machine");
 
-  /** The few upper limits that callers name, parsed once. */
-  private static final Map<String, Long> LIMITS = new ConcurrentHashMap<>();
+  private static final int REMEMBERED_MAX = 64;
+
+  /** The clients of a fleet all send the same few durations. */
+  private static final Map<String, Long> DURATIONS = new ConcurrentHashMap<>();
 
   private BeatUrlParameters() {}
 
@@ -215,12 +217,18 @@ public final class BeatUrlParameters {
     if (text == null) {
       return 0;
     }
-    long millis = BeatLine.millis(text);
-    if (millis < ClientIds.INTERVAL_MILLIS_MIN
-        || millis > LIMITS.computeIfAbsent(longest, BeatLine::millis)) {
+    long millis = parsedMillis(text);
+    if (millis < ClientIds.INTERVAL_MILLIS_MIN || millis > parsedMillis(longest)) {
       throw new Unreadable(name, "10ms to " + longest + " (such as 500ms or 2h30m)", text);
     }
     return millis;
+  }
+
+  private static long parsedMillis(String text) {
+    if (DURATIONS.size() >= REMEMBERED_MAX) {
+      DURATIONS.clear();
+    }
+    return DURATIONS.computeIfAbsent(text, BeatLine::millis);
   }
 
   private static long incarnation(@Nullable String text) throws Unreadable {

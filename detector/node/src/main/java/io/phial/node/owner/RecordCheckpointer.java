@@ -19,6 +19,9 @@ public final class RecordCheckpointer {
   private static final double RECORDS_PER_MILLI = 1;
   private static final double BUSY_SHARE = 0.1;
 
+  /** A write costs messages for each partition of the store, so small slices go together. */
+  private static final int BATCH_RECORDS = 500;
+
   /** Polling period while the node has no clients. */
   private static final long REST_MILLIS = 2_000;
 
@@ -26,6 +29,7 @@ public final class RecordCheckpointer {
   private final ClusterStore store;
 
   private int slice;
+  private int slicesDue;
   private double credit;
   private long lossEpochMillis;
 
@@ -53,14 +57,19 @@ public final class RecordCheckpointer {
         });
   }
 
-  /** Credits the elapsed time and queues the next slice if the write budget allows. */
+  /** Credits the elapsed time and queues the next slices if the write budget allows. */
   void pass(long millis) {
     double price = (double) clients.size() / SLICES;
     // Registrations and verdicts are more urgent, and in a storm they need the processor.
     credit += millis * RECORDS_PER_MILLI * (store.recordsWaiting() > 0 ? BUSY_SHARE : 1);
     if (price > 0 && credit >= price) {
       credit = 0;
-      step();
+      slicesDue++;
+    }
+    if (slicesDue * price >= BATCH_RECORDS || slicesDue == SLICES / 4) {
+      for (; slicesDue > 0; slicesDue--) {
+        step();
+      }
     }
   }
 

@@ -67,10 +67,8 @@ import org.slf4j.LoggerFactory;
 public final class Routing implements ReportSink {
   static final byte[] NO_PAYLOAD = {};
 
-  /** The least time between two flushes, so that requests travel in batches. */
-  private static final long REQUEST_GAP_NANOS = 5 * MILLI;
-
-  private static final long BEAT_GAP_NANOS = 10 * MILLI;
+  /** The least time between two flushes, because a packet costs far more than a report. */
+  private static final long FLUSH_GAP_NANOS = 10 * MILLI;
 
   /** Deadlines of clients that were taken over are spread over this time. */
   private static final long TAKEOVER_SPREAD_NANOS = SECOND;
@@ -195,18 +193,14 @@ public final class Routing implements ReportSink {
     }
   }
 
+  /** Runs a task with the time, and plans a flush of what it queued. */
   private void locked(LongConsumer task) {
-    locked(REQUEST_GAP_NANOS, task);
-  }
-
-  /** Runs a task with the time, and flushes what it queued this long after the last flush. */
-  private void locked(long gapNanos, LongConsumer task) {
     List<Runnable> steps = List.of();
     synchronized (lock) {
       task.accept(System.nanoTime());
       if (isFlushWanted) {
         isFlushWanted = false;
-        wakeAt(flushedNanos + gapNanos);
+        wakeAt(flushedNanos + FLUSH_GAP_NANOS);
       }
       if (!afterwards.isEmpty()) {
         steps = afterwards;
@@ -402,9 +396,7 @@ public final class Routing implements ReportSink {
   }
 
   void send(List<Report> reports, long waitedNanos) {
-    locked(
-        BEAT_GAP_NANOS,
-        nowNanos -> reports.forEach(report -> router.send(report, waitedNanos, nowNanos)));
+    locked(nowNanos -> reports.forEach(report -> router.send(report, waitedNanos, nowNanos)));
   }
 
   @Override

@@ -77,11 +77,11 @@ class RecordCheckpointerTest {
     parts.pass(Duration.ofMillis(10));
     store.records.clear();
     store.waiting = Integer.MAX_VALUE;
-    for (int millis = 1; millis <= 1_000; millis++) {
+    for (int millis = 1; millis <= 4_000; millis++) {
       checkpoint.pass(1);
       parts.turn();
     }
-    assertThat(store.records).hasSizeBetween(50, 150);
+    assertThat(store.records).hasSizeBetween(200, 400);
   }
 
   @Test
