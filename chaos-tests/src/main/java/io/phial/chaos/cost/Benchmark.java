@@ -29,8 +29,9 @@ final class Benchmark {
   static final int CLIENTS = 10_000;
   static final int CONNECTIONS = 256;
   private static final Duration WINDOW = Duration.ofSeconds(2);
-  private static final int WINDOWS = 3;
-  private static final int WARM_UP_WINDOWS_MAX = 20;
+  private static final int WINDOWS = 5;
+  private static final int STEADY_WINDOWS = 3;
+  private static final int WARM_UP_WINDOWS_MAX = 40;
   private static final Path JAVA_HOME = Path.of(System.getProperty("java.home"));
 
   enum Protocol {
@@ -65,10 +66,10 @@ final class Benchmark {
 
     /** Runs until the JIT compilers have been almost idle for three windows. */
     void warmUp(boolean mayRest) throws Exception {
-      for (int i = 0, steady = 0; i < WARM_UP_WINDOWS_MAX && steady < WINDOWS; i++) {
+      for (int i = 0, steady = 0; i < WARM_UP_WINDOWS_MAX && steady < STEADY_WINDOWS; i++) {
         long compiled = compilerNanos();
         load.call();
-        steady = compilerNanos() - compiled < WINDOW.toNanos() / 10 ? steady + 1 : 0;
+        steady = compilerNanos() - compiled < WINDOW.toNanos() / 20 ? steady + 1 : 0;
         // With few cores, the compilers finish much sooner while the load rests.
         for (int rests = 0;
             mayRest && rests < 20 && compilerNanos() - compiled > 200_000_000;
@@ -106,6 +107,10 @@ final class Benchmark {
     TokenIssuer issuer = TokenIssuer.generate();
     Path keys = Files.writeString(Files.createTempFile("phial-", ".json"), issuer.jwks());
     List<String> settings = new ArrayList<>(List.of("log.level=warn", "events.print=false"));
+    if (nodes == 1) {
+      // The default of a node that joins no other.
+      settings.add("cluster.view=embedded");
+    }
     boolean hasToken = protocol == Protocol.HTTP_TOKEN;
     if (hasToken) {
       settings.add("auth.jwks=" + keys);
@@ -123,9 +128,10 @@ final class Benchmark {
         return compare(List.of(new Loaded(servers, startFleet(cluster, protocol))), idleBytes);
       }
       var lines = new LinkedBlockingQueue<String>();
-      var command =
-          JavaCommand.likeNode(
-              JAVA_HOME, ImageJvm.options(), BareServer.class.getName(), List.of());
+      // Less inlining would slow the bare server down, and flatter the nodes.
+      List<String> options =
+          ImageJvm.options().stream().filter(option -> !option.contains("Inline")).toList();
+      var command = JavaCommand.likeNode(JAVA_HOME, options, BareServer.class.getName(), List.of());
       ChildProcess bare = cluster.startChild("bare", command, lines::add);
       IntFunction<String> header =
           i -> hasToken ? "Authorization: Bearer " + token.apply(i) + "\r\n" : "";
@@ -143,7 +149,7 @@ final class Benchmark {
     }
   }
 
-  /** Measures the nodes, which come last, and then the bare server if there is one. */
+  /** Measures the nodes, which come last, in turn with the bare server if there is one. */
   private static Cost compare(List<Loaded> all, long idleBytes) throws Exception {
     for (Loaded each : all) {
       each.warmUp(all.size() > 1);
@@ -153,9 +159,9 @@ final class Benchmark {
     List<Window> bare = new ArrayList<>();
     for (int i = 0; i < WINDOWS; i++) {
       own.add(nodes.measure());
-    }
-    for (int i = 0; i < WINDOWS && all.size() > 1; i++) {
-      bare.add(all.get(0).measure());
+      if (all.size() > 1) {
+        bare.add(all.get(0).measure());
+      }
     }
     return new Cost(
         Claims.median(own.stream().mapToDouble(Window::beatsPerSecond)),
