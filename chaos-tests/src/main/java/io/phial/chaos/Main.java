@@ -57,7 +57,8 @@ public final class Main {
     System.exit(commandLine().execute(args));
   }
 
-  static CommandLine commandLine() {
+  /** Returns the program, to run it without ending the JVM. */
+  public static CommandLine commandLine() {
     CommandLine line = new CommandLine(new Main()).setCaseInsensitiveEnumValuesAllowed(true);
     // Without a subcommand there is nothing to do, which is bad usage.
     line.setExecutionStrategy(

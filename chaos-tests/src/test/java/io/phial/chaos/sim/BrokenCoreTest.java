@@ -1,10 +1,13 @@
-package io.phial.chaos;
+package io.phial.chaos.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.chaos.Main;
 import io.phial.harness.Cluster;
 import io.phial.harness.Tool;
 import java.io.File;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,9 +72,11 @@ class BrokenCoreTest {
     assertThat(result.output()).as(what).containsPattern("[a-z][0-9]+, " + rule + ": ");
     assertThat(result.exitCode()).isOne();
 
-    Tool.Result intact = Tool.attempt(LIMIT, Cluster.javaCommand(Main.class, args));
-    assertThat(intact.output())
+    StringWriter intact = new StringWriter();
+    Main.commandLine().setOut(new PrintWriter(intact)).execute(args.toArray(String[]::new));
+    assertThat(intact.toString())
         .as("the intact core")
+        .isNotEmpty()
         .doesNotContainPattern("[a-z][0-9]+, " + rule + ": ");
   }
 
