@@ -1,3 +1,3 @@
-/** Decides what is wrong now, and what people are told about it. */
+/** The rules of alerts: when one starts and ends, and which of them share a message. */
 @org.jspecify.annotations.NullMarked
 package io.phial.core.alert;

@@ -1,3 +1,3 @@
-/** Finds out what is wrong now, and tells people about it. */
+/** Surveys the cluster for alerts, and delivers their messages. */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.alerts;
