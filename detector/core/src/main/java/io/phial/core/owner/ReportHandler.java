@@ -645,7 +645,7 @@ final class ReportHandler {
             ? spec.terms().equals(known.terms())
             : spec.intervalNanos() == 0
                 || spec.intervalNanos() == known.intervalNanos()
-                || shard.isFoundOut(row);
+                || spec.intervalNanos() == shard.overruledIntervalNanos(row);
     boolean sameGrace =
         spec.graceNanos() == known.graceNanos() || (!spec.isJob() && spec.intervalNanos() == 0);
     return shard.verdict(row) != Verdict.LEFT

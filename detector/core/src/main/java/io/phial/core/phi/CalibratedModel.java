@@ -71,6 +71,12 @@ public final class CalibratedModel implements ArrivalModel {
     EstimateLayout.unphased(state, at, true);
   }
 
+  /** Replaces an interval that was just detected with a longer one, and keeps the deviation. */
+  public static void revertInterval(long[] state, int at, long intervalNanos) {
+    EstimateLayout.interval(state, at, inRange(intervalNanos));
+    EstimateLayout.marks(state, at, 0);
+  }
+
   /**
    * Fast path of {@link #onArrival} for a client at rest, where only the arrival time changes. Most
    * beats take this path.

@@ -253,15 +253,17 @@ final class BeatHandler {
     long[] page = records.page(row);
     int at = records.at(row);
     long interval = model.intervalNanos(page, at);
-    boolean wasFoundOut = model.isFoundOut(page, at);
     model.onArrival(page, at, clock.localNanos(), beats, learn);
-    if (model.intervalNanos(page, at) >= interval) {
-      return;
+    long found = model.intervalNanos(page, at);
+    if (found != interval && clients.hasOwnInterval(row)) {
+      long declared = clients.declaredNanos(row, interval);
+      clients.overrule(row, found > declared ? declared : 0);
+      if (found <= declared) {
+        // A client that beats after each piece of work may return to its interval at any time.
+        CalibratedModel.revertInterval(page, at, declared);
+      }
     }
-    if (!wasFoundOut && clients.is(row, RowFlags.DECLARED) && !clients.terms(row).chosen()) {
-      // A client that beats after each piece of work may return to its own interval at any time.
-      model.changeInterval(page, at, interval, clock.localNanos());
-    } else if (judge.verdict(row) == Verdict.ALIVE) {
+    if (model.intervalNanos(page, at) < interval && judge.verdict(row) == Verdict.ALIVE) {
       judge.arm(row);
     }
   }
@@ -476,6 +478,7 @@ final class BeatHandler {
       job.intervalNanos = intervalNanos;
     } else if (intervalNanos > 0) {
       clients.set(row, RowFlags.DECLARED, true);
+      clients.overrule(row, 0);
       records.flags(row, RowFlags.withCadence(records.flags(row), 0));
     }
     long interval = intervalNanos > 0 ? intervalNanos : before.intervalNanos();

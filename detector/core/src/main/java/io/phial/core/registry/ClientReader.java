@@ -76,7 +76,10 @@ final class ClientReader {
     long silence = Math.max(0, -quiet);
     return new ClientRecord(
         clients.spec(
-            row, declared ? model.intervalNanos(page, at) : clients.jobs().intervalNanos(row)),
+            row,
+            declared
+                ? clients.declaredNanos(row, model.intervalNanos(page, at))
+                : clients.jobs().intervalNanos(row)),
         home,
         judge.verdict(row),
         judge.hasNeverCome(row) ? 0 : nowEpochMillis - silence / 1_000_000,

@@ -35,6 +35,9 @@ final class ClientTable {
   /** Grows only when a client names its machine. The clients of a machine share one string. */
   private @Nullable String[] machines = new String[0];
 
+  /** What clients have declared who are judged by a longer interval. Grows only for those. */
+  private long[] overruledNanos = new long[0];
+
   // Never read. Stops the JIT from eliminating the prefetching reads.
   @SuppressWarnings("UnusedVariable")
   private int looked;
@@ -112,6 +115,27 @@ final class ClientTable {
     }
   }
 
+  /** Whether the client itself has declared its interval, and no profile has chosen it. */
+  boolean hasOwnInterval(int row) {
+    return is(row, RowFlags.DECLARED) && !terms(row).chosen();
+  }
+
+  /** Returns the interval that a client has declared, given the one by which it is judged. */
+  long declaredNanos(int row, long judgedNanos) {
+    long nanos = row < overruledNanos.length ? overruledNanos[row] : 0;
+    return nanos == 0 ? judgedNanos : nanos;
+  }
+
+  /** Remembers the declared interval of a client that is slower; 0 when it is in force again. */
+  void overrule(int row, long declaredNanos) {
+    if (row >= overruledNanos.length && declaredNanos != 0) {
+      overruledNanos = Arrays.copyOf(overruledNanos, row + row / 8 + 64);
+    }
+    if (row < overruledNanos.length) {
+      overruledNanos[row] = declaredNanos;
+    }
+  }
+
   RowStorage records() {
     return records;
   }
@@ -170,6 +194,7 @@ final class ClientTable {
     flags = RowFlags.set(flags, RowFlags.ANONYMOUS, spec.anonymous());
     flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0 && !spec.isJob());
     jobs.declare(row, spec);
+    overrule(row, 0);
     machine(row, spec.machine());
     records.flags(row, flags);
     int reference = records.idReference(row);

@@ -318,8 +318,11 @@ final class RegistrationHandler {
     int at = records.at(row);
     ArrivalModel model = judge.model(row);
     if (model.restore(page, at, record.estimator(), clock.localNanos())) {
-      if (clients.is(row, RowFlags.DECLARED)) {
-        model.changeInterval(page, at, record.spec().intervalNanos(), clock.localNanos());
+      long declaredNanos = record.spec().intervalNanos();
+      if (clients.hasOwnInterval(row) && model.intervalNanos(page, at) > declaredNanos) {
+        clients.overrule(row, declaredNanos);
+      } else if (clients.is(row, RowFlags.DECLARED)) {
+        model.changeInterval(page, at, declaredNanos, clock.localNanos());
       } else {
         records.flags(row, RowFlags.withCadence(records.flags(row), IntervalLearner.KNOWN));
       }

@@ -596,6 +596,11 @@ public final class Shard {
     return judge.model(row).isFoundOut(records.page(row), records.at(row));
   }
 
+  /** Returns the interval that a client has declared if it is judged by a longer one, or else 0. */
+  public long overruledIntervalNanos(int row) {
+    return clients.declaredNanos(row, 0);
+  }
+
   /** The id of a client, without the cost of a snapshot. */
   public String id(int row) {
     records.check(row);

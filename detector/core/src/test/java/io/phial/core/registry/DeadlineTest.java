@@ -28,7 +28,7 @@ class DeadlineTest {
   @ParameterizedTest
   @ValueSource(ints = {5, 6, 20})
   void shouldSuspectInTimeAfterAnUnannouncedSpeedUp(int beats) {
-    int row = f.register(ShardFixture.tcp("a", false, 30 * SECOND));
+    int row = f.register(ShardFixture.tcp("a", false, SECOND));
     f.beat(row, -1, 20, 30 * SECOND);
     f.beat(row, -1, beats, SECOND);
     assertThat(f.shard.snapshot(row, f.now).suspectInNanos()).isLessThan(5 * SECOND);

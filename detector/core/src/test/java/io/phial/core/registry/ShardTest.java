@@ -220,6 +220,29 @@ class ShardTest {
   }
 
   @Test
+  void shouldRememberTheDeclaredIntervalOfASlowerClientAcrossATakeover() {
+    int row = udp();
+    int next = f.beat(row, 1, 8, 60 * SECOND);
+    ShardFixture g = new ShardFixture();
+    row = g.shard.restore(f.shard.record(row, "n1", f.now, 1_000_000), 0, g.now, 1_000_000);
+    assertThat(g.shard.spec(row).intervalNanos()).isEqualTo(60 * SECOND);
+    g.beat(row, next, 20, 200 * MILLI);
+    assertThat(g.shard.spec(row).intervalNanos()).isEqualTo(SECOND);
+  }
+
+  @Test
+  void shouldJudgeTheNeighbourOfAFasterClientAsUsual() {
+    int steady = udp();
+    int fast = f.register(ShardFixture.udp("fast", 2));
+    for (int i = 1; i <= 2_000; i++) {
+      f.beat(fast, -1, 2, 500 * MILLI);
+      f.shard.onBeat(steady, i, f.now);
+    }
+    f.beat(fast, -1, 20, 500 * MILLI);
+    assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
   void shouldLearnAChangedCadenceButNotAnOutage() {
     int row = f.register(ShardFixture.tcp("tcp:1", true, 0));
     f.beat(row, -1, 20, SECOND);
