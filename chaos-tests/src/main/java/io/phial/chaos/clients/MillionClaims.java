@@ -51,10 +51,7 @@ class MillionClaims {
       load.checkRunning();
       JsonObject last = load.status();
       assertTrue(last.getBoolean("verdictsKnown"), "the load generator missed some verdicts");
-      claims.none(
-          "healthy clients declared DEAD while 1,000,000 UDP clients (30 s interval) join one node and then beat for one minute",
-          "clients",
-          last.getLong("wrongDead"));
+      assertTrue(last.getLong("wrongDead") == 0, "healthy clients were declared DEAD");
       // DEAD takes longer than that minute, but every beat that the node misses shows here.
       // Phi 4 means one false suspicion in 10,000. Delays in the load generator add more.
       double suspicions = last.getDouble("wrongSuspect") - first.getDouble("wrongSuspect");

@@ -1,6 +1,7 @@
 package io.phial.chaos.clients;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.phial.Endpoint;
 import io.phial.chaos.job.ImageJvm;
@@ -212,7 +213,10 @@ final class StormClaims {
   private static long sum(List<DemoNode> nodes, String metric) throws Exception {
     long sum = 0;
     for (DemoNode node : nodes) {
-      sum += (long) Scrape.parse(node.api().metrics()).sum(Pattern.compile("^" + metric + ".*"));
+      String text = node.api().metrics();
+      Pattern name = Pattern.compile("(?m)^" + metric);
+      assertTrue(name.matcher(text).find(), "no metric " + metric);
+      sum += (long) Scrape.parse(text).sum(name);
     }
     return sum;
   }

@@ -186,6 +186,10 @@ final class Benchmark {
             "--duration=10m",
             "--starts-per-second=1500");
     cluster.startChild("bench", BenchLauncher.command(1024, ports, args), lines::add);
+    // The generator ends after ten minutes, which bounds this wait.
+    while (new JsonObject(next(lines)).getLong("registered") < CLIENTS) {
+      lines.clear();
+    }
     long[] counted = {0};
     return () -> {
       // The generator prints its totals once a second.

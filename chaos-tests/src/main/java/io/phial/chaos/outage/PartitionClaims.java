@@ -63,12 +63,22 @@ class PartitionClaims {
       claims.none(
           "DEAD verdicts not marked partial for clients on the other side of a 2:1 partition",
           "verdicts",
-          cluster.storedEvents("n1").stream()
-              .filter(e -> FAR.isSurvivor(e.path("id").asText()))
-              .filter(e -> e.path("to").asText().equals("DEAD") && !e.path("partial").asBoolean())
-              .toList());
+          unmarkedDeaths("n1", NEAR, FAR) + unmarkedDeaths(FAR_NODE, FAR, NEAR));
       heal(claims);
     }
+  }
+
+  private long unmarkedDeaths(String node, BenchClients own, BenchClients others) throws Exception {
+    List<JsonNode> deaths =
+        cluster.storedEvents(node).stream()
+            .filter(event -> event.path("to").asText().equals("DEAD"))
+            .toList();
+    assertTrue(
+        deaths.stream().anyMatch(event -> own.isVictim(event.path("id").asText())),
+        "the event log of " + node + " lacks the crashed clients");
+    return deaths.stream()
+        .filter(e -> others.isSurvivor(e.path("id").asText()) && !e.path("partial").asBoolean())
+        .count();
   }
 
   private void heal(Claims claims) throws Exception {
