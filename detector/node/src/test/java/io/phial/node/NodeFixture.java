@@ -129,8 +129,9 @@ public final class NodeFixture {
   /** Returns the first of {@code count} consecutive free ports. */
   static int freePorts(int count) {
     while (true) {
-      int first = FIRST_PORT + NEXT_PORT.getAndAdd(count) % (PORTS - count);
-      if (IntStream.range(first, first + count).allMatch(NodeFixture::isFree)) {
+      int first = FIRST_PORT + NEXT_PORT.getAndAdd(count) % PORTS;
+      if (first + count <= FIRST_PORT + PORTS
+          && IntStream.range(first, first + count).allMatch(NodeFixture::isFree)) {
         return first;
       }
     }
