@@ -442,7 +442,7 @@ final class ClientJudge {
   }
 
   private String ceilingReason(int row, Verdict verdict) {
-    long nanos = Math.min(profile(row).ceilingNanos(intervalNanos(row)), silenceNanosMax(row));
+    long nanos = Math.min(ceilingNanos(row), silenceNanosMax(row));
     return isAtCeiling(row, verdict) ? ClientReasonText.ceiling(nanos) : "";
   }
 
@@ -528,7 +528,7 @@ final class ClientJudge {
     long last = model.lastArrivalNanos(page, at) + lost;
     Profile profile = profile(row);
     long grace = profile.floorNanos(interval);
-    long ceiling = profile.ceilingNanos(interval);
+    long ceiling = ceilingNanos(row);
     boolean unheard = clients.is(row, RowFlags.UNHEARD);
     boolean unseen = unheard || sight.isUnseen(model.lastArrivalNanos(page, at));
     if (unseen) {
@@ -546,12 +546,16 @@ final class ClientJudge {
       long suspect = model.deadlineNanos(page, at, profile.suspectPhi()) + lost;
       due = unheard ? later(suspect, last + grace) : suspect;
     }
-    long longest = silenceNanosMax(row);
-    return last
-        + Math.min(due - last, longest == Long.MAX_VALUE ? longest : Math.min(ceiling, longest));
+    return last + Math.min(due - last, Math.min(ceiling, silenceNanosMax(row)));
   }
 
-  /** The operator's schedules, such as those of the broker's topics, need no ceiling. */
+  private long ceilingNanos(int row) {
+    return silenceNanosMax(row) == Long.MAX_VALUE
+        ? profile(row).derivedCeilingNanos(intervalNanos(row))
+        : profile(row).ceilingNanos(intervalNanos(row));
+  }
+
+  /** The operator's schedules, such as those of the broker's topics, may exceed silence-max. */
   private long silenceNanosMax(int row) {
     if (isJob(row)) {
       boolean exempt = isBehindBroker(row) || hasExpectedSchedule(row);

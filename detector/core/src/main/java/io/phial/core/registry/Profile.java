@@ -119,7 +119,12 @@ public record Profile(
 
   /** Returns the longest silence that phi may allow at this interval. */
   long ceilingNanos(long intervalNanos) {
+    return fixedCeiling ? silenceNanosMax : derivedCeilingNanos(intervalNanos);
+  }
+
+  /** Returns the ceiling that follows the interval, without regard to {@code silenceNanosMax}. */
+  long derivedCeilingNanos(long intervalNanos) {
     long derived = Math.max(CEILING_NANOS_MIN, CEILING_INTERVALS * intervalNanos);
-    return fixedCeiling ? silenceNanosMax : Math.max(derived, floorNanos(intervalNanos));
+    return Math.max(derived, floorNanos(intervalNanos));
   }
 }

@@ -6,6 +6,7 @@ import static io.phial.core.registry.ShardFixture.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.phial.Transport;
 import io.phial.Verdict;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -64,6 +65,27 @@ class CeilingTest {
     assertThat(fixture.last().reason())
         .contains("decided by the ceiling")
         .doesNotContain("phi 1000");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"derived, 1, 100", "fixed, 3, 300"})
+  void shouldEndTheSilenceOfADeviceWhoseIntervalTheOperatorSet(
+      String profile, long intervalSeconds, int seconds) {
+    long interval = intervalSeconds * SECOND;
+    shard.broker().enable(fixture.now);
+    shard.broker().onConnected(1, fixture.now);
+    int row =
+        fixture.register(
+            new ClientSpec("plug", 0, 0, Transport.UDP, interval, false)
+                .withTerms(IntervalPreferences.BROKER)
+                .withProfile(profile, interval));
+    long from = fixture.now;
+    while (shard.verdict(row) != Verdict.DEAD) {
+      fixture.pass(100 * MILLI);
+      shard.broker().onConnected(1, fixture.now);
+    }
+    assertThat((fixture.now - from) / 1e9).isCloseTo(seconds, within(2.0));
+    assertThat(fixture.last().reason()).contains(ClientReasonText.ceiling(seconds * SECOND));
   }
 
   @Test
