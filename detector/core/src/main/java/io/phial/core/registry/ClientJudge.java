@@ -375,7 +375,7 @@ final class ClientJudge {
         return false;
       }
     }
-    long held = impaired ? HELD_TICKS * options.tickNanos() : 0;
+    long held = impaired || awaitsRejoin(row, localNanos) ? HELD_TICKS * options.tickNanos() : 0;
     if (held <= 0 && verdict == Verdict.SUSPECT) {
       held =
           commonCause.delayNanos(
@@ -390,6 +390,16 @@ final class ClientJudge {
       worsen(row, verdict, closed, localNanos, nowNanos);
     }
     return false;
+  }
+
+  /** Whether a DEAD verdict was delayed until a partition healed, so that a beat may be near. */
+  private boolean awaitsRejoin(int row, long localNanos) {
+    return sight.isSettling(localNanos)
+        && verdict(row) == Verdict.SUSPECT
+        && !isJob(row)
+        && isOutOfSight(row)
+        && dueNanos(row, Verdict.SUSPECT) - sight.mendedNanos() < 0
+        && localNanos - lastArrivalNanos(row) < silenceNanosMax(row);
   }
 
   /** Reports the run of a DEAD job that has taken too long. */

@@ -10,7 +10,8 @@ package io.phial.core.registry;
  *   <li>No beat has arrived and a node is still unreachable. The client gets the same grace period
  *       as after a takeover, and its verdict is partial.
  *   <li>No beat has arrived and a node has returned. While that node rejoins, verdicts stay
- *       partial, and the client gets up to one more interval.
+ *       partial, and the client gets up to one more interval. A DEAD verdict that was already
+ *       delayed waits until the node has rejoined.
  * </ul>
  *
  * <p>All times use the shard's {@link PauseAwareClock}. The end of an announced silence counts as a
@@ -21,6 +22,7 @@ final class PartitionVisibility {
   private boolean isOpen;
   private boolean hasFloor;
   private long cutNanos;
+  private long mendedNanos;
   private long floorNanos;
 
   /** Records that a node became unreachable. */
@@ -39,6 +41,7 @@ final class PartitionVisibility {
   void mended(long settleNanos, boolean whole, long localNanos) {
     if (settleNanos > 0) {
       hasFloor = true;
+      mendedNanos = localNanos;
       floorNanos = localNanos + settleNanos;
     }
     isOpen &= !whole;
@@ -54,6 +57,16 @@ final class PartitionVisibility {
   /** True if the client may be alive behind a node that is unreachable or still rejoining. */
   boolean isOutOfSight(long lastNanos, long localNanos) {
     return (isOpen || (hasFloor && floorNanos - localNanos > 0)) && isUnseen(lastNanos);
+  }
+
+  /** True while all nodes are reachable, but the last to return may not forward beats yet. */
+  boolean isSettling(long localNanos) {
+    return !isOpen && hasFloor && floorNanos - localNanos > 0;
+  }
+
+  /** Returns when a node last came back to rejoin. */
+  long mendedNanos() {
+    return mendedNanos;
   }
 
   /** Returns the time from which an unseen client's silence counts. */

@@ -116,6 +116,31 @@ class PartitionVisibilityTest {
   }
 
   @Test
+  void shouldHoldDelayedDeathsOnlyWhileAReturnedNodeRejoins() {
+    for (int n = 0; n < 60; n++) {
+      f.register(ShardFixture.udp("c" + n, 100 + n));
+    }
+    f.pass(SECOND / 2);
+    f.shard.onCut(f.now);
+    f.pass(30 * SECOND);
+    int dead = f.shard.count(DEAD);
+    assertThat(dead).isBetween(1, 40);
+
+    f.shard.onMended(SETTLE, true, f.now);
+    f.pass(SETTLE - SECOND);
+    assertThat(f.shard.count(DEAD)).isEqualTo(dead);
+
+    // A node that keeps crashing must not hide them.
+    for (int i = 0; i < 60; i++) {
+      f.shard.onCut(f.now);
+      f.pass(2 * SECOND);
+      f.shard.onMended(SETTLE, true, f.now);
+      f.pass(2 * SECOND);
+    }
+    assertThat(f.shard.count(DEAD)).isEqualTo(60);
+  }
+
+  @Test
   void shouldForgetAShortDoubtAboutANode() {
     int row = beating("a", 77);
     f.shard.onCut(f.now + SECOND / 2);
