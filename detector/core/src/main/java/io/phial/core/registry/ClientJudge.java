@@ -398,7 +398,7 @@ final class ClientJudge {
         && verdict(row) == Verdict.SUSPECT
         && !isJob(row)
         && isOutOfSight(row)
-        && dueNanos(row, Verdict.SUSPECT) - sight.mendedNanos() < 0
+        && (commonCause.isDelaying(row) || dueNanos(row, Verdict.SUSPECT) - sight.mendedNanos() < 0)
         && localNanos - lastArrivalNanos(row) < silenceNanosMax(row);
   }
 
@@ -560,9 +560,11 @@ final class ClientJudge {
   }
 
   private long ceilingNanos(int row) {
+    long interval = intervalNanos(row);
+    long ceiling = profile(row).ceilingNanos(interval);
     return silenceNanosMax(row) == Long.MAX_VALUE
-        ? profile(row).derivedCeilingNanos(intervalNanos(row))
-        : profile(row).ceilingNanos(intervalNanos(row));
+        ? Math.max(ceiling, profile(row).derivedCeilingNanos(interval))
+        : ceiling;
   }
 
   /** The operator's schedules, such as those of the broker's topics, may exceed silence-max. */

@@ -161,9 +161,13 @@ final class CommonCauseDelays {
     return Math.max(missed, (double) profile(row).silenceNanosMin() / intervalNanos);
   }
 
+  boolean isDelaying(int row) {
+    return group(row).isSlowed() && !isExempt(row);
+  }
+
   /** Returns the suffix for a silent client's reason; empty unless it has to wait. */
   String reason(int row) {
-    if (!group(row).isSlowed() || isExempt(row)) {
+    if (!isDelaying(row)) {
       return "";
     } else if (clients.tenants().isWithStrangers(row)) {
       return "; a common cause is likely, so DEAD verdicts are delayed";

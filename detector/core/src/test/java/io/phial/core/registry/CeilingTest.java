@@ -68,7 +68,7 @@ class CeilingTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"derived, 1, 100", "fixed, 3, 300"})
+  @CsvSource({"derived, 1, 100", "fixed, 1, 200", "fixed, 3, 300"})
   void shouldEndTheSilenceOfADeviceWhoseIntervalTheOperatorSet(
       String profile, long intervalSeconds, int seconds) {
     long interval = intervalSeconds * SECOND;

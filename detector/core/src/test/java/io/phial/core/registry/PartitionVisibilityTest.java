@@ -7,6 +7,7 @@ import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.registry.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
 /** Tests a shard's verdicts while other nodes are unreachable. */
@@ -137,6 +138,24 @@ class PartitionVisibilityTest {
       f.shard.onMended(SETTLE, true, f.now);
       f.pass(2 * SECOND);
     }
+    assertThat(f.shard.count(DEAD)).isEqualTo(60);
+  }
+
+  @Test
+  void shouldHoldDelayedDeathsOfTheDisconnectedToo() {
+    int[] rows = new int[60];
+    Arrays.setAll(rows, n -> f.register(ShardFixture.tcp("c" + n, false, 60 * SECOND)));
+    f.pass(SECOND);
+    f.shard.onCut(f.now);
+    Arrays.stream(rows).forEach(row -> f.shard.onClosed(row, f.now));
+    f.pass(40 * SECOND);
+    int dead = f.shard.count(DEAD);
+    assertThat(dead).isBetween(1, 50);
+
+    f.shard.onMended(SETTLE, true, f.now);
+    f.pass(SETTLE - SECOND);
+    assertThat(f.shard.count(DEAD)).isEqualTo(dead);
+    f.pass(90 * SECOND);
     assertThat(f.shard.count(DEAD)).isEqualTo(60);
   }
 
