@@ -32,14 +32,11 @@ class PagesTest {
   }
 
   @Test
-  void shouldListFewClaimsAndNoNewFailure() throws IOException {
+  void shouldListFewClaimsAndNoFailure() throws IOException {
     String page = Files.readString(Path.of("../docs/claims.md"));
     assertThat(page.lines().filter(line -> line.startsWith("| ") && !line.startsWith("| claim |")))
         .hasSizeBetween(1, 60)
-        .filteredOn(row -> !row.endsWith("| yes |"))
-        // Not met yet. The sizing guide states these limits.
-        .hasSizeLessThanOrEqualTo(3)
-        .allMatch(row -> row.contains("processor time per HTTP beat"));
+        .allMatch(row -> row.endsWith("| yes |"));
     assertThat(page).contains("built from commit");
   }
 
