@@ -14,11 +14,9 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.NodeInfo;
+import io.phial.node.NodeFixture;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,11 +87,7 @@ final class ClusterFixture {
   }
 
   static int freePort() {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    } catch (IOException e) {
-      throw new IllegalStateException(e);
-    }
+    return NodeFixture.freePort();
   }
 
   static List<Integer> freePorts(int count) {
