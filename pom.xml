@@ -6,7 +6,7 @@
 
   <groupId>io.phial</groupId>
   <artifactId>phial-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>Phial</name>
   <description>A distributed failure detector for processes, devices and nodes.</description>
