@@ -40,18 +40,19 @@ final class AgentCommand implements Callable<Integer> {
     command.addAll(List.of("-jar", jar().toString()));
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-    passCredentials(builder.environment());
+    passDefaults(builder.environment());
     Process agent = builder.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent)));
     return agent.waitFor();
   }
 
-  /** Gives the agent the token and CA file of the other commands, unless it has its own. */
-  static void passCredentials(Map<String, String> environment) {
+  /** Gives the agent the nodes, token and CA file of the other commands, unless it has its own. */
+  static void passDefaults(Map<String, String> environment) {
     boolean hasToken = environment.containsKey("PHIAL_AGENT_TOKEN");
     for (String name : hasToken ? List.of("CA_FILE") : List.of("CA_FILE", "TOKEN", "TOKEN_FILE")) {
       environment.putIfAbsent("PHIAL_AGENT_" + name, environment.getOrDefault("PHIAL_" + name, ""));
     }
+    environment.computeIfAbsent("PHIAL_AGENT_NODES", name -> environment.get("PHIAL_NODES"));
     String token = environment.get("PHIAL_AGENT_TOKEN");
     Settings.removeSecrets(environment);
     environment.put("PHIAL_AGENT_TOKEN", token);

@@ -24,10 +24,11 @@ final class ClientOptions {
       names = "--nodes",
       paramLabel = "HOST:PORT,…",
       split = ",",
-      defaultValue = "127.0.0.1:7070",
       description =
-          "Node addresses, with their port for heartbeats. For TLS, start each with tls:// (default: ${DEFAULT-VALUE}).")
+          "Node addresses, with their port for heartbeats. For TLS, start each with tls:// (default: PHIAL_NODES or 127.0.0.1:7070).")
   private List<String> nodes = List.of();
+
+  private final String nodesOfEnvironment;
 
   @Option(
       names = "--grace",
@@ -48,6 +49,7 @@ final class ClientOptions {
   @Mixin private CredentialOptions access;
 
   ClientOptions(Map<String, String> environment) {
+    nodesOfEnvironment = environment.getOrDefault("PHIAL_NODES", "");
     access = new CredentialOptions(environment);
   }
 
@@ -65,9 +67,12 @@ final class ClientOptions {
    * Gives these options to the builder and takes the last step. Invalid values are usage errors.
    */
   <T> T start(Phial.Builder builder, Function<Phial.Builder, T> last) {
-    String[] endpoints = nodes.stream().map(String::strip).toArray(String[]::new);
+    String fallback = nodesOfEnvironment.isBlank() ? "127.0.0.1:7070" : nodesOfEnvironment;
+    List<String> given = nodes.isEmpty() ? List.of(fallback.split(",", -1)) : nodes;
+    String source = nodes.isEmpty() ? "PHIAL_NODES" : "--nodes";
+    String[] endpoints = given.stream().map(String::strip).toArray(String[]::new);
     for (String node : endpoints) {
-      read("--nodes", "host:port", node.replaceFirst("^tls://", ""), Endpoint::parse);
+      read(source, "host:port", node.replaceFirst("^tls://", ""), Endpoint::parse);
     }
     access.credentials(spec.commandLine()).applyTo(builder);
     try {

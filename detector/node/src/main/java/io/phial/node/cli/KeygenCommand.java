@@ -67,6 +67,11 @@ final class KeygenCommand implements Callable<Integer> {
   private boolean retire;
 
   @Option(
+      names = "--if-missing",
+      description = "With --tokens alone: do nothing if jwks.json exists. For start-up scripts.")
+  private boolean ifMissing;
+
+  @Option(
       names = "--secret",
       paramLabel = "FILE",
       description = "Append a secret to this file, for clients.secret-file.")
@@ -85,6 +90,12 @@ final class KeygenCommand implements Callable<Integer> {
     }
     if ((rotate && retire) || ((rotate || retire) && tokens == null)) {
       throw misuse("--rotate and --retire need --tokens and exclude each other");
+    }
+    if (ifMissing && (tokens == null || rotate || retire || secret != null || file != null)) {
+      throw misuse("--if-missing must be used with --tokens alone");
+    }
+    if (ifMissing && Files.exists(tokens.resolve(KeyFiles.JWKS))) {
+      return Main.OK;
     }
     if (tokens != null || secret != null) {
       writeClientKeys();

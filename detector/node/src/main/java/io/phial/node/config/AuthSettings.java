@@ -82,7 +82,8 @@ public record AuthSettings(
     }
     boolean hasSecret =
         !rules.of(Settings.CLIENTS_SECRET).isEmpty()
-            || !rules.of(Settings.CLIENTS_SECRET_FILE).isEmpty();
+            || !rules.of(Settings.CLIENTS_SECRET_FILE).isEmpty()
+            || rules.keepsOwnSecrets();
     if (mayBeOpen && !isEnabled()) {
       warnings.add(
           "auth.open is true and "

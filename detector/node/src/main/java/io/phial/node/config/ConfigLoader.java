@@ -30,7 +30,7 @@ public final class ConfigLoader {
    */
   private static final Pattern FOREIGN_VARIABLE =
       Pattern.compile(
-          "PHIAL_NODE|PHIAL_JAVA_OPTS|PHIAL_TOKEN(_FILE)?|PHIAL_CA_FILE|PHIAL_AGENT_.*"
+          "PHIAL_NODES?|PHIAL_JAVA_OPTS|PHIAL_TOKEN(_FILE)?|PHIAL_CA_FILE|PHIAL_AGENT_.*"
               + "|.*_SERVICE_(HOST|PORT(_.+)?)|.*_PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?");
 
   private final List<String> problems = new ArrayList<>();

@@ -128,9 +128,17 @@ final class ConfigRules {
     return join().stream().anyMatch(node -> !node.equals(self));
   }
 
-  /** Skips the warning for a single node on loopback, where it needs no action. */
+  /** True for a node that shares no secret with another one, and can save what it generates. */
+  boolean keepsOwnSecrets() {
+    return !expectsOthers()
+        && !hasKeys()
+        && view() == ViewStoreKind.EMBEDDED
+        && !of(Settings.NODE_DATA_DIR).isEmpty();
+  }
+
+  /** Skips the warning for a single node where it needs no action. */
   private void warnUnlessAlone(String warning) {
-    if (expectsOthers() || !ValueTypes.isLoopback(of(Settings.NODE_BIND))) {
+    if (expectsOthers() || !(ValueTypes.isLoopback(of(Settings.NODE_BIND)) || keepsOwnSecrets())) {
       warnings.add(warning);
     }
   }

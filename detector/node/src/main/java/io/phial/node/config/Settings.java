@@ -398,7 +398,8 @@ public final class Settings {
       option("clients.secret", ValueTypes.hex(), "")
           .help(
               "Key that authenticates UDP heartbeats, the same on all nodes. Empty (only on"
-                  + " loopback or with `auth.open`): derived from the cluster id in the gossip"
+                  + " loopback, with `auth.open`, or on a single node with `node.data-dir`"
+                  + " and no gossip keys): derived from the cluster id in the gossip"
                   + " keys, or else random and kept in `node.data-dir`.");
   static final Setting<String> CLIENTS_SECRET_FILE =
       option("clients.secret-file", ValueTypes.path(), "")

@@ -32,7 +32,7 @@ class CredentialCommandsTest {
   @Test
   void shouldGiveTheAgentNoSecretButItsToken() {
     var environment = new HashMap<>(Map.of("PHIAL_TOKEN", "token", "PHIAL_GOSSIP_KEYS", "keys"));
-    AgentCommand.passCredentials(environment);
+    AgentCommand.passDefaults(environment);
     assertThat(environment)
         .containsEntry("PHIAL_AGENT_TOKEN", "token")
         .doesNotContainKeys("PHIAL_TOKEN", "PHIAL_GOSSIP_KEYS");
@@ -64,6 +64,11 @@ class CredentialCommandsTest {
     "config --advertise 10.0.0.1,2,node.advertise is 10.0.0.1",
     "config --bind :: --advertise ::1,2,node.bind is ::",
     "config --bind 10.0.0.1 --auth-open --auth-jwks k,2,clients.secret must be set",
+    "config --bind 10.0.0.1 --auth-jwks k --node-data-dir keys,0,''",
+    "config --bind 10.0.0.1 --node-data-dir keys,2,auth.jwks must be set",
+    "config --bind 10.0.0.1 --auth-jwks k --node-data-dir keys --join 10.0.0.2,2,gossip.keys",
+    "config --bind 10.0.0.1 --auth-jwks k --node-data-dir keys --view hazelcast,2,clients.secret must",
+    "keygen --tokens keys --rotate --if-missing,2,with --tokens alone",
     "config --auth-jwks https://a/.well-known/openid-configuration,2,URL in auth.issuers",
     "config --auth-issuers http://login.example,2,http only on loopback",
     "config --auth-issuers https://a=http://b/keys,2,http only on loopback",
@@ -100,6 +105,27 @@ class CredentialCommandsTest {
     assertThat(run("keygen --tokens keys --retire")).isZero();
     assertThat(directory.resolve("jwks.json")).content().contains(second).doesNotContain(first);
     assertThat(directory.resolve("token-key-old.pem")).doesNotExist();
+  }
+
+  @Test
+  void shouldCreateAMissingKeyOnlyOnce() throws IOException {
+    assertThat(run("keygen --tokens keys --if-missing")).isZero();
+    String first = keyId("token-key.pem");
+    assertThat(run("keygen --tokens keys --if-missing")).isZero();
+    assertThat(keyId("token-key.pem")).isEqualTo(first);
+  }
+
+  @Test
+  void shouldTakeTheNodesFromTheEnvironmentUnlessGiven() {
+    var environment = new HashMap<>(Map.of("PHIAL_NODES", "a:7070,b:none"));
+    assertThat(phial.run(environment, "beat", "--id", "x")).isEqualTo(2);
+    assertThat(phial.run(environment, "beat", "--id", "x", "--nodes", "c:none")).isEqualTo(2);
+    assertThat(phial.err.toString())
+        .contains(
+            "PHIAL_NODES must be host:port, was b:none", "--nodes must be host:port, was c:none");
+    assertThat(phial.run(environment, "config")).isZero();
+    AgentCommand.passDefaults(environment);
+    assertThat(environment).containsEntry("PHIAL_AGENT_NODES", "a:7070,b:none");
   }
 
   private String keyId(String file) throws IOException {
