@@ -1,7 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>io.phial</groupId>
@@ -10,6 +11,7 @@
   <packaging>pom</packaging>
   <name>Phial</name>
   <description>A distributed failure detector for processes, devices and nodes.</description>
+  <url>${repository.url}</url>
 
   <licenses>
     <license>
@@ -17,6 +19,19 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The Phial maintainers</name>
+      <url>${repository.url}</url>
+    </developer>
+  </developers>
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false"
+       child.scm.developerConnection.inherit.append.path="false">
+    <url>${repository.url}</url>
+    <connection>scm:git:${repository.url}.git</connection>
+    <developerConnection>scm:git:${repository.url}.git</developerConnection>
+    <tag>v${project.version}</tag>
+  </scm>
 
   <modules>
     <module>detector/testkit</module>
@@ -35,8 +50,12 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
+    <!-- A placeholder. The release workflow passes the address of the repository that it runs in. -->
+    <repository.url>https://phial.example/phial</repository.url>
+    <!-- japicmp compares the libraries with this release. The first one can only be compared with itself. -->
+    <previous.version>0.1.0</previous.version>
 
     <!-- Main libraries. docs/decisions.md explains the choices. -->
     <vertx.version>5.2.3</vertx.version>
@@ -91,6 +110,9 @@
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
     <!-- Libraries set this. An empty one is left out of the manifest. -->
     <module.name/>
+    <!-- Libraries set this to false, and get sources, Javadoc and a standalone POM in a release. -->
+    <module.internal>true</module.internal>
+    <javadoc.show>protected</javadoc.show>
     <surefire.timeout>1500</surefire.timeout>
     <!-- Error Prone is slow, so only the profile `slow` applies it to tests. -->
     <errorprone.excluded>.*/(generated-|src/test/java/).*</errorprone.excluded>
@@ -459,6 +481,11 @@
       <plugins>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
           <version>3.5.0</version>
         </plugin>
@@ -716,6 +743,133 @@
   </build>
 
   <profiles>
+    <!-- Fills target/release. See RELEASING.md. -->
+    <profile>
+      <id>release</id>
+      <modules>
+        <module>detector/release</module>
+      </modules>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.4.0</version>
+            <configuration>
+              <skipSource>${module.internal}</skipSource>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <skip>${module.internal}</skip>
+              <legacyMode>true</legacyMode>
+              <doclint>all,-missing</doclint>
+              <quiet>true</quiet>
+              <show>${javadoc.show}</show>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <bottom>Licensed under Apache-2.0.</bottom>
+              <!-- Internal types get no page, but the tool must find them. -->
+              <additionalOptions>-sourcepath '${project.build.sourceDirectory}'</additionalOptions>
+              <sourceFileExcludes>
+                <exclude>io/phial/core/**</exclude>
+                <exclude>io/phial/client/FailedChecks.java</exclude>
+                <exclude>io/phial/client/access/AccessProblems.java</exclude>
+                <exclude>io/phial/client/access/Credentials.java</exclude>
+                <exclude>io/phial/client/access/NodeApi.java</exclude>
+                <exclude>io/phial/client/access/NodeList.java</exclude>
+                <exclude>io/phial/client/access/TlsContexts.java</exclude>
+                <exclude>io/phial/harness/Host.java</exclude>
+                <exclude>io/phial/harness/Leftovers.java</exclude>
+                <exclude>io/phial/harness/NetLab.java</exclude>
+                <exclude>io/phial/harness/PortBlock.java</exclude>
+                <exclude>io/phial/harness/TimelinePage.java</exclude>
+              </sourceFileExcludes>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>flatten-maven-plugin</artifactId>
+            <version>1.8.0</version>
+            <configuration>
+              <skip>${module.internal}</skip>
+              <flattenMode>ossrh</flattenMode>
+              <updatePomFile>false</updatePomFile>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <flattenedPomFilename>${project.build.finalName}.pom</flattenedPomFilename>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>flatten</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <version>0.27.0</version>
+            <configuration>
+              <skip>${module.internal}</skip>
+              <oldVersion>
+                <dependency>
+                  <groupId>io.phial</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${previous.version}</version>
+                </dependency>
+              </oldVersion>
+              <parameter>
+                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+                <onlyModified>true</onlyModified>
+                <!-- Public, but not among the supported types of docs/reference/sdk.md. -->
+                <excludes>
+                  <exclude>io.phial.core</exclude>
+                  <exclude>io.phial.client.FailedChecks</exclude>
+                  <exclude>io.phial.client.access.AccessProblems</exclude>
+                  <exclude>io.phial.client.access.Credentials</exclude>
+                  <exclude>io.phial.client.access.NodeApi</exclude>
+                  <exclude>io.phial.client.access.NodeList</exclude>
+                  <exclude>io.phial.client.access.TlsContexts</exclude>
+                  <exclude>io.phial.harness.Host</exclude>
+                  <exclude>io.phial.harness.Leftovers</exclude>
+                  <exclude>io.phial.harness.NetLab</exclude>
+                  <exclude>io.phial.harness.PortBlock</exclude>
+                  <exclude>io.phial.harness.TimelinePage</exclude>
+                </excludes>
+              </parameter>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>cmp</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <id>slow</id>
       <properties>

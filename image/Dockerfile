@@ -1,4 +1,4 @@
-# The node and agent image. Run mvn package to build the jars, then image/build.
+# The node and agent image. Make it with image/build.
 #
 # BUILD_IMAGE needs a shell and Java. If it has jlink, the runtime includes only the modules in use.
 # RUN_IMAGE needs the C library that Java was linked with and nothing else: no shell, no package manager.
@@ -8,13 +8,16 @@ ARG RUN_IMAGE=debian:12-slim
 FROM ${BUILD_IMAGE} AS runtime
 COPY image/make-runtime /make-runtime
 RUN ["/bin/sh", "/make-runtime", "/opt/phial/java"]
-COPY image/share-classes detector/agent/target/phial-agent.jar /
+COPY image/share-classes lib/phial-agent.jar /
 RUN ["/bin/sh", "/share-classes", "/opt/phial/java", "/phial-agent.jar"]
+RUN mkdir /empty
 
 FROM ${RUN_IMAGE}
 COPY --from=runtime /opt/phial/java /opt/phial/java
-COPY detector/node/target/phial.jar detector/agent/target/phial-agent.jar /opt/phial/
+COPY lib/phial.jar lib/phial-agent.jar /opt/phial/
 COPY image/node.jvm image/agent.jvm /opt/phial/
+# A new volume on /var/lib/phial takes its owner from this directory.
+COPY --from=runtime --chown=1000:1000 /empty /var/lib/phial
 ENV PATH=/opt/phial/java/bin:/usr/bin:/bin JAVA_HOME=/opt/phial/java LANG=C.UTF-8
 USER 1000:1000
 WORKDIR /opt/phial

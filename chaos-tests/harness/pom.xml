@@ -11,9 +11,11 @@
   </parent>
   <artifactId>phial-chaos-harness</artifactId>
   <name>Phial chaos harness</name>
+  <description>Starts copies of a program and injects process and network faults.</description>
 
   <properties>
     <module.name>io.phial.harness</module.name>
+    <module.internal>false</module.internal>
     <forkCount>2</forkCount>
   </properties>
 </project>

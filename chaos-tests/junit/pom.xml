@@ -11,9 +11,11 @@
   </parent>
   <artifactId>phial-chaos-junit</artifactId>
   <name>Phial chaos extension for JUnit</name>
+  <description>Chaos tests in JUnit that find lost writes and two leaders.</description>
 
   <properties>
     <module.name>io.phial.harness.junit</module.name>
+    <module.internal>false</module.internal>
   </properties>
 
   <dependencies>

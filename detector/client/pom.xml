@@ -11,9 +11,11 @@
   </parent>
   <artifactId>phial-client</artifactId>
   <name>Phial client SDK</name>
+  <description>Sends heartbeats to Phial and watches its verdicts.</description>
 
   <properties>
     <module.name>io.phial.client</module.name>
+    <module.internal>false</module.internal>
     <forkCount>3</forkCount>
   </properties>
 

@@ -11,9 +11,11 @@
   </parent>
   <artifactId>phial-core</artifactId>
   <name>Phial core</name>
+  <description>A phi-accrual failure detector without dependencies, and the algorithms of Phial.</description>
 
   <properties>
     <module.name>io.phial.core</module.name>
+    <module.internal>false</module.internal>
     <slow.jvm>-XX:TieredStopAtLevel=4</slow.jvm>
     <forkCount>2</forkCount>
   </properties>

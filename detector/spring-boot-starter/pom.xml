@@ -11,9 +11,13 @@
   </parent>
   <artifactId>phial-spring-boot-starter</artifactId>
   <name>Phial Spring Boot starter</name>
+  <description>Lets Phial watch a Spring Boot application.</description>
 
   <properties>
     <module.name>io.phial.spring</module.name>
+    <module.internal>false</module.internal>
+    <!-- No type here is public. -->
+    <javadoc.show>package</javadoc.show>
   </properties>
 
   <dependencies>

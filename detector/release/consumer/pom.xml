@@ -1,0 +1,36 @@
+<!-- A user's project. .ci/release builds a copy of it outside the repository, against the archive's libraries. -->
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>org.springframework.boot</groupId>
+    <artifactId>spring-boot-starter-parent</artifactId>
+    <version>3.5.16</version>
+    <relativePath/>
+  </parent>
+  <groupId>example</groupId>
+  <artifactId>shop</artifactId>
+  <version>1</version>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-web</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-spring-boot-starter</artifactId>
+      <version>${phial.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-chaos-junit</artifactId>
+      <version>${phial.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

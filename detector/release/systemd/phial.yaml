@@ -1,0 +1,12 @@
+# /opt/phial/docs/reference/settings.md lists all settings. After a change: systemctl restart phial
+node:
+  data-dir: /var/lib/phial
+  # Only this machine reaches the node. For others, put its address here and turn on `auth` below.
+  bind: 127.0.0.1
+
+#auth:
+#  jwks: [/etc/phial/jwks.json]
+
+# Without a receiver, nobody hears of a failure. Try it with: phial alerts test
+#alerts:
+#  receivers: ["https://chat.example/hooks/SECRET"]
