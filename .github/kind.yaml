@@ -1,0 +1,13 @@
+# The cluster that CONTRIBUTING.md describes for the Kubernetes tests.
+kind: Cluster
+apiVersion: kind.x-k8s.io/v1alpha4
+featureGates:
+  MutatingAdmissionPolicy: true
+  PodTopologyLabelsAdmission: true
+runtimeConfig:
+  admissionregistration.k8s.io/v1beta1: "true"
+nodes:
+  - role: control-plane
+  - role: worker
+  - role: worker
+  - role: worker
