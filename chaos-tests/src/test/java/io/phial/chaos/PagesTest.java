@@ -48,7 +48,15 @@ class PagesTest {
 
   @ParameterizedTest
   @MethodSource("pages")
-  @ValueSource(strings = {"../README.md", "../CONTRIBUTING.md", "../helm/README.md"})
+  @ValueSource(
+      strings = {
+        "../README.md",
+        "../CONTRIBUTING.md",
+        "../helm/README.md",
+        "../SECURITY.md",
+        "../RELEASING.md",
+        "../CHANGELOG.md"
+      })
   void shouldHaveNoBrokenLink(Path page) throws IOException {
     Matcher link = LINK.matcher(Files.readString(page));
     while (link.find()) {
