@@ -8,12 +8,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The faults that the user has started on the page. The state of each process and link follows from
- * all of them together, so faults can overlap and end in any order. Thread-safe.
+ * The faults that the page lists. The state of each process and link follows from all of them
+ * together, so faults can overlap and end in any order. Thread-safe.
  */
 final class Faults {
   static final int FAULTS_MAX = 16;
   static final Link LOSSY = new Link(0.4, Duration.ofMillis(30));
+  private static final long NEVER = Long.MAX_VALUE;
 
   /** What goes wrong. */
   enum Kind {
@@ -26,7 +27,9 @@ final class Faults {
     /** Datagrams are lost and delayed in both directions. */
     LOSS,
     /** A crowd of new clients hits a node, or clients restart together again and again. */
-    STORM;
+    STORM,
+    /** The job's runs end with an error. */
+    FAIL;
 
     /** Long enough for a verdict, or for false alarms to add up. */
     long millis() {
@@ -44,7 +47,7 @@ final class Faults {
   /** A fault of a node, a client, or a group of clients, whose name ends in a slash. */
   record Fault(Kind kind, String target) {}
 
-  /** A fault as the page shows it. */
+  /** A fault as the page shows it. The total is 0 if it lasts until it is healed. */
   record Row(Kind kind, String target, long leftMs, long totalMs) {}
 
   private final Map<Fault, Long> endMillis = new LinkedHashMap<>();
@@ -59,6 +62,11 @@ final class Faults {
       throw new DemoException("at most " + FAULTS_MAX + " faults can be active; heal one first");
     }
     endMillis.put(fault, nowMillis + fault.kind().millis());
+  }
+
+  /** Starts a fault that lasts until it is healed. */
+  synchronized void addLasting(Fault fault) {
+    endMillis.put(fault, NEVER);
   }
 
   synchronized void heal(Fault fault) {
@@ -95,7 +103,11 @@ final class Faults {
     endMillis.forEach(
         (f, end) ->
             rows.add(
-                new Row(f.kind(), f.target(), Math.max(0, end - nowMillis), f.kind().millis())));
+                new Row(
+                    f.kind(),
+                    f.target(),
+                    Math.max(0, end - nowMillis),
+                    end == NEVER ? 0 : f.kind().millis())));
     return rows;
   }
 }

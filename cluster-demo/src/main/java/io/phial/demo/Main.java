@@ -147,10 +147,10 @@ public final class Main implements Callable<Integer> {
       require(isJava, "--node-java-home", "a directory with bin/java", javaHome);
       Link link = new Link(loss, Duration.ofMillis(jitterMillis));
       Duration interval = Duration.ofMillis(intervalMillis);
-      // The show has a job, and a node with jobs reports a problem unless it can save them.
-      // Its alerts close quickly, so that the page is calm again before the next fault.
+      // The demo has a job, and a node with jobs reports a problem unless it can save them.
+      // Its alerts open and close quickly, so that the page keeps up with the buttons.
       List<String> nodeArgs =
-          script ? List.of() : List.of("--node-data-dir={data}", "--alerts-close-after=10s");
+          List.of("--node-data-dir={data}", "--expect-within=5s", "--alerts-close-after=10s");
       return new ClusterSpec(
           nodes, javaHome, options, nodeArgs, link, interval, python, logs, seed);
     } catch (IllegalArgumentException e) {

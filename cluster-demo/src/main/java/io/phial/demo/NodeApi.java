@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** A client for one node's HTTP API. Results are empty on timeout. Thread-safe. */
 public final class NodeApi {
@@ -105,6 +106,27 @@ public final class NodeApi {
     return new String(text, StandardCharsets.UTF_8);
   }
 
+  /** The reasons of the open alerts, by subject. */
+  Map<String, String> alerts() throws InterruptedException {
+    Map<String, String> reasons = new LinkedHashMap<>();
+    for (JsonNode alert : json("/v1/alerts").orElseGet(Json.MAPPER::missingNode).path("alerts")) {
+      reasons.put(alert.path("subject").asText(), alert.path("reason").asText());
+    }
+    return reasons;
+  }
+
+  /** Gives a group a minimum. True if the node accepted it. */
+  boolean expect(String group, int min) throws InterruptedException {
+    return send("/v1/expectations/" + group + "?min=" + min, "").isPresent();
+  }
+
+  /** Reports the end of a backup's run, as a script would. True if the node accepted it. */
+  boolean reportRun(String job, Duration every, boolean failed) throws InterruptedException {
+    String query = "?interval=" + every.toSeconds() + "s&exit=" + (failed ? 1 : 0);
+    String log = failed ? "No space left on device" : "saved 42 GB";
+    return send("/v1/clients/" + job + "/beat" + query, log).isPresent();
+  }
+
   private static NodesView readNodes(JsonNode json) {
     List<NodesView.Row> rows = json.path("nodes").valueStream().map(NodeApi::readNode).toList();
     return new NodesView(json.path("epoch").asLong(), json.path("usable").asBoolean(), rows);
@@ -133,10 +155,14 @@ public final class NodeApi {
     }
   }
 
-  /**
-   * Returns the body if the status is 200. The newer HttpClient would set up TLS while nodes start.
-   */
   private Optional<byte[]> get(String path) throws InterruptedException {
+    return send(path, null);
+  }
+
+  /**
+   * A PUT of the content, or else a GET. The newer HttpClient would set up TLS while nodes start.
+   */
+  private Optional<byte[]> send(String path, @Nullable String content) throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
@@ -148,7 +174,12 @@ public final class NodeApi {
       if (!token.isEmpty()) {
         request.setRequestProperty("authorization", "Bearer " + token);
       }
-      boolean isOk = request.getResponseCode() == 200;
+      if (content != null) {
+        request.setRequestMethod("PUT");
+        request.setDoOutput(true);
+        request.getOutputStream().write(content.getBytes(StandardCharsets.UTF_8));
+      }
+      boolean isOk = request.getResponseCode() / 100 == 2;
       try (InputStream body = isOk ? request.getInputStream() : request.getErrorStream()) {
         return isOk ? Optional.of(body.readAllBytes()) : Optional.empty();
       }

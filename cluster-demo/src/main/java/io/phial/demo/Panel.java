@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /**
  * What is behind the page's panel: applies its faults to nodes and clients, ends them, and keeps
@@ -53,9 +54,15 @@ final class Panel {
     network.every(RESTART_MILLIS, this::restartStorming);
   }
 
-  /** Starts the remaining clients and accepts faults from now on. All nodes must be ready. */
+  /**
+   * Starts the remaining clients and the first faults, and accepts more. All nodes must be ready.
+   */
   void enable() {
     cluster.nodesUp().forEach(node -> processes.put(node.id(), node.process()));
+    // A newcomer should see alerts without pressing anything, however late they open the page.
+    Stream.of(new Fault(Kind.FAIL, ShowClients.JOB), new Fault(Kind.KILL, ShowClients.VICTIM))
+        .filter(fault -> clients.has(fault.target()))
+        .forEach(faults::addLasting);
     ready = true;
     apply();
   }
@@ -165,6 +172,7 @@ final class Panel {
     state.put("nodes", nodeIds);
     state.put("clients", offered.stream().distinct().filter(clients::has).toList());
     state.put("groups", ShowClients.GROUPS.stream().filter(clients::has).toList());
+    state.put("job", ShowClients.JOB);
     state.put("loss", Faults.LOSSY.loss());
     state.put("visitors", ShowClients.VISITORS);
     state.put("faults", faults.rows(nowMillis));

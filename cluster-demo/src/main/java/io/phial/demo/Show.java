@@ -57,7 +57,7 @@ final class Show {
       openPage(new DemoServer(panel).listen(port));
       GossipRelay.start(gossip, cluster.nodes(), panel.faults);
       start(panel, clients);
-      tellWhereToLook();
+      tellWhereToLook(panel);
       narrate();
     } catch (IOException | RuntimeException e) {
       if (!stopping) {
@@ -128,10 +128,18 @@ final class Show {
     Poll.until(HEAD_START_LIMIT, () -> first.get(0).api().count("ALIVE").orElse(0) > 0);
     cluster.launch(nodes.subList(1, nodes.size()), nodes);
     cluster.awaitReady(nodes);
-    panel.network.loop.execute(panel::enable);
+    int min = ShowClients.PROCESSES.size();
+    NodeApi api = first.get(0).api();
+    // A client that is killed before its first beat would never be listed.
+    Poll.Question expect =
+        () -> api.client(ShowClients.VICTIM).isPresent() && api.expect("shop/web", min);
+    if (clients >= min && !Poll.until(PACE, expect)) {
+      narrator.say("shop/web has no minimum, because it or the cluster did not answer in time");
+    }
+    panel.network.loop.submit(panel::enable).sync();
   }
 
-  private void tellWhereToLook() {
+  private void tellWhereToLook(Panel panel) {
     for (DemoNode node : cluster.nodes()) {
       NodePorts ports = node.ports();
       long pid = node.process().pid();
@@ -145,6 +153,9 @@ final class Show {
     String url = first.ports().url();
     narrator.say("  client programs: " + (cluster.usesPython() ? "Python" : "Java"));
     narrator.say("  logs: " + cluster.logs());
+    for (Faults.Row fault : panel.faults.rows(0)) {
+      narrator.say("  broken on purpose, until you heal it on the page: " + fault.target());
+    }
     narrator.say("query: curl -s " + url + "/v1/nodes");
     narrator.say("       curl -s '" + url + "/v1/clients?limit=5'");
     narrator.say("       curl -sN " + url + "/v1/events");
@@ -173,6 +184,7 @@ final class Show {
         news.stream()
             .filter(seen -> seen.observer().equals(seen.event().judge()))
             .map(Sighting::event)
+            .filter(event -> !event.from().equals(event.to()))
             .filter(event -> event.kind().equals(NODE) || ALARMS.contains(event.to()))
             .toList();
     for (VerdictEvent event : notable.subList(0, Math.min(VERDICTS_SHOWN_MAX, notable.size()))) {

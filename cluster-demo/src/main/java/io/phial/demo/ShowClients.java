@@ -8,6 +8,7 @@ import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.demo.Faults.Kind;
 import io.phial.demo.Faults.State;
+import io.phial.harness.Poll;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,6 +29,7 @@ final class ShowClients {
   /** The clients that are processes of their own. */
   static final List<String> PROCESSES = List.of("shop/web/1", "shop/web/2", "shop/web/3");
 
+  static final String VICTIM = "shop/web/3";
   static final int VISITORS = 500;
   static final String JOB = "jobs/backup";
   static final List<String> GROUPS = List.of("shop/web/", "shop/workers/", "trucks/", "sensors/");
@@ -62,8 +64,7 @@ final class ShowClients {
       add("shop/workers/" + i, spec.link(), "queue=orders,version=2.4." + i % 2);
     }
     if (all.size() < count) {
-      Phial.Builder job = add(JOB, Link.PERFECT, "saved=42GB").builder;
-      job.interval(Duration.ofSeconds(5)).grace(Duration.ofSeconds(3));
+      all.put(JOB, new Job());
     }
     for (int i = 0; all.size() < count; i++) {
       String id = "sensors/" + ROOMS.get(i % ROOMS.size()) + "/" + (i / ROOMS.size() + 1);
@@ -73,10 +74,8 @@ final class ShowClients {
     all.keySet().stream().filter(id -> !id.equals(JOB)).forEach(panel.scoreboard::add);
   }
 
-  private EmbeddedClient add(String id, Link link, String payload) {
-    EmbeddedClient client = new EmbeddedClient(id, link, payload, all.size() % nodes.size());
-    all.put(id, client);
-    return client;
+  private void add(String id, Link link, String payload) {
+    all.put(id, new EmbeddedClient(id, link, payload, all.size() % nodes.size()));
   }
 
   /** True if the target is one of these clients, or a group with at least one. */
@@ -139,6 +138,44 @@ final class ShowClients {
 
     private Link link(int node) {
       return panel.faults.link(id, nodes.get(node).id(), usual);
+    }
+  }
+
+  /** A job that reports its runs over HTTP. It has its own thread, because that blocks. */
+  private final class Job extends Client {
+    private static final Duration EVERY = Duration.ofSeconds(10);
+    private static final Duration RETRY = Duration.ofMillis(200);
+
+    private final Thread thread = new Thread(this::run, "demo-job");
+
+    Job() {
+      super(JOB, Link.PERFECT);
+    }
+
+    @Override
+    void become(State wanted) {
+      if (thread.getState() == Thread.State.NEW) {
+        thread.start();
+      }
+    }
+
+    @Override
+    void onAnswer(int node, byte[] data) {}
+
+    private void run() {
+      Faults faults = panel.faults;
+      try {
+        for (int turn = 0; ; turn++) {
+          DemoNode node = nodes.get(turn % nodes.size());
+          boolean fails = faults.has(Kind.FAIL, id);
+          boolean runs = faults.state(id) == State.RUNNING && !faults.has(Kind.CUT, id);
+          boolean reported = runs && node.isUp() && node.api().reportRun(id, EVERY, fails);
+          // A button takes effect at once, not with the next run.
+          Poll.until(reported ? EVERY : RETRY, () -> faults.has(Kind.FAIL, id) != fails);
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 

@@ -91,6 +91,19 @@ final class Step {
     return slowest;
   }
 
+  /** Waits until every running node lists an alert with these words in its reason. */
+  void awaitAlert(String subject, String words) throws InterruptedException {
+    for (DemoNode node : cluster.nodesUp()) {
+      await(
+          node + " had no alert for " + subject + " that says " + words,
+          () -> {
+            String reason = node.api().alerts().getOrDefault(subject, "");
+            put(subject, reason);
+            return reason.contains(words);
+          });
+    }
+  }
+
   /** Matches this verdict about this subject, from a time on. */
   static Predicate<VerdictEvent> is(String id, String verdict, long sinceMillis) {
     return e -> e.id().equals(id) && e.to().equals(verdict) && e.atMillis() >= sinceMillis;

@@ -1,5 +1,7 @@
 package io.phial.demo;
 
+import static io.phial.demo.ShowClients.JOB;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,9 +90,11 @@ final class Tour {
     String killed = nodes.get(0);
     String stopped = nodes.get(1);
     run("start", "start the nodes, then the clients", s -> start(s, fleetSize, nodes.get(2)));
+    run("fail-job", "a job reports exit code 1", this::failJob);
     run("kill-client", "kill -9 a UDP client and a plain TCP client", this::killClients);
     run("hang-client", "SIGSTOP a plain TCP client and leave it stopped", this::hangClient);
     run("stop-client", "SIGSTOP a UDP client, SIGCONT within its grace period", this::pauseClient);
+    run("alerts", "check the alerts of the job and the killed client's group", this::checkAlerts);
     run("kill-node", "kill -9 " + killed, s -> breakNode(s, cluster.node(killed), false));
     run("restart-node", "start " + killed + " again", s -> restartNode(s, cluster.node(killed)));
     run("stop-node", "SIGSTOP " + stopped, s -> breakNode(s, cluster.node(stopped), true));
@@ -157,8 +161,8 @@ final class Tour {
     step.put("nodes", cluster.nodesUp().size());
     step.put("nodesMs", at - startMillis);
     fleet = cluster.startFleet(fleetSize - fleetSize / 2, fleetSize / 2);
-    DemoClient udp = cluster.startUdpClient("tour-killed", UDP_INTERVAL);
-    DemoClient paused = cluster.startUdpClient("tour-paused", UDP_INTERVAL);
+    DemoClient udp = cluster.startUdpClient("tour/killed", UDP_INTERVAL);
+    DemoClient paused = cluster.startUdpClient("tour/paused", UDP_INTERVAL);
     DemoClient seed = cluster.startSeedClient(cluster.node(seedNode), SEED_INTERVAL);
     DemoClient hung = cluster.startSeedClient(cluster.node(seedNode), SEED_INTERVAL);
     DemoClient healthy = cluster.startSeedClient(cluster.node(seedNode), SEED_INTERVAL);
@@ -170,6 +174,21 @@ final class Tour {
     for (String id : single) {
       step.await(id + " did not beat " + BEATS_MIN + " times", () -> beats(id) >= BEATS_MIN);
     }
+    step.await("the group got no minimum", () -> cluster.node(seedNode).api().expect("tour", 2));
+  }
+
+  private void failJob(Step step) throws InterruptedException {
+    long at = now();
+    NodeApi api = cluster.nodes().get(0).api();
+    step.put("client", JOB);
+    cluster.health().ill(VerdictEvent.CLIENT, JOB, at);
+    step.await("the run was not accepted", () -> api.reportRun(JOB, Duration.ofDays(1), true));
+    step.awaitVerdict(SURVIVORS, JOB, "DEAD", at);
+  }
+
+  private void checkAlerts(Step step) throws InterruptedException {
+    step.awaitAlert(JOB, "exit code 1");
+    step.awaitAlert("tour/", "below its minimum: 1 of 2");
   }
 
   private void killClients(Step step) throws InterruptedException {

@@ -8,6 +8,7 @@ const KINDS = {
   CUT: 'Cut one way',
   LOSS: 'Lossy link',
   STORM: 'Storm',
+  FAIL: 'Fail the job',
 };
 
 const parts = {};
@@ -74,6 +75,7 @@ function explain(kind, target) {
     CUT: index < 0 ? 'beats reach no node' : `${next} cannot hear ${target}`,
     LOSS: `loses ${loss()} of packets`,
     STORM: index < 0 ? 'restarts over and over' : `${state.visitors} new clients at once`,
+    FAIL: 'the backup exits with 1',
   }[kind];
 }
 
@@ -124,9 +126,12 @@ function renderTargets() {
     );
   }
   for (const kind in KINDS) setText(parts[kind], explain(kind, parts.target.value));
+  const button = (kind) => parts[kind].previousSibling;
+  button('FAIL').disabled = !state.clients.includes(state.job);
+  button('LOSS').disabled = button('STORM').disabled = parts.target.value === state.job;
 }
 
-function faultRow({ kind, target, totalMs }) {
+function faultRow({ kind, target }) {
   const view = target.endsWith('/') ? '#/clients?search=' : '#/clients/';
   const href = state.nodes.includes(target) ? '#/nodes' : view + encodeURIComponent(target);
   const ariaLabel = `Heal ${target}: ${KINDS[kind]}`;
@@ -136,7 +141,7 @@ function faultRow({ kind, target, totalMs }) {
     el('span', {}, `${KINDS[kind]}: `, el('a', { href }, target)),
     el('span', { className: 'muted demo-left' }),
     el('button', { ariaLabel, onclick: () => change('DELETE', kind, target) }, 'Heal'),
-    el('progress', { max: totalMs, ariaHidden: 'true' }),
+    el('progress', { ariaHidden: 'true' }),
   );
 }
 
@@ -151,11 +156,13 @@ function renderFaults() {
   for (const [key, fault] of active) {
     if (!faultRows.has(key)) faultRows.set(key, parts.faults.appendChild(faultRow(fault)));
     const row = faultRows.get(key);
-    setText(row.querySelector('.demo-left'), `${Math.ceil(fault.leftMs / 1000)} s`);
-    row.querySelector('progress').value = fault.leftMs;
+    const { leftMs: value, totalMs: max } = fault;
+    setText(row.querySelector('.demo-left'), max ? `${Math.ceil(value / 1000)} s` : '');
+    Object.assign(row.querySelector('progress'), { max, value, hidden: !max });
   }
-  const count = ['No added faults', '1 added fault'][active.size];
-  const status = `${count ?? `${active.size} added faults`}. Faults end by themselves.`;
+  const status = state.faults.some((fault) => !fault.totalMs)
+    ? 'The demo starts broken on purpose. Press Heal, and the alert closes soon after.'
+    : `Active faults: ${active.size}. Faults end by themselves.`;
   setText(parts.status, state.ready ? status : 'The nodes are starting…');
 }
 
@@ -200,7 +207,7 @@ function breakCard() {
   const target = el('label', { htmlFor: 'demo-target' }, 'Target');
   parts.controls = el('fieldset', { disabled: true, ariaLabel: 'Faults' }, target, parts.target);
   for (const [kind, name] of Object.entries(KINDS)) {
-    const onclick = () => change('PUT', kind, parts.target.value);
+    const onclick = () => change('PUT', kind, kind === 'FAIL' ? state.job : parts.target.value);
     const button = el('button', { value: kind, onclick }, name);
     parts[kind] = el('span', { id: `demo-${kind}`, className: 'muted' });
     button.setAttribute('aria-describedby', parts[kind].id);
@@ -213,13 +220,13 @@ function breakCard() {
     'Nodes pass each beat on to the node that judges the client. They now resend lost beats ' +
     'through a third node, if there is one.';
   parts.detour = el('p', { className: 'muted', hidden: true }, detour);
-  return card('Break it', parts.controls, parts.error, parts.status, parts.faults, parts.detour);
+  return card('Demo: break it', parts.controls, parts.error, parts.status, parts.faults, parts.detour);
 }
 
 // In a narrow window the panel is far below the view. This button shows while it is out of sight.
 function jumpButton(panel) {
   function onclick() {
-    panel.scrollIntoView({ block: 'end' });
+    panel.scrollIntoView({ block: 'start' });
     parts.target.focus();
   }
   const button = el('button', { className: 'demo-jump', hidden: true, onclick }, 'Break it');
@@ -229,7 +236,7 @@ function jumpButton(panel) {
 
 export function mount(element, page) {
   document.head.append(el('link', { rel: 'stylesheet', href: '/demo/panel.css' }));
-  const panel = el('div', { className: 'demo-panel' }, comparisonCard(), breakCard());
+  const panel = el('div', { className: 'demo-panel' }, breakCard(), comparisonCard());
   element.append(panel, jumpButton(panel));
   page.onClient((id, slot) => {
     const scores = scoreTable();

@@ -12,6 +12,16 @@ class FaultsTest {
   private final Faults faults = new Faults();
 
   @Test
+  void shouldKeepALastingFaultUntilItIsHealed() {
+    Fault fail = new Fault(Kind.FAIL, "job");
+    faults.addLasting(fail);
+    assertThat(faults.expire(Long.MAX_VALUE - 1)).isFalse();
+    assertThat(faults.rows(0).get(0).totalMs()).isZero();
+    faults.heal(fail);
+    assertThat(faults.rows(0)).isEmpty();
+  }
+
+  @Test
   void shouldKeepAClientDownUntilItsLastFaultEnds() {
     Fault kill = new Fault(Kind.KILL, "trucks/1");
     faults.add(new Fault(Kind.FREEZE, "trucks/"), 0);
