@@ -1,5 +1,6 @@
 package io.phial.demo;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.harness.Poll;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class LossyRelayTest {
-  @AutoClose private final DatagramSocket node = Sockets.udp(0);
+  @AutoClose private final DatagramSocket node = Sockets.udp(freePort());
   @AutoClose private final DatagramSocket client = Sockets.udp(0);
 
   @AutoClose

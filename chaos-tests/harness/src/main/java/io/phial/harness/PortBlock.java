@@ -11,52 +11,67 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
  * A block of consecutive free ports, reserved until closed.
  *
- * <p>The first port stays bound as a lock against other runs, so a restarted node finds its ports
- * free. The block is below the ephemeral range, so outgoing connections cannot take a dead node's
- * port.
+ * <p>A block consists of whole cells. Each cell has a lock, a port outside all cells that stays
+ * bound, so blocks never overlap and a restarted node finds its ports free. The block is below the
+ * ephemeral range, so outgoing connections cannot take a dead node's port.
  */
 public final class PortBlock implements AutoCloseable {
   private static final int LOWEST = 20_000;
   private static final int HIGHEST = 32_000;
+  private static final int CELL_PORTS = 20;
   private static final int ATTEMPTS_MAX = 200;
   private static final Path EPHEMERAL_RANGE = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
 
-  private final ServerSocket lock;
+  private final List<ServerSocket> locks = new ArrayList<>();
+  private final int first;
 
-  private PortBlock(ServerSocket lock) {
-    this.lock = lock;
+  private PortBlock(int first) {
+    this.first = first;
   }
 
   /**
    * Reserves a block.
    *
-   * @param count usable ports, without the lock
+   * @param count usable ports
    * @throws IOException when no block was free in {@value #ATTEMPTS_MAX} attempts
    */
   public static PortBlock reserve(int count, RandomGenerator random) throws IOException {
-    int highest = Math.min(HIGHEST, ephemeralLowest()) - count - 1;
-    int lowest = Math.min(LOWEST, Math.max(1024, highest - 1000));
+    int highest = Math.min(HIGHEST, ephemeralLowest());
+    int lowest = Math.min(LOWEST, Math.max(1024, highest - 2000));
+    int cells = (highest - lowest) / (CELL_PORTS + 1);
+    int needed = (count + CELL_PORTS - 1) / CELL_PORTS;
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      int base = random.nextInt(lowest, Math.max(lowest + 1, highest));
-      ServerSocket lock = listen(base);
-      if (lock != null) {
-        if (areFree(base + 1, count)) {
-          return new PortBlock(lock);
-        }
-        lock.close();
+      int cell = random.nextInt(Math.max(1, cells - needed));
+      PortBlock block = new PortBlock(lowest + Math.max(cells, needed) + cell * CELL_PORTS);
+      if (block.lock(lowest + cell, needed) && areFree(block.first, count)) {
+        return block;
       }
+      block.close();
     }
     throw new BindException("no " + count + " consecutive free ports on loopback");
   }
 
   /** The first usable port. */
   public int first() {
-    return lock.getLocalPort() + 1;
+    return first;
+  }
+
+  private boolean lock(int firstLock, int count) throws IOException {
+    for (int port = firstLock; port < firstLock + count; port++) {
+      ServerSocket lock = listen(port);
+      if (lock == null) {
+        return false;
+      }
+      locks.add(lock);
+    }
+    return true;
   }
 
   private static boolean areFree(int first, int count) throws IOException {
@@ -107,6 +122,8 @@ public final class PortBlock implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    lock.close();
+    for (ServerSocket lock : locks) {
+      lock.close();
+    }
   }
 }

@@ -14,6 +14,18 @@ class PortBlockTest {
   private static final int COUNT = 15;
 
   @Test
+  void shouldNotReserveTheUnboundPortsOfAnotherBlock() throws IOException {
+    SplittableRandom random = new SplittableRandom(1);
+    try (PortBlock large = PortBlock.reserve(300, random)) {
+      for (int i = 0; i < 300; i++) {
+        try (PortBlock small = PortBlock.reserve(1, random)) {
+          assertThat(small.first() - large.first()).matches(gap -> gap < 0 || gap >= 300);
+        }
+      }
+    }
+  }
+
+  @Test
   void shouldGiveTwoDemosDifferentPortsFromTheSameSeed() throws IOException {
     try (PortBlock one = PortBlock.reserve(COUNT, new SplittableRandom(5));
         PortBlock two = PortBlock.reserve(COUNT, new SplittableRandom(5))) {

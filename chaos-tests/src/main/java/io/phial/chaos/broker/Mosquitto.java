@@ -1,5 +1,7 @@
 package io.phial.chaos.broker;
 
+import static io.phial.testkit.Ports.freePort;
+
 import io.phial.chaos.job.ClusterSuite;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.NodePorts;
@@ -7,7 +9,6 @@ import io.phial.harness.ChildProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,10 +21,8 @@ record Mosquitto(int port) {
   static final Duration LIMIT = Duration.ofSeconds(20);
 
   /** Chooses a port without starting the broker. */
-  static Mosquitto onFreePort() throws IOException {
-    try (ServerSocket free = new ServerSocket(0)) {
-      return new Mosquitto(free.getLocalPort());
-    }
+  static Mosquitto onFreePort() {
+    return new Mosquitto(freePort());
   }
 
   String hostAndPort() {

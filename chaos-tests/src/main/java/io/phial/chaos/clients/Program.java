@@ -13,7 +13,6 @@ import io.phial.harness.Tool;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,12 +63,6 @@ public final class Program implements AutoCloseable {
   public static void assumeInstalled(String program) throws IOException, InterruptedException {
     Tool.Result found = Tool.attempt(LIMIT, List.of("sh", "-c", "command -v \"$0\"", program));
     assumeTrue(found.exitCode() == 0, "this machine has no " + program);
-  }
-
-  static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
   }
 
   /** Returns the process. */

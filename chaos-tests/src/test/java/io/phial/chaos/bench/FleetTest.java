@@ -1,5 +1,6 @@
 package io.phial.chaos.bench;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -60,12 +61,6 @@ class FleetTest {
   @AfterAll
   static void stop() {
     node.stop().await();
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
   }
 
   private static String get(String path) throws IOException {

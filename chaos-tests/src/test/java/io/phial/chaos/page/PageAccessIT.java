@@ -7,10 +7,9 @@ import io.phial.node.PhialNode;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.config.ConfigLoader;
-import java.io.IOException;
+import io.phial.testkit.Ports;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -174,10 +173,8 @@ class PageAccessIT {
     return "http://127.0.0.1:" + node.info().http().port();
   }
 
-  private static String freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return Integer.toString(socket.getLocalPort());
-    }
+  private static String freePort() {
+    return Integer.toString(Ports.freePort());
   }
 
   private static String token(Duration lifetime, String... read) {

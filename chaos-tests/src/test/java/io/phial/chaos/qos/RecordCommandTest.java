@@ -1,13 +1,12 @@
 package io.phial.chaos.qos;
 
+import static io.phial.testkit.Ports.freePort;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.FutureTask;
@@ -23,10 +22,8 @@ class RecordCommandTest {
     return new CommandLine(new RecordCommand()).setErr(new PrintWriter(err, true)).execute(args);
   }
 
-  private static String freeAddress() throws IOException {
-    try (DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + socket.getLocalPort();
-    }
+  private static String freeAddress() {
+    return "127.0.0.1:" + freePort();
   }
 
   @Test

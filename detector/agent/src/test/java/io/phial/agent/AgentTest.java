@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -133,10 +134,7 @@ class AgentTest {
 
   @Test
   void shouldKeepNoPortWhenTheOtherIsTaken() throws Exception {
-    int free;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      free = socket.getLocalPort();
-    }
+    int free = freePort();
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       AgentConfig config =
           AgentConfig.load(

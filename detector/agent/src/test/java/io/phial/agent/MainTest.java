@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,12 +33,6 @@ class MainTest {
   void shouldSayWhatIsWrongAndEndAtOnceOnACommandLine() throws InterruptedException {
     assertThat(run(Map.of())).isEqualTo(2);
     assertThat(told.toString(StandardCharsets.UTF_8)).contains("prot");
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return free.getLocalPort();
-    }
   }
 
   /** Runs the agent as if in a pod until it answers the liveness probe. */

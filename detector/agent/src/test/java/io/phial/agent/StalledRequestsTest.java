@@ -1,10 +1,10 @@
 package io.phial.agent;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -26,12 +26,6 @@ class StalledRequestsTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
   private final HttpClient client = HttpClient.newHttpClient();
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, LOOPBACK)) {
-      return socket.getLocalPort();
-    }
-  }
 
   private int status(int port, String path) throws InterruptedException {
     URI uri = URI.create("http://127.0.0.1:" + port + path);

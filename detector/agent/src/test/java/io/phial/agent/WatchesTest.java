@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -117,10 +118,7 @@ class WatchesTest {
 
   @Test
   void shouldBeAbsentWhileNobodyListened() throws IOException {
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = freePort();
     PortWatch watch = new PortWatch(port, null, TIMEOUT, true);
     assertThat(watch.look().state()).isEqualTo(State.ABSENT);
   }

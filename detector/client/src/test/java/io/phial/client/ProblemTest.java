@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
@@ -38,10 +39,7 @@ class ProblemTest {
 
   @Test
   void shouldTellThatNobodyListens() throws Exception {
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+    int port = freePort();
     try (Phial phial = connect(Transport.TCP, "127.0.0.1", port)) {
       assertThat(problem(phial, "refused"))
           .isEqualTo("127.0.0.1:" + port + ": cannot connect: Connection refused");

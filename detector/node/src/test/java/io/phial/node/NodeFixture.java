@@ -14,6 +14,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.VerdictEvent;
+import io.phial.testkit.Ports;
 import io.vertx.core.Future;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -21,7 +22,6 @@ import java.io.InputStreamReader;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -36,11 +36,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Helpers to configure, query and wait for in-process nodes. */
@@ -52,14 +49,6 @@ public final class NodeFixture {
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final ObjectMapper JSON = new ObjectMapper();
-
-  // A port looks free while its node starts or restarts. So each test JVM has its own range, and
-  // hands it out in turn.
-  private static final int PORTS = 1_250;
-  private static final int FIRST_PORT =
-      10_000 + Integer.getInteger("phial.test.fork", 0) % 8 * PORTS;
-  private static final AtomicInteger NEXT_PORT =
-      new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS));
 
   private NodeFixture() {}
 
@@ -126,23 +115,12 @@ public final class NodeFixture {
     return started;
   }
 
-  /** Returns the first of {@code count} consecutive free ports. */
   static int freePorts(int count) {
-    while (true) {
-      int first = FIRST_PORT + NEXT_PORT.getAndAdd(count) % PORTS;
-      if (first + count <= FIRST_PORT + PORTS
-          && IntStream.range(first, first + count).allMatch(NodeFixture::isFree)) {
-        return first;
-      }
-    }
+    return Ports.freePorts(count);
   }
 
-  /**
-   * Returns a port that is free for UDP and TCP. It is below the ephemeral range, so an outgoing
-   * connection cannot take it before the node binds.
-   */
   public static int freePort() {
-    return freePorts(1);
+    return Ports.freePort();
   }
 
   public static <T> T await(Future<T> future) throws Exception {
@@ -226,16 +204,6 @@ public final class NodeFixture {
 
   private static Endpoint endpoint(NodeInfo info, Transport transport) {
     return transport == Transport.TCP ? info.tcp() : info.udp();
-  }
-
-  /** Returns true if the port is free for UDP and TCP. */
-  static boolean isFree(int port) {
-    InetAddress loopback = InetAddress.getLoopbackAddress();
-    try (ServerSocket stream = new ServerSocket(port, 1, loopback)) {
-      return stream.isBound() && isFreeForDatagrams(port);
-    } catch (IOException e) {
-      return false;
-    }
   }
 
   /** Checks only UDP, because a closed TCP connection may still hold the port number. */

@@ -5,12 +5,12 @@ import static io.phial.node.NodeFixture.config;
 import static io.phial.node.NodeFixture.connect;
 import static io.phial.node.NodeFixture.freePort;
 import static io.phial.node.NodeFixture.get;
-import static io.phial.node.NodeFixture.isFree;
 import static io.phial.node.NodeFixture.isFreeForDatagrams;
 import static io.phial.node.NodeFixture.json;
 import static io.phial.node.NodeFixture.told;
 import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
+import static io.phial.testkit.Ports.isFree;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,12 +1,12 @@
 package io.phial.node.api;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.auth.Authenticator;
 import io.phial.node.metrics.Metrics;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -30,9 +30,7 @@ class HealthApiTest {
 
   @BeforeEach
   void start() throws Exception {
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    port = freePort();
     health = new HealthApi(vertx, "127.0.0.1", port, queries, Authenticator.OPEN, metrics);
     ApiFixture.await(health.start());
   }

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.Gauge;
@@ -10,7 +11,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -119,10 +119,7 @@ class HttpFloodTest {
     AtomicLong scrapes = new AtomicLong();
     Gauge.builder("scrapes", scrapes::incrementAndGet).register(api.metrics.registry());
     assertThat(api.metrics.scrape()).contains("scrapes");
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = freePort();
     Vertx vertx = BudgetedTransport.open(new VertxOptions());
     try {
       var health =
