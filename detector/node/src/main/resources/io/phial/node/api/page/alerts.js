@@ -57,7 +57,7 @@ export class AlertCard {
       { key, "data-alert": key },
       h("p", state, subjectLink(alert), h("small.muted", notes.filter(Boolean).join(" · "))),
       mayMute && button("Mute…", true, () => this.#showForm(subject || "*")),
-      h("div.reason", reason),
+      h("div.reason", closesAt ? `Before it recovered: ${reason}` : reason),
       examples.length > 0 && h("p.examples", "For example", examples.map((id) => clientLink(id))),
       details && h("pre", details),
     );
