@@ -163,7 +163,7 @@ function renderFaults() {
   const status = state.faults.some((fault) => !fault.totalMs)
     ? 'The demo starts broken on purpose. Press Heal, and the alert closes soon after.'
     : `Active faults: ${active.size}. Faults end by themselves.`;
-  setText(parts.status, state.ready ? status : 'The nodes are starting…');
+  setText(parts.status, state.ready ? status : 'The nodes are starting, so expect warnings…');
 }
 
 function render() {
