@@ -119,7 +119,7 @@
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
     <surefire.jvm/>
     <!-- Short tests do not repay the optimising compiler. -->
-    <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Dphial.test.fork=${surefire.forkNumber}</tests.jvm>
+    <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2</tests.jvm>
     <!-- A module's further options for its slow tests. -->
     <slow.jvm/>
     <!-- Otherwise a second build shades the shaded jar, which keeps old classes of other modules. -->

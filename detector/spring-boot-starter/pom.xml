@@ -56,5 +56,10 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

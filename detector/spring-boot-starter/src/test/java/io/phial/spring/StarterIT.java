@@ -1,12 +1,12 @@
 package io.phial.spring;
 
+import static io.phial.testkit.Ports.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.client.watch.PhialWatcher;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -310,11 +310,5 @@ class StarterIT {
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     PROCESSES.add(process);
     return new Program(name, process, log);
-  }
-
-  private static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
   }
 }
