@@ -33,6 +33,7 @@ jobs:
           ls "target/release/phial-$version.tar.gz"
           awk -v version="$version" '/^## / {on = ($2 == version); next} on' CHANGELOG.md >target/notes.md
           test -s target/notes.md
+      - run: .ci/release
       - run: gh release create "$GITHUB_REF_NAME" target/release/* --draft --verify-tag --notes-file target/notes.md
         env:
           GH_TOKEN: ${{ github.token }}
