@@ -194,6 +194,16 @@ class AlertsTest {
   }
 
   @Test
+  void shouldRaiseForAMissedJobInAGroupThatHasItsMinimum() throws Exception {
+    settings.put("expect.ids", "shop min=1");
+    PhialNode node = start("n1");
+    beat(node, "shop/web", "interval=59s", "");
+    beat(node, "shop/backup", "interval=100ms&grace=100ms", "");
+
+    untilOpen(node, "client:shop/backup");
+  }
+
+  @Test
   void shouldGiveAGroupTimeUntilItHasReachedItsMinimum() throws Exception {
     settings.putAll(Map.of("expect.ids", "slow min=1, web min=1", "expect.within", "1h"));
     PhialNode node = start("n1");

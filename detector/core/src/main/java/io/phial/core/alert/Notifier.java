@@ -279,7 +279,9 @@ public final class Notifier {
       remember(before.news(), alert, before.atMillis());
       return News.REPEATED;
     }
-    boolean hasGrown = alert.kind() == Alert.Kind.MANY && alert.count() > before.count();
+    boolean hasGrown =
+        (alert.kind() == Alert.Kind.MANY || alert.kind() == Alert.Kind.GROUP)
+            && alert.count() > before.count();
     return hasGrown && !isMirror ? News.OPENED : News.REPEATED;
   }
 

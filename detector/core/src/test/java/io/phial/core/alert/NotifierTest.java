@@ -84,6 +84,18 @@ class NotifierTest {
   }
 
   @Test
+  void shouldTellAgainWhenAGroupLacksMoreMembersButNotWhileItFlaps() {
+    List<Integer> messages = new ArrayList<>();
+    for (int missing : List.of(1, 2, 1, 2)) {
+      alerts.clear();
+      alerts.add(
+          new Alert("g", Alert.Kind.GROUP, "g", "", missing, List.of(), "", "", "", "", 1, 0));
+      messages.add(pass(60).size());
+    }
+    assertThat(messages).containsExactly(1, 1, 0, 0);
+  }
+
+  @Test
   void shouldLeaveAGapBetweenChatMessages() {
     for (int i = 0; i < 9; i++) {
       open("c" + i);

@@ -215,6 +215,7 @@ public final class FailureScan {
     if (!watched.contains(id)
         && state(id, row) == State.FAILING
         && (isApart
+            || shard.jobs().contains(row) // No other member does its work.
             || shard.hasNeverAnswered(row)
             || loop.crashLoops().isLooping(id)
             || !expectations.hasMinimum(id))) {
