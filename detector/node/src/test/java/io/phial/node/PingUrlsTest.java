@@ -122,6 +122,9 @@ class PingUrlsTest {
     for (String wrong : List.of("/256", "/-1", "/stop", "/fail/x")) {
       assertThat(status("GET", url + wrong)).isEqualTo(400);
     }
+    assertThat(ping("GET", url + "?rid=1&exit=4", "")).matches("DEAD.*exit code 4.*");
+    assertThat(ping("GET", url + "?run=start", "")).startsWith("DEAD");
+    assertThat(status("GET", url + "?exit=")).isEqualTo(400);
     ping("POST", url + "/0", "all is well");
     ping("GET", url + "/start", "");
     assertThat(ping("DELETE", "/v1/clients/backup/beat?failure=full", "")).matches("DEAD.*\\|");

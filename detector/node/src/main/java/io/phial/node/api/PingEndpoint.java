@@ -10,14 +10,17 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Serves the ping URLs of expected jobs, by the convention of healthchecks.io. Unlike the
- * operations of {@code openapi.yaml}, they ignore credentials and all parameters. No answer or log
- * line may quote the path.
+ * operations of {@code openapi.yaml}, they ignore credentials and unknown parameters. No answer or
+ * log line may quote the path.
  */
 record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) {
   private static final int EXIT_CODE_MAX = 255;
+  private static final Pattern STEP = Pattern.compile("(?:^|&)(?:exit|run)=([^&]+)?");
 
   /** Answers and returns true if the request is for a ping URL. */
   boolean take(HttpServerRequest request) {
@@ -32,7 +35,11 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
     } else if (job != null) {
       // Only now may the connection send a long log. More jobs give a tenant no higher rate.
       routes.trust(request, "pings of " + ClientIds.tenant(job.id()));
-      ping(request, job, parts[0], parts.length == 1 ? "" : parts[1]);
+      ping(
+          request,
+          job,
+          parts[0],
+          parts.length == 1 || parts[1].isEmpty() ? suffixOfQuery(request) : parts[1]);
     } else if (table.mayBeOutdated()) {
       request.response().putHeader("retry-after", "1");
       routes.refuse(request, 503, "this node may not know the ping URL yet, try again");
@@ -40,6 +47,12 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
       routes.refuse(request, 404, "no job has this ping URL");
     }
     return true;
+  }
+
+  /** People mix these up with the URLs of beats, and {@code ?exit=3} must not be a success. */
+  private static String suffixOfQuery(HttpServerRequest request) {
+    Matcher step = STEP.matcher(Objects.requireNonNullElse(request.query(), ""));
+    return step.find() ? Objects.requireNonNullElse(step.group(1), "no value") : "";
   }
 
   private void ping(HttpServerRequest request, ClientSpec job, String secret, String suffix) {
