@@ -340,6 +340,7 @@ public final class Phial implements AutoCloseable {
     private @Nullable Duration interval;
     private @Nullable Long incarnation;
     private ConnectionStatusListener listener = new ConnectionStatusListener() {};
+    private boolean hasListener;
     private RandomGenerator random = new SplittableRandom();
     private boolean manual;
     private String profile = "";
@@ -595,9 +596,13 @@ public final class Phial implements AutoCloseable {
       return healthyWhen(check);
     }
 
-    /** Sets the listener for connection status changes. */
+    /**
+     * Sets the listener for connection status changes. Without one, the client logs a warning if no
+     * node accepts it.
+     */
     public Builder listener(ConnectionStatusListener value) {
       listener = value;
+      hasListener = true;
       return this;
     }
 
@@ -616,7 +621,9 @@ public final class Phial implements AutoCloseable {
       boolean isLong = interval != null && interval.compareTo(Duration.ofDays(1)) > 0;
       boolean wantsTcp = manual || backgroundInterval != null || isLong;
       BeaterOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP, payload);
-      ConnectionStatusListener guarded = new GuardedListener(listener, id, credentials()::warn);
+      ConnectionStatusListener chosen =
+          hasListener ? listener : new UnwatchedWarning(id, credentials()::warn);
+      ConnectionStatusListener guarded = new GuardedListener(chosen, id, credentials()::warn);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
           switch (options.transport()) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
+import io.phial.client.access.Credentials;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -12,6 +13,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +48,19 @@ class ProblemTest {
     }
     try (Phial phial = connect(Transport.UDP, "127.0.0.1", port)) {
       assertThat(problem(phial, "answer")).isEqualTo("127.0.0.1:" + port + ": no answer");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldWarnWhenNoNodeEverAnswers(Transport transport) throws Exception {
+    var warning = new CompletableFuture<String>();
+    Phial.Builder builder = Credentials.warningTo(warning::complete).applyTo(Phial.builder());
+    Phial phial = builder.id("a").nodes("127.0.0.1:" + freePort()).transport(transport).connect();
+    try {
+      assertThat(warning.get()).startsWith("no node accepts a; still trying: 127.0.0.1:");
+    } finally {
+      phial.abandon();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.phial.spring;
 
+import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
 import java.net.InetAddress;
@@ -185,7 +186,7 @@ final class Reporter {
 
   private Phial.Builder builder(PhialProperties properties, String idSuffix) {
     return properties
-        .withCredentials(Phial.builder())
+        .withCredentials(Phial.builder().listener(new ConnectionStatusListener() {}))
         .nodes(properties.nodes().toArray(String[]::new))
         .id((properties.id() == null ? defaultId() : properties.id()) + idSuffix);
   }

@@ -140,7 +140,8 @@ final class BeatCommand implements Callable<Integer> {
       builder.transport(Transport.TCP);
     }
     // Cron mails all output, so a single beat prints only failures.
-    return options.connect(isSingle ? builder : builder.listener(new Notes()), every, isOnce);
+    builder.listener(isSingle ? new ConnectionStatusListener() {} : new Notes());
+    return options.connect(builder, every, isOnce);
   }
 
   /** Waits for a stop signal or the last beat. Returns false on timeout. */
