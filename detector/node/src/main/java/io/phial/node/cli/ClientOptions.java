@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 final class ClientOptions {
   @Option(
       names = "--nodes",
-      paramLabel = "HOST:PORT,…",
+      paramLabel = "HOST[:PORT],…",
       split = ",",
       description =
           "Node addresses, with their port for heartbeats. For TLS, start each with tls:// (default: PHIAL_NODES or 127.0.0.1:7070).")
@@ -70,7 +70,11 @@ final class ClientOptions {
     String fallback = nodesOfEnvironment.isBlank() ? "127.0.0.1:7070" : nodesOfEnvironment;
     List<String> given = nodes.isEmpty() ? List.of(fallback.split(",", -1)) : nodes;
     String source = nodes.isEmpty() ? "PHIAL_NODES" : "--nodes";
-    String[] endpoints = given.stream().map(String::strip).toArray(String[]::new);
+    String[] endpoints =
+        given.stream()
+            .map(String::strip)
+            .map(node -> node.replaceFirst("^[^:]+$", "$0:7070"))
+            .toArray(String[]::new);
     for (String node : endpoints) {
       read(source, "host:port", node.replaceFirst("^tls://", ""), Endpoint::parse);
     }

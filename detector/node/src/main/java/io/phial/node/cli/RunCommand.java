@@ -101,6 +101,12 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private int runBeating() throws InterruptedException {
+    if (Terminal.isAttached()) {
+      // Somebody who repeats a failed job by hand does not mean to retire it.
+      String note =
+          "phial: without --every or --cron, no further run is due unless the job is expected";
+      spec.commandLine().getErr().println(note);
+    }
     Phial client = options.connect(Phial.builder().id(id).manual(), INTERVAL, false);
     try {
       Process started = start();

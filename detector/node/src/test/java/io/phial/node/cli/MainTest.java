@@ -91,7 +91,7 @@ class MainTest {
         "beat|--id",
         "beat --id a --interval 5|--interval must be a duration such as 500ms, was 5",
         "beat --id a --transport smoke|[UDP, TCP]",
-        "beat --id a --nodes nowhere|--nodes must be host:port, was nowhere",
+        "beat --id a --nodes a,no:where|--nodes must be host:port, was no:where",
         "beat --id a --count -1|--count must be 0 or more, was -1",
         "beat --id ' '|id must be"
       })
