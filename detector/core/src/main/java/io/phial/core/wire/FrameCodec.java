@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * body. The decoder checks size, fence, format, seal, type and body, in that order. Any failure
  * rejects the whole frame with a {@link MalformedFrameException}.
  *
- * <p>New frame types can be added freely. Changing a body requires a new version, which one release
- * must be able to read before a later release writes it.
+ * <p>New frame types can be added freely. A body may end with {@link OptionalFields}. Any other
+ * change requires a new version, which one release must be able to read before a later release
+ * writes it.
  *
  * <p>Thread-safe if its seals are, as the plain seal is.
  */
@@ -111,9 +112,7 @@ public final class FrameCodec {
       }
       ByteBuffer body = sealOf(in.get(start)).open(in, start, start + HEADER_BYTES);
       Frame frame = FrameBodyCodec.read(body.order(ByteOrder.BIG_ENDIAN));
-      if (body.hasRemaining()) {
-        throw new MalformedFrameException("bytes after the end");
-      }
+      OptionalFields.read(body); // none is known yet
       return frame;
     } finally {
       in.position(limit);

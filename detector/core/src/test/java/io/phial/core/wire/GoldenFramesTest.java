@@ -62,6 +62,22 @@ final class GoldenFramesTest {
   }
 
   @Test
+  void shouldSkipAnAddedFieldInEveryFrame() throws Exception {
+    for (Map.Entry<String, byte[]> frame : read("plain-1").entrySet()) {
+      ByteBuffer longer = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
+      longer.put(frame.getValue(), 0, frame.getValue().length - Integer.BYTES);
+      OptionalFields.write(200, 5, longer);
+      FrameCodec.plainSeal(CLUSTER).seal(longer, 0, 3);
+      assertThat(plain().decode(longer.flip())).isEqualTo(frames().get(frame.getKey()));
+    }
+  }
+
+  @Test
+  void shouldHoldEveryTypeOfRumour() {
+    assertThat(frames().toString()).contains(leaves(Rumour.class));
+  }
+
+  @Test
   void shouldHoldEveryTypeOfFrame() {
     Set<String> types = new TreeSet<>();
     frames().values().forEach(frame -> types.add(frame.getClass().getSimpleName()));
