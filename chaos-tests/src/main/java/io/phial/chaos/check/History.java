@@ -52,7 +52,7 @@ public final class History {
   }
 
   /** A fault, from its injection until the cluster was whole again. */
-  record Outage(NodeFault fault, long beginMillis, long endMillis) {
+  public record Outage(NodeFault fault, long beginMillis, long endMillis) {
     boolean overlaps(long fromMillis, long untilMillis) {
       return beginMillis <= untilMillis && fromMillis <= endMillis;
     }
@@ -155,7 +155,8 @@ public final class History {
     counts.add(count);
   }
 
-  synchronized void add(Outage outage) {
+  /** Adds a fault that is over. */
+  public synchronized void add(Outage outage) {
     outages.add(outage);
   }
 

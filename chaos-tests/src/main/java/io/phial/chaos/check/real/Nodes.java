@@ -100,6 +100,10 @@ final class Nodes {
   }
 
   private void launch(Member node) throws IOException {
+    launch(node, jar == null ? System.getProperty("java.class.path") : jar.toString());
+  }
+
+  void launch(Member node, String classPath) throws IOException {
     Path data = Files.createDirectories(directory.resolve(node.name() + "-data"));
     String seeds =
         regular().stream()
@@ -118,9 +122,7 @@ final class Nodes {
     settings.forEach(setting -> args.add("--set=" + setting));
     Path home = Path.of(System.getProperty("java.home"));
     List<String> command = new ArrayList<>(JavaCommand.node(home, List.of(), args));
-    if (jar != null) {
-      command.set(command.indexOf("-cp") + 1, jar.toString());
-    }
+    command.set(command.indexOf("-cp") + 1, classPath);
     node.relaunch(command, Map.of("PHIAL_GOSSIP_KEYS", keys));
   }
 
@@ -179,13 +181,20 @@ final class Nodes {
       each.heal();
     }
     if (fault.kind() == NodeFault.Kind.JOIN) {
-      node.process().end(STOP_LIMIT);
+      stop(node);
     }
     return awaitWhole(regular());
   }
 
+  /** Sends SIGTERM, and kills the node only if that does not end it. */
+  void stop(Member node) throws InterruptedException {
+    // Unlike terminate(), this leaves the pipe open for the node's last events.
+    ProcessHandle.of(node.process().pid()).ifPresent(ProcessHandle::destroy);
+    node.process().end(STOP_LIMIT);
+  }
+
   /** Waits until these nodes share all slots, reach each other and can use the store. */
-  private boolean awaitWhole(List<Member> nodes) throws InterruptedException {
+  boolean awaitWhole(List<Member> nodes) throws InterruptedException {
     Set<String> names = nodes.stream().map(Member::name).collect(Collectors.toSet());
     return Poll.until(
         RECOVERY_LIMIT,
@@ -240,7 +249,7 @@ final class Nodes {
                 });
   }
 
-  private String get(Member node, String path) throws IOException, InterruptedException {
+  String get(Member node, String path) throws IOException, InterruptedException {
     HttpResponse<String> response = http.send(request(node, path), BodyHandlers.ofString());
     if (response.statusCode() != 200) {
       throw new IOException(node + " answered " + path + " with " + response.statusCode());

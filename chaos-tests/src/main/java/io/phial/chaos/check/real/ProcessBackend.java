@@ -46,7 +46,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Work for the calling thread. */
-  private interface Chore {
+  interface Chore {
     void run() throws IOException, InterruptedException;
   }
 
@@ -64,6 +64,11 @@ final class ProcessBackend implements Backend, AutoCloseable {
     this.nodes = nodes;
     this.history = history;
     this.out = out;
+  }
+
+  /** Makes {@link #play} do this while the clients run. The snapshots wait for its end. */
+  void meanwhile(Chore chore) {
+    chores.add(chore);
   }
 
   /** Starts the nodes, plays the run and takes the snapshots. */
