@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.ConfigLoader;
 import io.phial.testkit.Frozen;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -75,7 +76,7 @@ class FrozenNodeTest {
   void shouldUnderstandTheLines() throws Exception {
     for (Map.Entry<String, String> example : Frozen.read("lines-0.1.0.txt").examples().entrySet()) {
       String[] parts = example.getValue().replace(';', '\n').split(" > ", 3);
-      try (Socket socket = new Socket(node.info().tcp().host(), node.info().tcp().port())) {
+      try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.info().tcp().port())) {
         socket.setSoTimeout(NodeFixture.LIMIT_SECONDS * 1_000);
         socket.getOutputStream().write(("AUTH " + token + "\n" + parts[0]).getBytes(US_ASCII));
         byte[] reply = socket.getInputStream().readNBytes(parts[1].length());

@@ -9,6 +9,7 @@ import com.hazelcast.internal.serialization.SerializationService;
 import com.hazelcast.internal.serialization.impl.DefaultSerializationServiceBuilder;
 import com.hazelcast.version.MemberVersion;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.util.NetUtil;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.KeyRing;
 import io.phial.testkit.Frozen;
@@ -90,6 +91,11 @@ class FrozenStoreTest {
     FROZEN.check("bus-answer-place", seal.bus().answerTo(question));
     assertThat(BusFrame.decode(seal.bus().open("place", question))).isEqualTo(frame);
 
-    FROZEN.bytes("proof", seal.gate().proof(new InetSocketAddress("10.0.0.1", 5701)));
+    FROZEN.bytes(
+        "proof",
+        seal.gate()
+            .proof(
+                new InetSocketAddress(
+                    NetUtil.createInetAddressFromIpAddressString("10.0.0.1"), 5701)));
   }
 }
