@@ -166,7 +166,7 @@ class OverloadTest {
                       return bound.actualPort();
                     }));
     for (int i = 0; i < NEWCOMERS; i++) {
-      sockets.add(new Socket("127.0.0.1", openPort));
+      sockets.add(new Socket(InetAddress.getLoopbackAddress(), openPort));
     }
     NodeFixture.until("all connections", () -> open.get() == NEWCOMERS);
 
