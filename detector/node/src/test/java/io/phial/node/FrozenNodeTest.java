@@ -15,6 +15,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +31,8 @@ class FrozenNodeTest {
   @TempDir private Path data;
   private PhialNode node;
   private String token;
+  private final int mqttPort = NodeFixture.freePort();
+  private final int websocketPort = NodeFixture.freePort();
 
   @BeforeEach
   void start() throws Exception {
@@ -41,11 +44,20 @@ class FrozenNodeTest {
     token = Files.readString(FILES.resolve("token")).strip();
     Map<String, String> flags =
         Map.of(
-            "node.data-dir", data.toString(),
-            "gossip.port", Integer.toString(NodeFixture.freePort()),
-            "tcp.port", "0",
-            "udp.port", "0",
-            "http.port", "0");
+            "node.data-dir",
+            data.toString(),
+            "gossip.port",
+            Integer.toString(NodeFixture.freePort()),
+            "mqtt.port",
+            Integer.toString(mqttPort),
+            "websocket.port",
+            Integer.toString(websocketPort),
+            "tcp.port",
+            "0",
+            "udp.port",
+            "0",
+            "http.port",
+            "0");
     node =
         new PhialNode(
             ConfigLoader.load(FILES.resolve("phial.yaml"), Map.of(), flags).config(), "test");
@@ -81,6 +93,26 @@ class FrozenNodeTest {
         socket.getOutputStream().write(("AUTH " + token + "\n" + parts[0]).getBytes(US_ASCII));
         byte[] reply = socket.getInputStream().readNBytes(parts[1].length());
         assertThat(reply).asString(US_ASCII).as(example.getKey()).isEqualTo(parts[1]);
+        awaitAnswer("/v1/clients/" + example.getKey(), parts[2]);
+      }
+    }
+  }
+
+  @Test
+  void shouldUnderstandMqttAndWebSocket() throws Exception {
+    HexFormat hex = HexFormat.of();
+    for (var example : Frozen.read("packets-0.1.0.txt").examples().entrySet()) {
+      String[] parts =
+          example
+              .getValue()
+              .replace("TOKEN", hex.formatHex(token.getBytes(US_ASCII)))
+              .split(" > ", 3);
+      int port = example.getKey().startsWith("mqtt") ? mqttPort : websocketPort;
+      try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        socket.setSoTimeout(NodeFixture.LIMIT_SECONDS * 1_000);
+        socket.getOutputStream().write(hex.parseHex(parts[0]));
+        assertThat(socket.getInputStream().read()).as("the start of an answer").isPositive();
+        socket.getOutputStream().write(hex.parseHex(parts[1]));
         awaitAnswer("/v1/clients/" + example.getKey(), parts[2]);
       }
     }

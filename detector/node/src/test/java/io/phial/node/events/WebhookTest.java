@@ -10,6 +10,7 @@ import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.store.SingleNodeCluster;
+import io.phial.testkit.Frozen;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -187,6 +188,14 @@ class WebhookTest {
 
   private double count(String meter) {
     return meters.get(meter).counter().count();
+  }
+
+  @Test
+  void shouldKeepTheReleasedBody() throws Exception {
+    append(1);
+    until(() -> !bodies.isEmpty());
+    String body = bodies.get(0).replace(journal.idAtEnd(journal.end()), "CURSOR");
+    Frozen.read("events-0.1.0.txt").check("webhook-body", body);
   }
 
   @Test
