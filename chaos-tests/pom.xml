@@ -218,9 +218,10 @@
             </goals>
             <configuration>
               <target>
-                <exec executable="git" dir="${project.basedir}" outputproperty="phial.commit"
+                <exec executable="sh" dir="${project.basedir}" outputproperty="phial.commit"
                       discardError="true" failifexecutionfails="false">
-                  <arg line="describe --always --dirty --abbrev=12 --exclude=*"/>
+                  <arg value="-c"/>
+                  <arg value="git describe --always --dirty --abbrev=12 --exclude='*'"/>
                 </exec>
                 <property name="phial.commit" value=""/>
                 <echo file="${project.build.outputDirectory}/io/phial/chaos/prove/commit" message="${phial.commit}"/>

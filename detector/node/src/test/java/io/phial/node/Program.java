@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** A third-party program and its child processes. The test is skipped if it is not installed. */
 final class Program implements AutoCloseable {
@@ -27,8 +28,8 @@ final class Program implements AutoCloseable {
   /** Skips the test if the program is missing, and names the Debian package to install. */
   static void need(String program, String debianPackage) {
     boolean found =
-        List.of("/usr/bin/", "/usr/local/bin/", "/bin/", "").stream()
-            .anyMatch(directory -> Files.isExecutable(Path.of(directory + program)));
+        Stream.of(System.getenv("PATH").split(":", -1))
+            .anyMatch(directory -> Files.isExecutable(Path.of(directory).resolve(program)));
     assumeTrue(found, program + " is missing: apt install " + debianPackage);
   }
 
@@ -69,7 +70,7 @@ final class Program implements AutoCloseable {
 
   /** Sends a signal to the whole group. */
   void signal(String name) throws IOException, InterruptedException {
-    new ProcessBuilder("kill", "-" + name, "--", "-" + process.pid()).start().waitFor();
+    new ProcessBuilder("sh", "-c", "kill -s " + name + " -- -" + process.pid()).start().waitFor();
   }
 
   @Override

@@ -54,7 +54,7 @@ class NodeProcessTest {
   }
 
   private static void signal(Process process, String name) throws Exception {
-    Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start();
+    Process kill = new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).start();
     assertThat(kill.waitFor(10, TimeUnit.SECONDS)).isTrue();
   }
 

@@ -129,7 +129,8 @@ final class ClusterChild {
     }
 
     void signal(String signal) throws IOException, InterruptedException {
-      Process kill = new ProcessBuilder("kill", "-" + signal, "" + process.pid()).start();
+      Process kill =
+          new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid()).start();
       if (kill.waitFor() != 0) {
         throw new IOException("kill -" + signal + " was refused");
       }
