@@ -51,7 +51,7 @@ enum AgentOption {
   PAYLOAD("", "Payload of the first beat, up to 64 printable characters."),
   PORT(
       "7171",
-      "Port of the local API, on 127.0.0.1 only. Give a second agent on a machine 0, for any free port."),
+      "Port of the local API, on 127.0.0.1 only. 0 picks a free port, which lets several agents share a machine."),
   HEALTH_BIND("127.0.0.1", "Address of the health port."),
   HEALTH_PORT("0", "Port for /livez and /metrics; 0 disables it."),
   POLL("30s", "How often to fetch the program's own group in case the nodes fail, 100ms to 1m.");

@@ -397,10 +397,10 @@ public final class Settings {
   static final Setting<Secret> CLIENTS_SECRET =
       option("clients.secret", ValueTypes.hex(), "")
           .help(
-              "Key that authenticates UDP heartbeats, the same on all nodes. Empty (only on"
-                  + " loopback, with `auth.open`, or on a single node with `node.data-dir`"
-                  + " and no gossip keys): derived from the cluster id in the gossip"
-                  + " keys, or else random and kept in `node.data-dir`.");
+              "Key that authenticates UDP heartbeats, the same on all nodes. Empty: derived from"
+                  + " the cluster id in the gossip keys, or else random and kept in `node.data-dir`."
+                  + " It may be empty only on loopback, with `auth.open`, or on a single node that"
+                  + " has `node.data-dir` and no gossip keys.");
   static final Setting<String> CLIENTS_SECRET_FILE =
       option("clients.secret-file", ValueTypes.path(), "")
           .help(
