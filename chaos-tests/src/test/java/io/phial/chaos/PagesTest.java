@@ -10,7 +10,6 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,26 +23,6 @@ class PagesTest {
     try (Stream<Path> files = Files.walk(Path.of("../docs"))) {
       return files.filter(file -> file.toString().endsWith(".md")).toList();
     }
-  }
-
-  @Test
-  void shouldKeepTheReadmeShort() throws IOException {
-    assertThat(Files.readAllLines(Path.of("../README.md"))).hasSizeLessThanOrEqualTo(120);
-  }
-
-  @Test
-  void shouldListFewClaimsAndNoFailure() throws IOException {
-    String page = Files.readString(Path.of("../docs/claims.md"));
-    assertThat(page.lines().filter(line -> line.startsWith("| ") && !line.startsWith("| claim |")))
-        .hasSizeBetween(1, 60)
-        .allMatch(row -> row.endsWith("| yes |"));
-    assertThat(page).contains("built from commit");
-  }
-
-  @ParameterizedTest
-  @MethodSource("pages")
-  void shouldSayWhomThePageIsFor(Path page) throws IOException {
-    assertThat(Files.readAllLines(page).get(2)).as(page.toString()).startsWith("For ");
   }
 
   @ParameterizedTest

@@ -234,21 +234,7 @@ public final class Checker {
     Act act =
         acts.stream().filter(a -> a.beginMillis() <= atMillis).reduce(acts.get(0), (a, b) -> b);
     Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.STATEMENTS : Rule.ACCURACY;
-    String text = event.verdict() + " at " + seconds(atMillis) + ", after: " + act;
-    if (!event.isPartial()) {
-      find(rule, text);
-      return;
-    }
-    long healedMillis =
-        history.outages(atMillis, atMillis).stream()
-            .mapToLong(Outage::endMillis)
-            .max()
-            .orElse(atMillis);
-    long limitMillis = Math.min(healedMillis + BOUND_MILLIS, endMillis);
-    if (between(atMillis, limitMillis, e -> !e.is(event.verdict())).isEmpty()
-        && !isTrue(event.verdict(), limitMillis)) {
-      find(rule, "not taken back: partial " + text);
-    }
+    find(rule, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
   }
 
   /** Checks that a verdict which was true ends when the client beats again. */

@@ -24,7 +24,7 @@ public record Result(
 
   /** What must hold. */
   public enum Rule {
-    /** No client that runs is DEAD or LEFT, unless the verdict is partial and is taken back. */
+    /** No client that runs is DEAD or LEFT. */
     ACCURACY,
     /** Every death that outlasts the bound is reported, and once unless there was a partition. */
     COMPLETENESS,

@@ -54,10 +54,8 @@ class CheckerTest {
   }
 
   @Test
-  void shouldAllowAPartialDeathOnlyIfItIsTakenBack() {
-    running().fault(CUT, 5, 30).partial(10, "DEAD").event(35, "ALIVE").breaks();
-    running().fault(CUT, 5, 30).partial(10, "DEAD").event(60, "ALIVE").breaks(ACCURACY);
-    running().fault(CUT, 5, 30).partial(10, "DEAD").breaks(ACCURACY);
+  void shouldFindAPartialDeathOfAClientThatNoPartitionCutOff() {
+    running().fault(CUT, 5, 30).partial(10, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
   }
 
   @Test
