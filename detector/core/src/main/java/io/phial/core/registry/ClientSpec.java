@@ -20,10 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     spaces; empty for none
  * @param machine the host that it runs on, a name that {@code ClientTraits} allows; empty for none
  * @param terms the preferences used to choose its interval
- * @param graceNanos above 0 for a job, which is DEAD once it has been silent for its interval plus
- *     this time; 0 for a client that phi judges
- * @param cron the times of a job's runs, or null. Its interval is then their longest distance.
- * @param runNanosMax the longest run time of a job, or 0 for the default
+ * @param watch whether it is a service or a job
  */
 public record ClientSpec(
     String id,
@@ -36,9 +33,7 @@ public record ClientSpec(
     String zone,
     String machine,
     IntervalPreferences terms,
-    long graceNanos,
-    @Nullable Cron cron,
-    long runNanosMax) {
+    Watch watch) {
   /** The highest profile number. */
   public static final int PROFILE_MAX = 15;
 
@@ -90,63 +85,59 @@ public record ClientSpec(
         zone,
         "",
         IntervalPreferences.NONE,
-        0,
-        null,
-        0);
+        Watch.PHI);
   }
 
   /** Returns a copy with the given interval preferences. */
   public ClientSpec withTerms(IntervalPreferences value) {
-    return with(session, incarnation, intervalNanos, profile, zone, value, graceNanos);
+    return with(session, incarnation, intervalNanos, profile, zone, value, watch);
   }
 
   /** Returns a copy with the given zone. */
   public ClientSpec withZone(String value) {
-    return with(session, incarnation, intervalNanos, profile, value, terms, graceNanos);
+    return with(session, incarnation, intervalNanos, profile, value, terms, watch);
   }
 
   ClientSpec withIncarnation(long value) {
-    return with(session, value, intervalNanos, profile, zone, terms, graceNanos);
+    return with(session, value, intervalNanos, profile, zone, terms, watch);
   }
 
   /** Returns a copy with the given profile and interval. */
   public ClientSpec withProfile(String newProfile, long newIntervalNanos) {
-    return with(session, incarnation, newIntervalNanos, newProfile, zone, terms, graceNanos);
+    return with(session, incarnation, newIntervalNanos, newProfile, zone, terms, watch);
   }
 
   /** Returns a copy with the given session and interval. */
   public ClientSpec withSession(int newSession, long newIntervalNanos) {
-    return with(newSession, incarnation, newIntervalNanos, profile, zone, terms, graceNanos);
+    return with(newSession, incarnation, newIntervalNanos, profile, zone, terms, watch);
   }
 
-  /** Returns a copy with the given grace, 0 to {@link #JOB_NANOS_MAX}. */
+  /** Returns a copy with the given grace, 0 to {@link #JOB_NANOS_MAX}. It keeps its kind. */
   public ClientSpec withGrace(long nanos) {
-    return with(session, incarnation, intervalNanos, profile, zone, terms, nanos);
+    return withWatch(
+        isJob() ? new Watch.Job(nanos, cron(), runNanosMax()) : new Watch.Service(nanos));
+  }
+
+  /** Returns a copy of the given kind. */
+  public ClientSpec withWatch(Watch value) {
+    return with(session, incarnation, intervalNanos, profile, zone, terms, value);
   }
 
   /** Returns a copy that is a job with this schedule. */
   public ClientSpec withSchedule(Schedule schedule) {
     Cron times = schedule.cron().isEmpty() ? null : new Cron(schedule.cron(), schedule.zone());
     return withProfile(profile, times == null ? schedule.intervalNanos() : times.gapNanosMax())
-        .withGrace(schedule.graceNanos())
-        .withRuns(times, schedule.runNanosMax());
+        .withWatch(new Watch.Job(schedule.graceNanos(), times, schedule.runNanosMax()));
   }
 
-  /** Returns this spec as that of a job, even if it has no grace. */
+  /** Returns this spec as that of a job, with a grace even if it has declared none. */
   ClientSpec asJob() {
-    return isJob() ? this : withGrace(UNSCHEDULED_GRACE_NANOS);
+    long nanos = graceNanos() > 0 ? graceNanos() : UNSCHEDULED_GRACE_NANOS;
+    return withWatch(new Watch.Job(nanos, cron(), runNanosMax()));
   }
 
   /** Returns a copy with the given machine. */
   public ClientSpec withMachine(String value) {
-    return withOptional(value, cron, runNanosMax);
-  }
-
-  ClientSpec withRuns(@Nullable Cron times, long nanosMax) {
-    return withOptional(machine, times, nanosMax);
-  }
-
-  private ClientSpec withOptional(String machine, @Nullable Cron times, long nanosMax) {
     return new ClientSpec(
         id,
         session,
@@ -156,11 +147,14 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
-        machine,
+        value,
         terms,
-        graceNanos,
-        times,
-        nanosMax);
+        watch);
+  }
+
+  /** Returns a copy that is a job with these times and this longest run time. */
+  ClientSpec withRuns(@Nullable Cron times, long nanosMax) {
+    return withWatch(new Watch.Job(graceNanos(), times, nanosMax));
   }
 
   private ClientSpec with(
@@ -170,26 +164,34 @@ public record ClientSpec(
       String profile,
       String zone,
       IntervalPreferences terms,
-      long grace) {
+      Watch watch) {
     return new ClientSpec(
-        id,
-        session,
-        life,
-        transport,
-        interval,
-        anonymous,
-        profile,
-        zone,
-        machine,
-        terms,
-        grace,
-        cron,
-        runNanosMax);
+        id, session, life, transport, interval, anonymous, profile, zone, machine, terms, watch);
   }
 
-  /** Returns whether a grace replaces phi for this client. */
+  /** Returns whether the client is a job. Otherwise it is a service. */
   public boolean isJob() {
-    return graceNanos > 0;
+    return watch instanceof Watch.Job;
+  }
+
+  /** Returns whether the client is a service that a fixed timeout judges instead of phi. */
+  public boolean hasTimeout() {
+    return !isJob() && graceNanos() > 0;
+  }
+
+  /** Returns how late a beat or a run may be, or 0 if that is not declared. */
+  public long graceNanos() {
+    return watch.graceNanos();
+  }
+
+  /** Returns the times of a job's runs, or null. */
+  public @Nullable Cron cron() {
+    return watch instanceof Watch.Job job ? job.cron() : null;
+  }
+
+  /** Returns the longest run time of a job, or 0 for the default and for a service. */
+  public long runNanosMax() {
+    return watch instanceof Watch.Job job ? job.runNanosMax() : 0;
   }
 
   /** Returns the grace of a job that declares none: half its interval, and at least a second. */
@@ -200,7 +202,7 @@ public record ClientSpec(
   /** Returns how long this client stays listed. A DEAD job stays for 30 days, or two more runs. */
   public long retentionNanos(Verdict verdict, long usualNanos) {
     boolean stays = isJob() && !anonymous && verdict == Verdict.DEAD;
-    long nanos = Math.max(DEAD_JOB_NANOS_MIN, 2 * (intervalNanos + graceNanos));
+    long nanos = Math.max(DEAD_JOB_NANOS_MIN, 2 * (intervalNanos + graceNanos()));
     return stays ? Math.max(usualNanos, nanos) : usualNanos;
   }
 }

@@ -19,10 +19,10 @@ import java.util.Arrays;
 /**
  * Encodes a {@link ClientSpec} inside records and reports. Stateless and thread-safe.
  *
- * <p>Layout: id, zone, flags (1 = anonymous, 2 = has a connection, 4 = has optional fields),
- * profile name, session, incarnation, interval, grace, and the three numbers of the interval
- * preferences. Numbers are varints. If flagged, a length and {@link OptionalFields} with the tags
- * below follow.
+ * <p>Layout: id, zone, flags (1 = anonymous, 2 = has a connection, 4 = has optional fields, 8 = is
+ * a job), profile name, session, incarnation, interval, grace, and the three numbers of the
+ * interval preferences. Numbers are varints. If flagged, a length and {@link OptionalFields} with
+ * the tags below follow.
  */
 public final class ClientSpecCodec {
   private static final int OPTIONAL_BYTES_MAX =
@@ -44,6 +44,7 @@ public final class ClientSpecCodec {
   private static final int ANONYMOUS = 1;
   private static final int CONNECTED = 2;
   private static final int OPTIONAL = 4;
+  private static final int JOB = 8;
 
   private ClientSpecCodec() {}
 
@@ -59,7 +60,7 @@ public final class ClientSpecCodec {
     boolean hasOptional =
         spec.cron() != null || spec.runNanosMax() > 0 || !spec.machine().isEmpty();
     int flags = (spec.transport() == Transport.TCP ? CONNECTED : 0) | (hasOptional ? OPTIONAL : 0);
-    out.put((byte) (flags | (spec.anonymous() ? ANONYMOUS : 0)));
+    out.put((byte) (flags | (spec.anonymous() ? ANONYMOUS : 0) | (spec.isJob() ? JOB : 0)));
     writeString(spec.profile(), out);
     writeNumber(Integer.toUnsignedLong(spec.session()), out);
     writeNumber(spec.incarnation(), out);
@@ -93,8 +94,12 @@ public final class ClientSpecCodec {
             (flags & ANONYMOUS) != 0,
             profile,
             zone);
+    long graceNanos = readNumber(in, Long.MAX_VALUE);
     spec =
-        spec.withGrace(readNumber(in, Long.MAX_VALUE))
+        spec.withWatch(
+                (flags & JOB) != 0
+                    ? new Watch.Job(graceNanos, null, 0)
+                    : new Watch.Service(graceNanos))
             .withTerms(
                 IntervalPreferences.of(
                     (int) readNumber(in, Integer.MAX_VALUE),
@@ -127,10 +132,13 @@ public final class ClientSpecCodec {
   private static ClientSpec withOptional(ClientSpec spec, OptionalFields fields)
       throws MalformedFrameException {
     String cron = text(fields, CRON);
-    return spec.withMachine(text(fields, MACHINE))
-        .withRuns(
-            cron.isEmpty() ? null : new Cron(cron, text(fields, TIME_ZONE)),
-            fields.number(RUN_MAX, ClientSpec.JOB_NANOS_MAX));
+    ClientSpec placed = spec.withMachine(text(fields, MACHINE));
+    if (!spec.isJob()) {
+      return placed;
+    }
+    return placed.withRuns(
+        cron.isEmpty() ? null : new Cron(cron, text(fields, TIME_ZONE)),
+        fields.number(RUN_MAX, ClientSpec.JOB_NANOS_MAX));
   }
 
   private static String text(OptionalFields fields, int tag) {

@@ -375,9 +375,7 @@ final class ClientTable {
         zone == null ? "" : zone.name,
         machine(row),
         terms(row),
-        jobs.graceNanos(row),
-        job == null ? null : job.cron,
-        job == null ? 0 : job.runNanosMax);
+        job == null ? Watch.PHI : new Watch.Job(job.graceNanos, job.cron, job.runNanosMax));
   }
 
   static void check(ClientSpec spec) {

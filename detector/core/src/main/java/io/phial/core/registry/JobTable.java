@@ -68,7 +68,7 @@ public final class JobTable {
       return spec;
     }
     return spec.withProfile(spec.profile(), job.intervalNanos)
-        .withGrace(spec.isJob() ? spec.graceNanos() : job.graceNanos)
+        .withGrace(spec.graceNanos() > 0 ? spec.graceNanos() : job.graceNanos)
         .withRuns(job.cron, spec.runNanosMax() > 0 ? spec.runNanosMax() : job.runNanosMax);
   }
 
