@@ -1,5 +1,6 @@
 package io.phial.chaos.check;
 
+import java.util.Optional;
 import java.util.function.IntConsumer;
 
 /**
@@ -15,6 +16,15 @@ public interface Backend {
 
   /** The node that runs only during {@link NodeFault.Kind#JOIN}. */
   int SPARE = NODES - 1;
+
+  /** An MQTT broker, which runs from the start. */
+  interface Broker {
+    /** Ends it. It publishes no last wills. */
+    void kill();
+
+    /** Starts it again. */
+    void start();
+  }
 
   /** Returns the name of a node, which is n1 for node 0. */
   static String name(int node) {
@@ -33,6 +43,9 @@ public interface Backend {
    * @param onSentAway gets a node that has ended an idle connection, or has said GO_ELSEWHERE
    */
   Link link(Protocol protocol, Link.Sender sender, IntConsumer onSentAway);
+
+  /** Returns the broker of {@link Protocol#BROKER}. Without one, the run has no devices. */
+  Optional<Broker> broker();
 
   /** Asks a node which expected groups have enough members. Its answer goes to the history. */
   void count(int node);

@@ -14,6 +14,7 @@ import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -77,6 +78,7 @@ public final class Checker {
     List<Map<String, Event>> lastEvents = snapshots.stream().map(Checker::lastEvents).toList();
     Map<String, List<Checker>> members = new HashMap<>();
     List<String> groups = new ArrayList<>();
+    Map<String, Fate> fates = new LinkedHashMap<>();
     for (String id : history.ids()) {
       if (history.acts(id).get(0).action() == Action.GROUP) {
         groups.add(id);
@@ -84,6 +86,7 @@ public final class Checker {
       }
       Checker client = new Checker(history, id, endMillis);
       members.computeIfAbsent(Story.groupOf(id), group -> new ArrayList<>()).add(client);
+      fates.put(id, new Fate(history, id, client, endMillis));
       client.checkEvents();
       for (int i = 0; i < snapshots.size(); i++) {
         client.checkSnapshot(snapshots.get(i), lastEvents.get(i).get(id));
@@ -94,6 +97,7 @@ public final class Checker {
     for (String group : groups) {
       Groups.check(history, group, members.getOrDefault(group, List.of())).ifPresent(findings::add);
     }
+    findings.addAll(AlertRules.check(history, fates, endMillis));
     long lastMillis = history.overMillis() - BOUND_MILLIS;
     if (!groups.isEmpty()
         && !history.isLossy()
@@ -177,11 +181,13 @@ public final class Checker {
         fromMillis = Math.max(fromMillis, outage.beginMillis() + undecidedMillis + HELD_MILLIS);
       }
     }
-    return fromMillis + BOUND_MILLIS;
+    return Devices.isDevice(id)
+        ? Devices.limitMillis(history, dueMillis, fromMillis + BOUND_MILLIS)
+        : fromMillis + BOUND_MILLIS;
   }
 
   /** True if DEAD or LEFT is a right verdict at this time, because of any act so far. */
-  private boolean isTrue(String verdict, long atMillis) {
+  boolean isTrue(String verdict, long atMillis) {
     for (int i = 0; i < acts.size(); i++) {
       long fromMillis = verdict.equals(DEAD) ? deadFrom(acts.get(i)) : leftFrom(acts.get(i));
       Act next = acts.stream().skip(i + 1L).filter(Act::isAcknowledged).findFirst().orElse(null);
@@ -225,7 +231,7 @@ public final class Checker {
         .isEmpty();
   }
 
-  private boolean isKnownAfter(int index) {
+  boolean isKnownAfter(int index) {
     return acts.stream().limit(index + 1L).anyMatch(Act::isAcknowledged);
   }
 
@@ -291,6 +297,7 @@ public final class Checker {
     boolean isCalm = history.outages(act.beginMillis() - BOUND_MILLIS, untilMillis).isEmpty();
     if (protocol != Protocol.HTTP
         && protocol != Protocol.UDP
+        && protocol != Protocol.BROKER
         && isCalm
         && !history.isLossy()
         && untilMillis - act.beginMillis() > Story.INTERVAL_MILLIS

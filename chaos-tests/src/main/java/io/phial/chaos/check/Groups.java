@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Compares what the nodes said about an expected group with the stories of its members. */
 final class Groups {
   /** A node that has missed the news of an expectation reads it from the store within 10 s. */
-  private static final long SPREAD_MILLIS = 12_000;
+  static final long SPREAD_MILLIS = 12_000;
 
   /** A node reuses a count for a moment, and a first beat may still be on its way. */
   private static final long AGE_MILLIS = 5_000;

@@ -1,15 +1,20 @@
 package io.phial.chaos.check;
 
+import io.phial.chaos.check.BrokerFault.Absence;
 import io.phial.chaos.check.Link.Outcome;
+import io.phial.chaos.check.Notice.Reader;
 import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** What the clients really did, what happened to the nodes, and what those said. Thread-safe. */
@@ -125,6 +130,10 @@ public final class History {
   private final List<Count> counts = new ArrayList<>();
   private final List<String> clusterFailures = new ArrayList<>();
   private final List<String> gaps = new ArrayList<>();
+  private final List<Absence> absences = new ArrayList<>();
+  private final Map<Reader, List<Notice>> notices = new EnumMap<>(Reader.class);
+  private final List<List<Notice>> alertLists = new ArrayList<>();
+  private final Set<String> groups = new LinkedHashSet<>();
   private long overMillis;
 
   /**
@@ -160,6 +169,47 @@ public final class History {
     outages.add(outage);
   }
 
+  /** Adds what a receiver has got. */
+  public synchronized void add(Notice notice) {
+    Objects.requireNonNull(notices.get(notice.reader())).add(notice);
+  }
+
+  synchronized void add(Absence absence) {
+    absences.add(absence);
+  }
+
+  /** Records that the nodes have these receivers, which must then be told of all that fails. */
+  public synchronized void listen(Reader... readers) {
+    List.of(readers).forEach(reader -> notices.put(reader, new ArrayList<>()));
+  }
+
+  /** Adds the alerts that one node lists at the end. */
+  public synchronized void addAlertList(List<Notice> open) {
+    alertLists.add(open);
+  }
+
+  /** Returns the groups that were given a minimum so far. */
+  public synchronized Set<String> groups() {
+    return new LinkedHashSet<>(groups);
+  }
+
+  synchronized Set<Reader> readers() {
+    return new LinkedHashSet<>(notices.keySet());
+  }
+
+  synchronized List<Notice> notices(Reader reader) {
+    return List.copyOf(notices.getOrDefault(reader, List.of()));
+  }
+
+  synchronized List<List<Notice>> alertLists() {
+    return List.copyOf(alertLists);
+  }
+
+  /** Returns all absences of the broker in order, also those that are still to come. */
+  synchronized List<Absence> absences() {
+    return List.copyOf(absences);
+  }
+
   /** Records that a node exited by itself, or that the cluster did not recover from a fault. */
   public synchronized void clusterFailed(String what) {
     clusterFailures.add(what);
@@ -172,6 +222,9 @@ public final class History {
 
   synchronized void begin(String id, Act act) {
     acts.computeIfAbsent(id, unused -> new ArrayList<>()).add(act);
+    if (act.action() == Action.GROUP) {
+      groups.add(id);
+    }
   }
 
   /** Gives the client's latest act its outcome. */

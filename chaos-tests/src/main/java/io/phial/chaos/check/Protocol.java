@@ -6,7 +6,9 @@ public enum Protocol {
   TCP,
   UDP,
   WEBSOCKET,
-  MQTT;
+  MQTT,
+  /** Publishes to an MQTT broker, to which a node subscribes. */
+  BROKER;
 
   /** How long a client waits for an answer before it tries the next node, at a 1 s interval. */
   long timeoutMillis() {

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What the {@link Checker} found.
@@ -36,6 +37,14 @@ public record Result(
     AGREEMENT,
     /** A group is a problem if it has too few live members, and only then. */
     GROUPS,
+    /** Each lasting death, failed run and group below its minimum reaches the receivers in time. */
+    DELIVERY,
+    /** A minute after a deadline, there is the DEAD or an alert that says why Phial cannot tell. */
+    PROMISE,
+    /** No message says that something healthy has failed. */
+    FALSE_ALARMS,
+    /** What has recovered is resolved in the end, and nothing else is. */
+    RESOLUTION,
     /** The cluster is whole again after each fault, and answers its clients. */
     RECOVERY;
 
@@ -83,6 +92,21 @@ public record Result(
     return history.ids().stream().map(id -> id + "\n" + trace(id)).collect(Collectors.joining());
   }
 
+  /** Lists all that the receivers were told, in the order of time. */
+  public String messages() {
+    return notices()
+        .sorted(Comparator.comparingLong(Notice::atMillis))
+        .map(
+            n ->
+                String.format(
+                    Locale.ROOT, "%11s  %-6s  %s\n", seconds(n.atMillis()), n.reader(), n))
+        .collect(Collectors.joining());
+  }
+
+  private Stream<Notice> notices() {
+    return history.readers().stream().flatMap(reader -> history.notices(reader).stream());
+  }
+
   /** Lists a client's acts, its events and the faults near them in the order of time. */
   public String trace(String id) {
     record Line(long atMillis, String source, Object what) {}
@@ -94,6 +118,12 @@ public record Result(
     history
         .outages(fromMillis, lastMillis + Checker.BOUND_MILLIS)
         .forEach(outage -> lines.add(new Line(outage.beginMillis(), "fault", outage)));
+    if (Devices.isDevice(id)) {
+      history.absences().forEach(away -> lines.add(new Line(away.beginMillis(), "fault", away)));
+    }
+    notices()
+        .filter(notice -> notice.subject().equals(id) || notice.subject().equals(id + "/"))
+        .forEach(notice -> lines.add(new Line(notice.atMillis(), "" + notice.reader(), notice)));
     return lines.stream()
         .sorted(Comparator.comparingLong(Line::atMillis))
         .map(
@@ -109,6 +139,9 @@ public record Result(
     history
         .outages(0, Long.MAX_VALUE)
         .forEach(outage -> lines.add("fault at " + seconds(outage.beginMillis()) + ": " + outage));
+    history
+        .absences()
+        .forEach(away -> lines.add("fault at " + seconds(away.beginMillis()) + ": " + away));
     Map<Link.Outcome, Integer> statements = new TreeMap<>();
     long partial = 0;
     for (String id : history.ids()) {
@@ -124,6 +157,9 @@ public record Result(
         "statements: " + statements.toString().toLowerCase(Locale.ROOT).replaceAll("[{}]", ""));
     long partialCounts = history.counts().stream().filter(History.Count::isPartial).count();
     lines.add(history.counts().size() + " answers about groups, " + partialCounts + " partial");
+    for (Notice.Reader reader : history.readers()) {
+      lines.add(history.notices(reader).size() + " notices to the " + reader);
+    }
     lines.add("crashes and hangs without a fault: " + times(false));
     lines.add("crashes and hangs during a fault: " + times(true));
     for (Rule rule : Rule.values()) {

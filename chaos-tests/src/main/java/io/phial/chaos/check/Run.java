@@ -1,5 +1,6 @@
 package io.phial.chaos.check;
 
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -17,7 +18,22 @@ public final class Run {
    * @param durationMillis after this time, no fault and no step of a story begins
    * @param gapMillis between the starts of two stories
    */
-  public record Plan(long seed, long durationMillis, long gapMillis, Set<NodeFault.Kind> faults) {}
+  public record Plan(
+      long seed,
+      long durationMillis,
+      long gapMillis,
+      Set<NodeFault.Kind> faults,
+      Set<BrokerFault> brokerFaults) {
+    /** Creates a plan in which anything may happen to the broker. */
+    public Plan(long seed, long durationMillis, long gapMillis, Set<NodeFault.Kind> faults) {
+      this(seed, durationMillis, gapMillis, faults, EnumSet.allOf(BrokerFault.class));
+    }
+
+    /** Returns the same plan for another seed. */
+    public Plan withSeed(long other) {
+      return new Plan(other, durationMillis, gapMillis, faults, brokerFaults);
+    }
+  }
 
   private final Plan plan;
   private final Backend backend;
@@ -45,6 +61,7 @@ public final class Run {
       Player player = new Player(story, endMillis, backend, history, random.split());
       backend.later(story.startMillis(), player::nextStep);
     }
+    backend.broker().ifPresent(broker -> Devices.play(plan, backend, broker, history, random));
     count(0);
   }
 
@@ -56,6 +73,11 @@ public final class Run {
   }
 
   private void end() {
+    long waitMillis = Devices.settledMillis(history) - backend.nowMillis();
+    if (waitMillis > 0) {
+      backend.later(waitMillis, this::end);
+      return;
+    }
     history.over(backend.nowMillis());
     onOver.run();
   }

@@ -1,6 +1,7 @@
 package io.phial.chaos.check;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,8 @@ public record Story(String id, long startMillis, List<Step> steps) {
   private static final int STEADY_CLIENTS = 20;
   private static final int GROUPS = 20;
   private static final int GROUP_SIZE = 4;
-  private static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
+  private static final List<Protocol> PROTOCOLS =
+      List.copyOf(EnumSet.complementOf(EnumSet.of(Protocol.BROKER)));
 
   /** What a client does in a step. */
   public enum Action {

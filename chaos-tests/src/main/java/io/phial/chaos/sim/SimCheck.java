@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -41,6 +42,7 @@ public final class SimCheck implements Backend {
 
   final SimCluster cluster;
   final History history;
+  final SimBroker broker = new SimBroker(this);
 
   private final Run.Plan plan;
   private final double lossShare;
@@ -235,6 +237,9 @@ public final class SimCheck implements Backend {
   @Override
   public Link link(Protocol protocol, Link.Sender sender, IntConsumer onSentAway) {
     clients.add(sender.id());
+    if (protocol == Protocol.BROKER) {
+      return broker.link(sender.id());
+    }
     boolean isConnected = protocol != Protocol.UDP && protocol != Protocol.HTTP;
     ClientSpec spec =
         new ClientSpec(
@@ -248,6 +253,11 @@ public final class SimCheck implements Backend {
     return protocol == Protocol.UDP
         ? new SimDatagramLink(this, spec, onSentAway)
         : new SimStreamLink(this, protocol, spec, onSentAway);
+  }
+
+  @Override
+  public Optional<Broker> broker() {
+    return Optional.of(broker);
   }
 
   @Override

@@ -23,10 +23,9 @@ public final class SimChecks {
     List<Detection> detections = new ArrayList<>();
     int failed = 0;
     for (long seed = first.seed(); seed < first.seed() + seeds; seed++) {
-      Run.Plan plan = new Run.Plan(seed, first.durationMillis(), first.gapMillis(), first.faults());
       Result result;
       try {
-        result = new SimCheck(plan, lossShare).play();
+        result = new SimCheck(first.withSeed(seed), lossShare).play();
       } catch (RuntimeException e) {
         throw new IllegalStateException("seed " + seed + " has failed", e);
       }

@@ -63,6 +63,7 @@ final class SimProcess {
 
   private final long clockOffsetNanos;
   private final SlotOwners slots;
+  private final SimConnector connector;
   private final ViewCoordinator views;
   private final Inbox.Source viewLoop;
   private final PartitionTracker partitions = new PartitionTracker();
@@ -92,6 +93,7 @@ final class SimProcess {
     expectations = new SimExpectations(this, shared.expectations);
     slots = new SlotOwners(id);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
+    connector = new SimConnector(this);
     store.start().onSuccess(joined -> join());
   }
 
@@ -114,6 +116,15 @@ final class SimProcess {
 
   void log(String line) {
     run.log(id + " " + line);
+  }
+
+  boolean owns(int slot) {
+    return slots.isMine(slot) && !slots.isOutdated();
+  }
+
+  /** Whether the node reaches the clients' side, where the broker and the receivers are too. */
+  boolean reachesClients() {
+    return true;
   }
 
   SimShard shardOf(int slot) {
@@ -286,6 +297,7 @@ final class SimProcess {
 
   private void end() {
     inbox.end();
+    connector.close();
     List.copyOf(connections).forEach(SimConnection::reset);
   }
 

@@ -113,6 +113,10 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
     router.send(report, waitedNanos(), process.clock());
   }
 
+  void broadcast(Report.ForNode report) {
+    router.broadcast(report, process.clock());
+  }
+
   /** Sends a report, and handles the reply in turn with the other input of a socket. */
   void request(Report report, Inbox.Source socket, Consumer<Reply> handler) {
     router.request(
@@ -147,6 +151,8 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
   public boolean deliver(Delivery delivery) {
     if (delivery.report() instanceof Report.Handover) {
       takeover.onHandoverRequest(delivery);
+    } else if (delivery.report() instanceof Report.ForNode) {
+      process.shards.forEach(shard -> shard.deliver(delivery));
     } else {
       process.shardOf(delivery.report().slot()).deliver(delivery);
     }

@@ -15,6 +15,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
 import io.phial.core.wire.SessionMasterSecret;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -89,7 +90,8 @@ final class SimShard implements Owner.Actions {
   void deliver(Delivery delivery) {
     run(
         (own, now) -> {
-          if (process.run.isTraced(delivery.report().slot())) {
+          if (!(delivery.report() instanceof Report.ForNode)
+              && process.run.isTraced(delivery.report().slot())) {
             long ageMillis = (now - delivery.readNanos()) / MILLI;
             long waitedMillis = delivery.waitedNanos() / MILLI;
             process.log(

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -67,7 +68,7 @@ class RunTest {
     return history;
   }
 
-  private static final class Puppet implements Backend {
+  private static final class Puppet implements Backend, Backend.Broker {
     final TreeMap<Long, Queue<Runnable>> tasks = new TreeMap<>();
     private final IntPredicate answers;
     private long nowMillis;
@@ -112,6 +113,17 @@ class RunTest {
         public void close() {}
       };
     }
+
+    @Override
+    public Optional<Broker> broker() {
+      return Optional.of(this);
+    }
+
+    @Override
+    public void kill() {}
+
+    @Override
+    public void start() {}
 
     @Override
     public void count(int node) {}

@@ -1,6 +1,7 @@
 package io.phial.chaos.check.real;
 
 import io.phial.chaos.check.Backend;
+import io.phial.chaos.check.BrokerFault;
 import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.NodeFault.Kind;
@@ -11,11 +12,14 @@ import io.phial.chaos.sim.SimChecks;
 import io.phial.demo.JavaCommand;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
+import io.phial.harness.Member;
 import io.phial.node.config.Durations;
 import io.phial.node.config.LogLevel;
 import io.phial.node.logging.Logging;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -42,7 +47,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     description = {
       "Plays clients whose true story is known against three nodes that fail one at a time.",
-      "Then compares the events and the API with that truth."
+      "Then compares the events, the API and the alerts with that truth."
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {
@@ -90,7 +95,8 @@ public final class CheckCommand implements Callable<Integer> {
       split = ",",
       description =
           "Some of kill, freeze, pauses, stop, join, cut, loss and store-away, or none."
-              + " The last three need Linux and root (default: all that can run).")
+              + " The last three need Linux and root. broker-away, broker-down and broker-flaps"
+              + " need Mosquitto (default: all that can run).")
   private @Nullable List<String> faults;
 
   @Option(
@@ -143,7 +149,7 @@ public final class CheckCommand implements Callable<Integer> {
     Set<Kind> kinds = kinds();
     PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
     if (isSimulated) {
-      return simulate(new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), out);
+      return simulate(plan(kinds), out);
     }
     check(seeds == 1 && traced == null, "--seeds and --trace need --sim");
     try {
@@ -180,7 +186,7 @@ public final class CheckCommand implements Callable<Integer> {
       run.trace(traced, out::println);
     }
     Result result = run.play();
-    out.println(result.details() + result.summary());
+    out.println((traced == null ? "" : result.messages()) + result.details() + result.summary());
     return exitCode(result);
   }
 
@@ -188,20 +194,29 @@ public final class CheckCommand implements Callable<Integer> {
     return result.hasPassed() ? 0 : result.findings().isEmpty() ? INCOMPLETE : 1;
   }
 
+  private Run.Plan plan(Set<Kind> kinds) {
+    return new Run.Plan(
+        seed, duration.toMillis(), gap.toMillis(), kinds, chosen(BrokerFault.class));
+  }
+
   private Set<Kind> kinds() {
-    if (faults == null) {
-      return EnumSet.allOf(Kind.class);
-    }
-    Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-    for (String name : faults) {
-      Optional<Kind> kind =
-          Arrays.stream(Kind.values()).filter(each -> each.toString().equals(name)).findFirst();
+    List<String> names =
+        Stream.of(Kind.values(), BrokerFault.values())
+            .flatMap(Arrays::stream)
+            .map(Object::toString)
+            .toList();
+    for (String name : Objects.requireNonNullElse(faults, names)) {
       check(
-          kind.isPresent() || name.equals("none"),
-          "--faults must be some of " + Arrays.toString(Kind.values()) + " or none, was " + name);
-      kind.ifPresent(kinds::add);
+          names.contains(name) || name.equals("none"),
+          "--faults must be some of " + names + " or none, was " + name);
     }
-    return kinds;
+    return chosen(Kind.class);
+  }
+
+  private <T extends Enum<T>> Set<T> chosen(Class<T> type) {
+    Set<T> all = EnumSet.allOf(type);
+    all.removeIf(kind -> faults != null && !faults.contains(kind.toString()));
+    return all;
   }
 
   /** All runs use the same addresses, so the clients of each need a network namespace too. */
@@ -219,6 +234,14 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private int run(Set<Kind> kinds, PrintWriter out) throws IOException, InterruptedException {
+    boolean hasBroker = Files.isExecutable(Mosquitto.PROGRAM);
+    if (!hasBroker) {
+      String why = "there is no " + Mosquitto.PROGRAM;
+      if (faults != null && !chosen(BrokerFault.class).isEmpty()) {
+        throw new IOException(why);
+      }
+      out.println("Leaving out the broker, its faults and its devices, because " + why);
+    }
     Path directory =
         Files.createTempDirectory(Files.createDirectories(logs), "phial-check-" + seed + "-");
     out.println("seed " + seed + ", faults " + kinds + ", loss " + lossPercent + " %");
@@ -226,18 +249,40 @@ public final class CheckCommand implements Callable<Integer> {
     History history = new History(lossPercent > 0);
     Isolation isolation = isInOwnNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
     try (Cluster cluster = Cluster.open(Backend.NODES, "n", isolation, directory)) {
-      Nodes nodes = new Nodes(cluster, directory, nodeJar, settings);
-      try (ProcessBackend backend = new ProcessBackend(nodes, history, out)) {
-        backend.play(
-            new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), lossPercent / 1e2);
+      String host = ownAddress(cluster);
+      try (Receivers receivers = new Receivers(host, history);
+          Mosquitto broker = hasBroker ? new Mosquitto(cluster, host, directory, history) : null;
+          ProcessBackend backend =
+              new ProcessBackend(
+                  nodes(cluster, directory, receivers, broker), broker, history, out)) {
+        receivers.time(backend::nowMillis);
+        backend.play(plan(kinds), lossPercent / 1e2);
         // Closing the clients' sockets causes verdicts, which must not reach the checker.
         Result result = Checker.check(history);
         String report = result.details() + result.summary();
         out.println("\n" + report);
         Files.writeString(directory.resolve("report.txt"), report + "\n");
         Files.writeString(directory.resolve("clients.txt"), result.traces());
+        Files.writeString(directory.resolve("messages.txt"), result.messages());
         return exitCode(result);
       }
+    }
+  }
+
+  private Nodes nodes(
+      Cluster cluster, Path directory, Receivers receivers, @Nullable Mosquitto broker) {
+    List<String> all = new ArrayList<>(receivers.nodeSettings());
+    all.addAll(broker == null ? List.of() : broker.nodeSettings());
+    all.addAll(settings);
+    return new Nodes(cluster, directory, nodeJar, all);
+  }
+
+  /** Returns the address at which the nodes reach this process. No packet is sent. */
+  private static String ownAddress(Cluster cluster) throws IOException {
+    Member node = cluster.members().get(0);
+    try (DatagramSocket socket = new DatagramSocket()) {
+      socket.connect(new InetSocketAddress(node.address(), node.port()));
+      return socket.getLocalAddress().getHostAddress();
     }
   }
 

@@ -2,6 +2,7 @@ package io.phial.chaos.check.real;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.phial.chaos.check.Devices;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.Link.Kind;
 import io.phial.chaos.check.Link.Message;
@@ -103,6 +104,33 @@ enum Dialect {
         }
         default -> new Exchange("\340\0", null); // DISCONNECT
       };
+    }
+  },
+
+  /** A device with a last will. It has no keep-alive, so the broker never notices a hang. */
+  BROKER {
+    @Override
+    Exchange greeting(Sender sender, Message first) {
+      byte[] head = {Mqtt.V311, Mqtt.CLEAN | Mqtt.WILL, 0, 0};
+      byte[] connect =
+          Mqtt.packet(
+              0x10,
+              Mqtt.string("MQTT"),
+              head,
+              Mqtt.string(sender.id()),
+              topic("will/", sender),
+              Mqtt.string("offline"));
+      return Exchange.of(new String(connect, ISO_8859_1), "\40\2\0\0"); // CONNACK
+    }
+
+    @Override
+    Exchange encode(Sender sender, Message message) {
+      byte[] publish = Mqtt.packet(0x32, topic("beat/", sender), Mqtt.number(1)); // QoS 1
+      return Exchange.of(new String(publish, ISO_8859_1), "\100\2\0\1"); // PUBACK
+    }
+
+    private byte[] topic(String start, Sender sender) {
+      return Mqtt.string(start + sender.id().substring(Devices.PREFIX.length()));
     }
   };
 

@@ -8,6 +8,7 @@ import io.phial.chaos.check.History;
 import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.NodeFault;
+import io.phial.chaos.check.Notice;
 import io.phial.chaos.check.Protocol;
 import io.phial.chaos.check.Run;
 import io.phial.harness.Member;
@@ -24,10 +25,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plays a run against node processes. One event loop runs all clients, while the calling thread
@@ -57,10 +60,12 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private final Context loop = vertx.getOrCreateContext();
   private final NetClient connections = vertx.createNetClient();
   private final BlockingQueue<Chore> chores = new LinkedBlockingQueue<>();
+  private final @Nullable Mosquitto broker;
   private volatile long originMillis;
   private boolean isOver;
 
-  ProcessBackend(Nodes nodes, History history, PrintWriter out) {
+  ProcessBackend(Nodes nodes, @Nullable Mosquitto broker, History history, PrintWriter out) {
+    this.broker = broker;
     this.nodes = nodes;
     this.history = history;
     this.out = out;
@@ -73,6 +78,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
 
   /** Starts the nodes, plays the run and takes the snapshots. */
   void play(Run.Plan plan, double lossShare) throws IOException, InterruptedException {
+    broker().ifPresent(Broker::start);
     if (!nodes.start(line -> parse(line).ifPresent(history::add))) {
       history.couldNotCheck("the nodes did not form a cluster");
       return;
@@ -133,12 +139,16 @@ final class ProcessBackend implements Backend, AutoCloseable {
 
   @Override
   public Link link(Protocol protocol, Link.Sender sender, IntConsumer onSentAway) {
+    if (protocol == Protocol.BROKER) {
+      SocketAddress address = Objects.requireNonNull(broker).address();
+      return new StreamLink(Dialect.BROKER, sender, n -> connections.connect(address), n -> {});
+    }
     int offset =
         switch (protocol) {
           case HTTP -> 0;
           case TCP, UDP -> Nodes.BEATS;
           case WEBSOCKET -> Nodes.WEBSOCKET;
-          case MQTT -> Nodes.MQTT;
+          case MQTT, BROKER -> Nodes.MQTT;
         };
     List<SocketAddress> ports =
         nodes.all().stream()
@@ -149,6 +159,11 @@ final class ProcessBackend implements Backend, AutoCloseable {
     }
     Dialect dialect = Dialect.valueOf(protocol.name());
     return new StreamLink(dialect, sender, n -> connections.connect(ports.get(n)), onSentAway);
+  }
+
+  @Override
+  public Optional<Broker> broker() {
+    return Optional.ofNullable(broker);
   }
 
   @Override
@@ -218,6 +233,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
     if (page.path("partial").asBoolean() || page.path("total").asInt() != verdicts.size()) {
       throw new IOException("its list of clients is partial");
     }
+    List<Notice> alerts = Receivers.listed(nodes.ask(member, "/v1/alerts"), atMillis);
     List<Event> log = new ArrayList<>();
     for (String line : nodes.eventLog(member)) {
       if (line.startsWith("{\"missed\"")) {
@@ -225,6 +241,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
       }
       parse(line).ifPresent(log::add);
     }
+    history.addAlertList(alerts);
     return new History.Snapshot(node, atMillis, verdicts, log);
   }
 

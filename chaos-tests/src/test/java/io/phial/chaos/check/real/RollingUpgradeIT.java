@@ -65,7 +65,7 @@ class RollingUpgradeIT {
     out.println("logs in " + directory);
     try (Cluster cluster = Cluster.open(Backend.NODES, "n", Isolation.PROCESSES, directory)) {
       nodes = new Nodes(cluster, directory, old, List.of());
-      try (ProcessBackend opened = new ProcessBackend(nodes, history, out)) {
+      try (ProcessBackend opened = new ProcessBackend(nodes, null, history, out)) {
         backend = opened;
         backend.meanwhile(() -> upgrade(old.toString(), next));
         long seed = Long.getLong("phial.upgrade.seed", 1);

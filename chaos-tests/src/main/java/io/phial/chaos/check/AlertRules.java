@@ -1,0 +1,325 @@
+package io.phial.chaos.check;
+
+import static io.phial.chaos.check.History.seconds;
+
+import io.phial.chaos.check.BrokerFault.Absence;
+import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.History.Outage;
+import io.phial.chaos.check.Notice.News;
+import io.phial.chaos.check.Notice.Reader;
+import io.phial.chaos.check.Result.Finding;
+import io.phial.chaos.check.Result.Rule;
+import io.phial.core.alert.Alert.Kind;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Compares what one reader was told with the truth. {@link Checker} makes sure that deaths become
+ * verdicts. These rules follow them from there to the person, and follow each alert back to a
+ * cause.
+ */
+final class AlertRules {
+  /** This long after a client's deadline, there is the DEAD or an alert that says why not. */
+  private static final long PROMISE_MILLIS = 60_000;
+
+  /** The next node evaluates the alerts when it has not been asked for this long. */
+  private static final long FAILOVER_MILLIS = 30_000;
+
+  /** A message may cross a verdict by this much. */
+  private static final long CROSSING_MILLIS = 4_000;
+
+  private final History history;
+  private final Reader reader;
+  private final List<Notice> notices;
+  private final Map<String, Fate> fates;
+  private final long endMillis;
+
+  /** The first finding of each rule about each subject. */
+  private final Map<List<Object>, Finding> findings = new LinkedHashMap<>();
+
+  private AlertRules(
+      History history, Reader reader, List<Notice> notices, Map<String, Fate> fates, long end) {
+    this.history = history;
+    this.reader = reader;
+    this.notices = notices.stream().filter(notice -> notice.atMillis() <= end).toList();
+    this.fates = fates;
+    this.endMillis = end;
+  }
+
+  /** Checks the messages up to the end of a run, and each node's list of alerts then. */
+  static List<Finding> check(History history, Map<String, Fate> fates, long endMillis) {
+    Map<List<Object>, Finding> findings = new LinkedHashMap<>();
+    List<AlertRules> all = new ArrayList<>();
+    for (Reader reader : history.readers()) {
+      all.add(new AlertRules(history, reader, history.notices(reader), fates, endMillis));
+    }
+    // A run without receivers does not shorten the life of an alert either.
+    for (List<Notice> list : all.isEmpty() ? List.<List<Notice>>of() : history.alertLists()) {
+      List<Notice> atEnd = list.stream().map(notice -> notice.at(endMillis)).toList();
+      all.add(new AlertRules(history, Reader.LIST, atEnd, fates, endMillis));
+    }
+    for (AlertRules rules : all) {
+      rules.checkDeaths();
+      rules.checkGroups();
+      rules.checkPromise();
+      rules.checkCauses();
+      rules.findings.forEach(findings::putIfAbsent);
+    }
+    return List.copyOf(findings.values());
+  }
+
+  /** Each lasting death and failed run is told, and stays told. */
+  private void checkDeaths() {
+    Map<String, Integer> folded = new HashMap<>();
+    for (Fate fate : fates.values()) {
+      Predicate<Notice> covers = notice -> covers(notice, fate.id());
+      for (Fate.Period death : fate.isLeftToItsGroup() ? List.<Fate.Period>of() : fate.deaths()) {
+        mustKnow(fate.id(), "DEAD since " + seconds(death.fromMillis()), death, covers);
+        if (death.untilMillis() == endMillis && limitMillis(death.fromMillis()) < endMillis) {
+          List<Notice> open = openAt(endMillis, covers);
+          if (open.size() == 1 && open.get(0).kind() == Kind.MANY) {
+            folded.merge(open.get(0).key(), 1, Integer::sum);
+          }
+        }
+      }
+      for (long failedMillis : fate.failedRunsMillis()) {
+        long limitMillis = limitMillis(failedMillis);
+        if (reader != Reader.LIST
+            && limitMillis < endMillis
+            && openAt(failedMillis, covers).isEmpty()
+            && between(failedMillis, limitMillis, covers).isEmpty()) {
+          String text = "the run that failed at " + seconds(failedMillis);
+          find(Rule.DELIVERY, fate.id(), "not told of " + text + " by " + seconds(limitMillis));
+        }
+      }
+    }
+    // A fold could otherwise hide any number of deaths. Only the list has its present count.
+    for (Notice fold : reader == Reader.LIST ? notices : List.<Notice>of()) {
+      if (fold.count() < folded.getOrDefault(fold.key(), 0)) {
+        find(Rule.DELIVERY, "", folded.get(fold.key()) + " are DEAD in " + fold);
+      }
+    }
+  }
+
+  /** Each group that stays below its minimum is told, and stays told. */
+  private void checkGroups() {
+    for (String group : history.groups()) {
+      Act declared = history.acts(group).get(0);
+      if (!declared.isAcknowledged()) {
+        continue;
+      }
+      // A node that has missed the news of the group reads it from the store.
+      long knownMillis = declared.endMillis() + Groups.SPREAD_MILLIS;
+      for (Fate.Period lack : Fate.shortages(members(group), knownMillis, endMillis)) {
+        String text = "below its minimum since " + seconds(lack.fromMillis());
+        mustKnow(group, text, lack, n -> n.kind() == Kind.GROUP && n.subject().equals(group + "/"));
+      }
+    }
+  }
+
+  private void mustKnow(String id, String what, Fate.Period period, Predicate<Notice> covers) {
+    long limitMillis = limitMillis(period.fromMillis());
+    long askedMillis = reader == Reader.LIST ? endMillis : limitMillis;
+    // The alert of something that has just ended may be gone before its message is sent.
+    if (Math.max(limitMillis, askedMillis) > period.untilMillis()) {
+      askedMillis = Long.MAX_VALUE;
+    }
+    long toldMillis = Long.MAX_VALUE;
+    for (Notice notice : between(period.fromMillis(), period.untilMillis(), covers)) {
+      long atMillis = notice.atMillis();
+      if (notice.isOpen() && atMillis > period.fromMillis() + CROSSING_MILLIS) {
+        toldMillis = Math.min(toldMillis, atMillis);
+      } else if (!notice.isOpen()
+          && atMillis > Math.min(toldMillis, limitMillis)
+          && openAt(atMillis, covers).isEmpty()) {
+        find(Rule.RESOLUTION, id, what + ", but resolved at " + seconds(atMillis));
+      }
+    }
+    if (askedMillis <= endMillis && openAt(askedMillis, covers).isEmpty()) {
+      find(Rule.DELIVERY, id, what + ", and no alert at " + seconds(askedMillis));
+    }
+  }
+
+  /** A minute after a deadline, there is the DEAD or an alert that says why Phial cannot tell. */
+  private void checkPromise() {
+    if (reader == Reader.LIST) {
+      return;
+    }
+    for (Fate fate : fates.values()) {
+      for (Fate.Period wait : fate.waitsForDead()) {
+        // The broker explains nothing about a client that does not use it.
+        boolean isDevice = Devices.isDevice(fate.id());
+        mustExplain(fate.id(), "not DEAD", wait, notice -> isDevice || !isAboutBroker(notice));
+      }
+    }
+    for (Absence absence : history.absences()) {
+      var wait = new Fate.Period(absence.beginMillis() + Fate.DEADLINE_MILLIS, absence.endMillis());
+      mustExplain("", "the broker's devices are unheard", wait, AlertRules::isAboutBroker);
+    }
+  }
+
+  private void mustExplain(String id, String what, Fate.Period wait, Predicate<Notice> fits) {
+    long limitMillis = limitMillis(wait.fromMillis(), PROMISE_MILLIS);
+    if (limitMillis < Math.min(wait.untilMillis(), endMillis)
+        && openAt(limitMillis, fits.and(notice -> notice.kind() == Kind.PHIAL)).isEmpty()) {
+      String when = " at " + seconds(limitMillis) + ", after a deadline at ";
+      find(Rule.PROMISE, id, what + when + seconds(wait.fromMillis()) + ", and no alert says why");
+    }
+  }
+
+  /** Each new alert has a cause, and each that is open at the end still has one. */
+  private void checkCauses() {
+    Map<String, Notice> open = new LinkedHashMap<>();
+    for (Notice notice : notices) {
+      Notice before = notice.isOpen() ? open.put(notice.key(), notice) : open.remove(notice.key());
+      boolean isNew = before == null || notice.key().isEmpty() || notice.count() > before.count();
+      if (isNew && notice.news() != News.RESOLVED && reader != Reader.LIST) {
+        lackOfCause(notice, sinceMillis(notice.atMillis(), reader.boundMillis), notice.atMillis())
+            .ifPresent(why -> find(Rule.FALSE_ALARMS, idOf(notice), why + ", but " + told(notice)));
+      }
+    }
+    open.remove("");
+    long fromMillis = sinceMillis(endMillis, Notice.CLOSE_AFTER_MILLIS + reader.closeMillis());
+    for (Notice notice : open.values()) {
+      // The examples and the count are as old as the last message.
+      lackOfCause(notice.withoutNumbers(), fromMillis, endMillis)
+          .ifPresent(
+              why -> find(Rule.RESOLUTION, idOf(notice), why + ", but still " + told(notice)));
+    }
+  }
+
+  /** Says why nothing in a period can have caused an alert. */
+  private Optional<String> lackOfCause(Notice notice, long fromMillis, long untilMillis) {
+    Predicate<Fate> mayHaveFailed = fate -> fate.mayHaveFailed(fromMillis, untilMillis);
+    String subject = notice.subject();
+    String lack =
+        switch (notice.kind()) {
+          case CLIENT -> isAny(subject, mayHaveFailed) ? "" : "it was well";
+          case MANY -> {
+            long failed =
+                fates.values().stream()
+                    .filter(fate -> fate.id().startsWith(subject))
+                    .filter(mayHaveFailed)
+                    .count();
+            yield failed < Math.max(1, notice.count())
+                ? "only " + failed + " have failed"
+                : notice.examples().stream()
+                    .filter(id -> !isAny(id, mayHaveFailed))
+                    .map(id -> id + " was well")
+                    .findFirst()
+                    .orElse("");
+          }
+          case GROUP -> {
+            long live =
+                members(idOf(notice)).stream()
+                    .filter(fate -> fate.isSurelyLive(fromMillis, untilMillis))
+                    .count();
+            yield live < Story.GROUP_MIN ? "" : live + " members were live";
+          }
+          case MACHINE -> "there is no machine";
+          case PHIAL -> hasFault(notice, fromMillis, untilMillis) ? "" : "there was no such fault";
+        };
+    return lack.isEmpty() ? Optional.empty() : Optional.of(lack + " since " + seconds(fromMillis));
+  }
+
+  private boolean hasFault(Notice notice, long fromMillis, long untilMillis) {
+    if (isAboutBroker(notice)) {
+      // A verdict that the broker has held up may take its own deadline to come.
+      long sinceMillis = fromMillis - Devices.RETURN_MILLIS - Checker.BOUND_MILLIS;
+      return !history.outages(sinceMillis, untilMillis).isEmpty()
+          || history.absences().stream()
+              .anyMatch(
+                  away -> away.beginMillis() <= untilMillis && sinceMillis <= away.endMillis());
+    }
+    if (history.isLossy()) {
+      return true;
+    }
+    if (notice.key().startsWith("node:")) {
+      return history.outages(fromMillis, untilMillis).stream()
+          .anyMatch(outage -> maySeemLost(notice.subject(), outage));
+    }
+    return !history.outages(fromMillis - Checker.BOUND_MILLIS, untilMillis).isEmpty();
+  }
+
+  private static boolean maySeemLost(String node, Outage outage) {
+    NodeFault fault = outage.fault();
+    return node.equals(Backend.name(fault.node()))
+        || (fault.kind() == NodeFault.Kind.CUT && node.equals(Backend.name(fault.peer())));
+  }
+
+  private static boolean isAboutBroker(Notice notice) {
+    return notice.kind() == Kind.PHIAL && notice.reason().contains("broker");
+  }
+
+  /** Returns by when this reader must know of something. */
+  private long limitMillis(long fromMillis) {
+    return limitMillis(fromMillis, reader.boundMillis);
+  }
+
+  private long limitMillis(long fromMillis, long boundMillis) {
+    boolean isCalm = history.outages(fromMillis, fromMillis + boundMillis).isEmpty();
+    return fromMillis + boundMillis + (isCalm ? 0 : FAILOVER_MILLIS);
+  }
+
+  /** Returns how old the cause of a message may be. No alert closes during a fault. */
+  private long sinceMillis(long atMillis, long boundMillis) {
+    return history.outages(atMillis - boundMillis, atMillis).stream()
+            .mapToLong(Outage::beginMillis)
+            .reduce(atMillis, Math::min)
+        - boundMillis;
+  }
+
+  private static boolean covers(Notice notice, String id) {
+    String group = Story.groupOf(id);
+    return notice.kind() == Kind.CLIENT
+        ? notice.subject().equals(id)
+        : notice.kind() == Kind.MANY && notice.subject().equals(group.isEmpty() ? "" : group + "/");
+  }
+
+  /** Returns the last notice of each alert that the reader takes for open. */
+  private List<Notice> openAt(long atMillis, Predicate<Notice> wanted) {
+    Map<String, Notice> last = new LinkedHashMap<>();
+    for (Notice notice : between(Long.MIN_VALUE, atMillis, any -> true)) {
+      if (!notice.isOpen()) {
+        last.remove(notice.key());
+      } else if (wanted.test(notice)) {
+        last.put(notice.key().isEmpty() ? notice.toString() : notice.key(), notice);
+      }
+    }
+    return List.copyOf(last.values());
+  }
+
+  private List<Notice> between(long fromMillis, long untilMillis, Predicate<Notice> wanted) {
+    return notices.stream()
+        .filter(notice -> notice.atMillis() >= fromMillis && notice.atMillis() <= untilMillis)
+        .filter(wanted)
+        .toList();
+  }
+
+  private List<Fate> members(String group) {
+    return fates.values().stream().filter(fate -> Story.groupOf(fate.id()).equals(group)).toList();
+  }
+
+  private boolean isAny(String id, Predicate<Fate> holds) {
+    return fates.containsKey(id) && holds.test(fates.get(id));
+  }
+
+  /** Returns the client or group whose trace explains a notice, or an empty text. */
+  private String idOf(Notice notice) {
+    String id = notice.kind() == Kind.GROUP ? Story.groupOf(notice.subject()) : notice.subject();
+    return fates.containsKey(id) || history.groups().contains(id) ? id : "";
+  }
+
+  private static String told(Notice notice) {
+    return "at " + seconds(notice.atMillis()) + " " + notice;
+  }
+
+  private void find(Rule rule, String id, String text) {
+    findings.putIfAbsent(List.of(rule, id), new Finding(rule, id, reader + ": " + text));
+  }
+}

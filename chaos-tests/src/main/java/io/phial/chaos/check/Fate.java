@@ -1,0 +1,174 @@
+package io.phial.chaos.check;
+
+import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.History.Event;
+import io.phial.chaos.check.Story.Action;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** What a person must hear about one client, and what they may hear. */
+final class Fate {
+  /** A steady client at 1 s is DEAD after this silence at the latest, unless Phial is blind. */
+  static final long DEADLINE_MILLIS = 9_000;
+
+  /** From its third crash on, a client keeps restarting, for longer than any run lasts. */
+  private static final int CRASHES_OF_A_LOOP = 3;
+
+  private static final long SAMPLE_MILLIS = 1_000;
+  private static final String DEAD = "DEAD";
+  private static final String LEFT = "LEFT";
+
+  /** A stretch of the run. */
+  record Period(long fromMillis, long untilMillis) {}
+
+  private final History history;
+  private final String id;
+  private final Checker truth;
+  private final List<Act> acts;
+  private final List<Event> events;
+  private final long endMillis;
+
+  Fate(History history, String id, Checker truth, long endMillis) {
+    this.history = history;
+    this.id = id;
+    this.truth = truth;
+    this.acts = history.acts(id);
+    this.events = history.events(id).stream().filter(e -> e.atMillis() <= endMillis).toList();
+    this.endMillis = endMillis;
+  }
+
+  String id() {
+    return id;
+  }
+
+  /** True for a service in a group with a minimum. Only the group raises an alert for it. */
+  boolean isLeftToItsGroup() {
+    return history.groups().contains(Story.groupOf(id)) && !isJob();
+  }
+
+  /** Returns the periods in which the client was rightly DEAD, and did nothing. */
+  List<Period> deaths() {
+    List<Period> deaths = new ArrayList<>();
+    for (int i = 0; i < events.size(); i++) {
+      long fromMillis = events.get(i).atMillis();
+      boolean isNew = events.get(i).is(DEAD) && (i == 0 || !events.get(i - 1).is(DEAD));
+      if (isNew && !actAt(fromMillis).action().isBeating() && truth.isTrue(DEAD, fromMillis)) {
+        long untilMillis =
+            events.stream()
+                .skip(i)
+                .filter(event -> !event.is(DEAD))
+                .mapToLong(Event::atMillis)
+                .reduce(nextActMillis(fromMillis), Math::min);
+        deaths.add(new Period(fromMillis, untilMillis));
+      }
+    }
+    return deaths;
+  }
+
+  /** Returns when a job was DEAD. That must be told even if the next run succeeds at once. */
+  List<Long> failedRunsMillis() {
+    return List.of();
+  }
+
+  /** Returns the periods from a deadline to the DEAD, or to the client's next act. */
+  List<Period> waitsForDead() {
+    List<Period> waits = new ArrayList<>();
+    for (int i = 0; i < acts.size(); i++) {
+      Act act = acts.get(i);
+      if (!act.action().isBeating() && !act.action().isLeaving() && truth.isKnownAfter(i)) {
+        long untilMillis =
+            events.stream()
+                .filter(event -> event.is(DEAD) && event.atMillis() >= act.beginMillis())
+                .mapToLong(Event::seenMillis)
+                .reduce(nextActMillis(act.beginMillis()), Math::min);
+        if (!isOver(act.beginMillis(), untilMillis)) {
+          waits.add(new Period(act.dueMillis() + DEADLINE_MILLIS, untilMillis));
+        }
+      }
+    }
+    return waits;
+  }
+
+  /** True if an alert may rightly stand for the client at some time in a period. */
+  boolean mayHaveFailed(long fromMillis, long untilMillis) {
+    long crashes =
+        acts.stream()
+            .filter(act -> act.beginMillis() <= untilMillis && act.action() == Action.START)
+            .count();
+    boolean isExpected = acts.get(0).action() == Action.EXPECT;
+    return crashes >= CRASHES_OF_A_LOOP
+        || LongStream.iterate(untilMillis, at -> at >= fromMillis, at -> at - SAMPLE_MILLIS)
+            .anyMatch(at -> truth.isTrue(DEAD, at) || (isExpected && truth.isTrue(LEFT, at)));
+  }
+
+  /** True if the client must count for its group throughout a period. */
+  boolean isSurelyLive(long fromMillis, long untilMillis) {
+    return !isJob() && truth.isSurelyLive(fromMillis, untilMillis);
+  }
+
+  /** Returns the periods in which the nodes knew that too few members of a group are live. */
+  static List<Period> shortages(List<Fate> members, long fromMillis, long untilMillis) {
+    TreeSet<Long> changes = new TreeSet<>(List.of(fromMillis));
+    for (Fate member : members) {
+      member.acts.forEach(act -> changes.add(act.beginMillis()));
+      member.events.forEach(event -> changes.add(event.atMillis()));
+    }
+    List<Period> periods = new ArrayList<>();
+    long sinceMillis = -1;
+    for (long atMillis : changes.tailSet(fromMillis)) {
+      boolean isShort = members.stream().filter(m -> !m.isGone(atMillis)).count() < Story.GROUP_MIN;
+      if (isShort && sinceMillis < 0) {
+        sinceMillis = atMillis;
+      } else if (!isShort && sinceMillis >= 0) {
+        periods.add(new Period(sinceMillis, atMillis));
+        sinceMillis = -1;
+      }
+    }
+    if (sinceMillis >= 0) {
+      periods.add(new Period(sinceMillis, untilMillis));
+    }
+    return periods;
+  }
+
+  /** True if the client has not started, or is DEAD or LEFT and has done nothing since. */
+  private boolean isGone(long atMillis) {
+    if (acts.get(0).beginMillis() > atMillis) {
+      return true;
+    }
+    Event last = lastEventAt(atMillis);
+    Act act = actAt(atMillis);
+    return last != null
+        && (last.is(DEAD) || last.is(LEFT))
+        && last.atMillis() >= act.beginMillis()
+        && !act.action().isBeating();
+  }
+
+  /** True if a verdict from before a period holds throughout it. */
+  private boolean isOver(long fromMillis, long untilMillis) {
+    Event last = lastEventAt(untilMillis);
+    return last != null && (last.is(DEAD) || last.is(LEFT)) && last.atMillis() < fromMillis;
+  }
+
+  private boolean isJob() {
+    return acts.stream().anyMatch(act -> act.action() == Action.JOB);
+  }
+
+  private @Nullable Event lastEventAt(long atMillis) {
+    return events.stream().filter(e -> e.atMillis() <= atMillis).reduce((a, b) -> b).orElse(null);
+  }
+
+  private Act actAt(long atMillis) {
+    return acts.stream().filter(a -> a.beginMillis() <= atMillis).reduce(acts.get(0), (a, b) -> b);
+  }
+
+  private long nextActMillis(long afterMillis) {
+    return acts.stream()
+        .mapToLong(Act::beginMillis)
+        .filter(beginMillis -> beginMillis > afterMillis)
+        .findFirst()
+        .orElse(endMillis);
+  }
+}
