@@ -1,6 +1,7 @@
 package io.phial.chaos.check;
 
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.IntConsumer;
 
 /**
@@ -46,6 +47,9 @@ public interface Backend {
 
   /** Returns the broker of {@link Protocol#BROKER}. Without one, the run has no devices. */
   Optional<Broker> broker();
+
+  /** Returns the node that is alone on its side of a partition now, if there is one. */
+  OptionalInt cutOffNode();
 
   /** Asks a node which expected groups have enough members. Its answer goes to the history. */
   void count(int node);

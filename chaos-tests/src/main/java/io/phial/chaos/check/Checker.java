@@ -17,28 +17,31 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares what the nodes said about each client with what that client really did. */
 public final class Checker {
-  /** How long a death or a return may go unreported, at an interval of 1 s. */
+  /** How long a client's return may go unreported. */
   public static final long BOUND_MILLIS = 20_000;
 
   /** A plain beat is acknowledged before its owner has it, so a verdict may still cross it. */
   private static final long CROSSING_MILLIS = 5_000;
 
-  /** A pausing node holds up verdicts and the store until it is DEAD, which takes this long. */
-  private static final long HELD_MILLIS = 5_000;
-
   /** A statement this close to a fault may be lost, unless it was acknowledged. */
   private static final long NEAR_MILLIS = 3_000;
+
+  /** The news of an expectation reaches the owner within this time. */
+  private static final long SPREAD_MILLIS = 3_000;
 
   /** A verdict that changed this shortly before the snapshots may differ between them. */
   private static final long FRESH_MILLIS = 2_000;
 
   private static final String ALIVE = "ALIVE";
+  private static final String SUSPECT = "SUSPECT";
   private static final String DEAD = "DEAD";
   private static final String LEFT = "LEFT";
   private static final String UNLISTED = "not listed";
@@ -49,23 +52,33 @@ public final class Checker {
   private final List<Act> acts;
   private final List<Event> events;
   private final long endMillis;
+  private final Deadlines deadlines;
+  private final Delays delays;
+  private final LostState lostState;
 
   /** The first finding of each rule. */
   private final Map<Rule, String> findings = new EnumMap<>(Rule.class);
 
+  /** The first finding that lost state explains, if any. */
+  private final List<Finding> losses = new ArrayList<>(1);
+
   private final List<Detection> detections = new ArrayList<>();
 
-  private Checker(History history, String id, long endMillis) {
+  private Checker(History history, Delays delays, String id, long endMillis) {
     this.history = history;
     this.id = id;
     this.acts = history.acts(id);
     this.events = history.events(id).stream().filter(e -> e.atMillis() <= endMillis).toList();
     this.endMillis = endMillis;
+    this.deadlines = new Deadlines(acts, history.beats(id));
+    this.delays = delays;
+    this.lostState = new LostState(history, id, events);
   }
 
   /** Checks a finished run, which ends with its first snapshot. */
   public static Result check(History history) {
     List<Finding> findings = new ArrayList<>();
+    List<Finding> losses = new ArrayList<>();
     List<Detection> detections = new ArrayList<>();
     List<String> gaps = new ArrayList<>(history.gaps());
     history.clusterFailures().forEach(what -> findings.add(new Finding(Rule.RECOVERY, "", what)));
@@ -79,12 +92,13 @@ public final class Checker {
     Map<String, List<Checker>> members = new HashMap<>();
     List<String> groups = new ArrayList<>();
     Map<String, Fate> fates = new LinkedHashMap<>();
+    Delays delays = new Delays(history);
     for (String id : history.ids()) {
       if (history.acts(id).get(0).action() == Action.GROUP) {
         groups.add(id);
         continue;
       }
-      Checker client = new Checker(history, id, endMillis);
+      Checker client = new Checker(history, delays, id, endMillis);
       members.computeIfAbsent(Story.groupOf(id), group -> new ArrayList<>()).add(client);
       fates.put(id, new Fate(history, id, client, endMillis));
       client.checkEvents();
@@ -92,6 +106,7 @@ public final class Checker {
         client.checkSnapshot(snapshots.get(i), lastEvents.get(i).get(id));
       }
       client.findings.forEach((rule, text) -> findings.add(new Finding(rule, id, text)));
+      losses.addAll(client.losses);
       detections.addAll(client.detections);
     }
     for (String group : groups) {
@@ -107,7 +122,7 @@ public final class Checker {
     if (detections.isEmpty()) {
       gaps.add("no crash was reported, so there is no detection time");
     }
-    return new Result(history, findings, detections, gaps);
+    return new Result(history, findings, losses, detections, gaps);
   }
 
   private static Map<String, Event> lastEvents(Snapshot snapshot) {
@@ -119,7 +134,8 @@ public final class Checker {
   private void checkEvents() {
     for (Event event : events) {
       if ((event.is(DEAD) || event.is(LEFT)) && !isTrue(event.verdict(), event.atMillis())) {
-        checkFalseVerdict(event);
+        partitionThatHid(event)
+            .ifPresentOrElse(it -> checkTakenBack(event, it), () -> checkFalseVerdict(event));
       }
     }
     for (int i = 0; i < acts.size(); i++) {
@@ -148,6 +164,8 @@ public final class Checker {
     Predicate<Event> isOver = e -> e.is(DEAD) || e.is(LEFT);
     return last != null
         && !isOver.test(last)
+        && !isJob()
+        && !isCutOff(fromMillis - BOUND_MILLIS, untilMillis)
         && between(fromMillis, untilMillis + CROSSING_MILLIS, isOver).isEmpty()
         && !isTrue(DEAD, untilMillis)
         && !isTrue(LEFT, untilMillis);
@@ -164,55 +182,117 @@ public final class Checker {
       return true;
     }
     Act act = begun.get(begun.size() - 1);
-    boolean isSaid = mustHold(act) && (act.action().isLeaving() || act.action() == Action.FAILURE);
-    return !act.action().isBeating() && (isSaid ? act.endMillis() : limitMillis(act)) < fromMillis;
+    boolean isSaid =
+        mustHold(act)
+            && (act.action().isLeaving() || act.action() == Action.FAILURE)
+            && !isCutOff(act.beginMillis(), act.endMillis());
+    return !act.action().isBeating()
+        && (isSaid ? act.endMillis() : limitMillis(act)) < fromMillis
+        && lostState(act, untilMillis).isEmpty();
+  }
+
+  /** Returns the client's latest own deadline for the silence that begins with an act. */
+  long deadlineMillis(Act act) {
+    return deadlines.latestMillis(act);
   }
 
   /** Returns by when the silence that begins with an act must be reported. */
   private long limitMillis(Act act) {
-    long dueMillis = act.dueMillis();
-    long fromMillis = dueMillis;
-    for (Outage outage : history.outages(act.beginMillis(), dueMillis + BOUND_MILLIS)) {
-      // Each change of owner starts a grace period, or the wait for an expected client, again.
-      long undecidedMillis = outage.fault().undecidedMillis();
-      if (act.action() == Action.EXPECT && outage.beginMillis() <= dueMillis + CROSSING_MILLIS) {
-        fromMillis = Math.max(fromMillis, outage.endMillis());
-      } else if (undecidedMillis > 0) {
-        fromMillis = Math.max(fromMillis, outage.beginMillis() + undecidedMillis + HELD_MILLIS);
+    Timing timing = act.step().timing();
+    if (act.action() == Action.EXPECT || timing.isCron()) {
+      return limitOfWaitMillis(act);
+    } else if (timing.isJob() || (act.action() == Action.FAILURE && act.isAcknowledged())) {
+      return delays.limitMillis(deadlineMillis(act));
+    }
+    long savedMillis =
+        between(act.beginMillis(), NEVER, e -> e.is(SUSPECT)).stream()
+            .mapToLong(suspicion -> suspicion.atMillis() + NEAR_MILLIS)
+            .findFirst()
+            .orElse(NEVER);
+    long interval = timing.intervalMillis();
+    long fromMillis = act.beginMillis() + act.step().silenceMillis() - interval;
+    long limit = delays.limitMillis(fromMillis, savedMillis, deadlineMillis(act), interval);
+    return Devices.isDevice(id) ? Devices.limitMillis(history, fromMillis, limit) : limit;
+  }
+
+  /**
+   * The wait for an expected client begins again with each new owner, and that for the next time of
+   * a cron expression when the clock has stepped.
+   */
+  private long limitOfWaitMillis(Act act) {
+    long waitMillis = deadlineMillis(act) - act.endMillis();
+    long limit = delays.limitMillis(deadlineMillis(act) + SPREAD_MILLIS);
+    for (Outage outage : history.outages(act.beginMillis(), NEVER)) {
+      boolean restarts =
+          act.action() == Action.EXPECT || outage.fault().kind() == NodeFault.Kind.CLOCK;
+      if (restarts && outage.beginMillis() <= limit) {
+        long fromMillis = delays.limitMillis(outage.endMillis());
+        limit = Math.max(limit, delays.limitMillis(fromMillis + waitMillis + SPREAD_MILLIS));
       }
     }
-    return Devices.isDevice(id)
-        ? Devices.limitMillis(history, dueMillis, fromMillis + BOUND_MILLIS)
-        : fromMillis + BOUND_MILLIS;
+    return limit;
+  }
+
+  /** Returns why the nodes no longer knew of an act at some time, if lost state explains that. */
+  Optional<String> lostState(Act act, long atMillis) {
+    return lostState.evidence(act, atMillis);
+  }
+
+  /** True if a partition kept the client from the majority at some time in a period. */
+  boolean isCutOff(long fromMillis, long untilMillis) {
+    return Story.isWithMinority(id) && partitions(fromMillis, untilMillis).findAny().isPresent();
+  }
+
+  private Stream<Outage> partitions(long fromMillis, long untilMillis) {
+    return history.outages(fromMillis, untilMillis).stream()
+        .filter(outage -> outage.fault().kind() == NodeFault.Kind.PARTITION);
+  }
+
+  private boolean isJob() {
+    return acts.get(acts.size() - 1).step().timing().isJob();
   }
 
   /** True if DEAD or LEFT is a right verdict at this time, because of any act so far. */
   boolean isTrue(String verdict, long atMillis) {
     for (int i = 0; i < acts.size(); i++) {
       long fromMillis = verdict.equals(DEAD) ? deadFrom(acts.get(i)) : leftFrom(acts.get(i));
-      Act next = acts.stream().skip(i + 1L).filter(Act::isAcknowledged).findFirst().orElse(null);
-      if (atMillis >= fromMillis && (next == null || stillHolds(fromMillis, next, atMillis))) {
+      if (atMillis >= fromMillis && stillHolds(i, fromMillis, atMillis)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean stillHolds(long fromMillis, Act next, long atMillis) {
-    long crossingMillis = next.action().isBeating() ? CROSSING_MILLIS : 0;
-    return fromMillis <= next.endMillis() && atMillis <= next.endMillis() + crossingMillis;
+  /** True unless the nodes have acknowledged a later act that ends the verdict of this one. */
+  private boolean stillHolds(int index, long fromMillis, long atMillis) {
+    for (Act next : acts.subList(index + 1, acts.size())) {
+      // A further start does not extend the time that a run has.
+      boolean isSameWait = next.action() == Action.RUN && acts.get(index).action() == Action.RUN;
+      if (next.isAcknowledged() && !isSameWait) {
+        long crossingMillis = next.action().isBeating() ? CROSSING_MILLIS : 0;
+        return fromMillis <= next.endMillis() && atMillis <= next.endMillis() + crossingMillis;
+      }
+    }
+    return true;
   }
 
   private long deadFrom(Act act) {
     long silenceEndMillis = act.beginMillis() + act.step().silenceMillis();
     return switch (act.action()) {
       case START, RESUME, MOVE, ROAM, GROUP -> NEVER;
-      case CRASH, HANG, FAILURE -> act.beginMillis();
+      case CRASH, HANG -> isCalm(act) ? deadlines.earliestMillis(act) : act.beginMillis();
+      case FAILURE -> act.beginMillis();
       case GOODBYE, FORGET -> mustHold(act) ? NEVER : act.beginMillis();
       case QUIET -> mustHold(act) ? silenceEndMillis : act.beginMillis();
-      // If this beat was lost, the deadline of the job's previous beat still applies.
-      case JOB, EXPECT -> silenceEndMillis;
+      // If this report was lost, the deadline of the job's previous one still applies.
+      case JOB -> act.step().timing().isCron() ? cronDeadFrom(act) : silenceEndMillis;
+      case RUN, EXPECT -> silenceEndMillis;
     };
+  }
+
+  /** The next full minute may come at once, all the more if a clock steps. */
+  private static long cronDeadFrom(Act act) {
+    return act.beginMillis() + act.step().timing().graceMillis();
   }
 
   private static long leftFrom(Act act) {
@@ -225,6 +305,12 @@ public final class Checker {
         && (act.isAcknowledged() || (act.outcome() == Outcome.SENT && !isNearFault(act)));
   }
 
+  /** True if no fault can have lost the beats before an act, or changed its owner after it. */
+  private boolean isCalm(Act act) {
+    return !history.isLossy()
+        && history.outages(act.beginMillis() - BOUND_MILLIS, deadlineMillis(act)).isEmpty();
+  }
+
   private boolean isNearFault(Act act) {
     return !history
         .outages(act.beginMillis() - NEAR_MILLIS, act.endMillis() + NEAR_MILLIS)
@@ -235,17 +321,46 @@ public final class Checker {
     return acts.stream().limit(index + 1L).anyMatch(Act::isAcknowledged);
   }
 
+  private Act actAt(long atMillis) {
+    return acts.stream().filter(a -> a.beginMillis() <= atMillis).reduce(acts.get(0), (a, b) -> b);
+  }
+
+  /**
+   * Returns the partition that lay between the client and the judge of a partial DEAD. Only the
+   * majority may give up on a service. The minority waits, and judges only jobs that it cannot
+   * hear.
+   */
+  private Optional<Outage> partitionThatHid(Event event) {
+    long atMillis = event.atMillis();
+    long allowedMillis = isJob() ? actAt(atMillis).step().timing().intervalMillis() : 0;
+    return partitions(atMillis - allowedMillis, atMillis)
+        .filter(it -> event.is(DEAD) && event.isPartial())
+        .filter(it -> event.isBy(it.fault().node()) != Story.isWithMinority(id))
+        .filter(it -> isJob() || Story.isWithMinority(id))
+        .findFirst();
+  }
+
+  private void checkTakenBack(Event death, Outage partition) {
+    long limitMillis = delays.limitMillis(partition.endMillis() + BOUND_MILLIS);
+    Act act = actAt(limitMillis);
+    if (limitMillis < endMillis
+        && act.action().isBeating()
+        && act.beginMillis() < partition.endMillis()
+        && between(death.atMillis(), limitMillis, e -> e.is(ALIVE)).isEmpty()) {
+      find(Rule.ACCURACY, "still DEAD at " + seconds(limitMillis) + ", after: " + partition);
+    }
+  }
+
   private void checkFalseVerdict(Event event) {
     long atMillis = event.atMillis();
-    Act act =
-        acts.stream().filter(a -> a.beginMillis() <= atMillis).reduce(acts.get(0), (a, b) -> b);
+    Act act = actAt(atMillis);
     Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.STATEMENTS : Rule.ACCURACY;
-    find(rule, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
+    find(rule, act, atMillis, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
   }
 
   /** Checks that a verdict which was true ends when the client beats again. */
   private void checkReturn(Act act, long untilMillis) {
-    long limitMillis = act.endMillis() + BOUND_MILLIS;
+    long limitMillis = delays.limitMillis(act.endMillis() + BOUND_MILLIS);
     if (untilMillis < limitMillis) {
       return;
     }
@@ -278,16 +393,44 @@ public final class Checker {
       since.stream()
           .dropWhile(e -> !e.is(LEFT))
           .filter(e -> !e.is(LEFT) && !e.isPartial())
-          .forEach(e -> find(Rule.STATEMENTS, e.verdict() + " again after: " + act));
+          .forEach(
+              e -> find(Rule.STATEMENTS, act, e.atMillis(), e.verdict() + " again after: " + act));
+    } else if (isJob()) {
+      checkResult(act, since);
     } else if (act.action() == Action.FAILURE) {
       // The closed connection alone would also lead to DEAD, but with another reason.
       since.stream()
           .filter(e -> e.is(DEAD) && !e.reason().contains(Link.FAILURE_REASON))
-          .filter(e -> !isAboutPreviousRun(e, act))
-          .forEach(e -> find(Rule.STATEMENTS, "DEAD without the client's reason after: " + act));
+          .filter(e -> !isAboutPreviousRun(e, act) && partitionThatHid(e).isEmpty())
+          .forEach(
+              e ->
+                  find(
+                      Rule.STATEMENTS,
+                      act,
+                      e.atMillis(),
+                      "DEAD without the client's reason after: " + act));
       if (since.stream().noneMatch(e -> e.is(DEAD)) && !isNearFault(act) && !history.isLossy()) {
         find(Rule.STATEMENTS, "not DEAD before its restart, after: " + act);
       }
+    }
+  }
+
+  /** Checks that a job has the verdict of its run's result once that is acknowledged. */
+  private void checkResult(Act act, List<Event> since) {
+    Event before = lastBefore(act.beginMillis());
+    boolean hasShown =
+        switch (act.action()) {
+          case FAILURE ->
+              since.stream().anyMatch(e -> e.is(DEAD) && e.reason().contains(Link.FAILURE_REASON));
+          case JOB ->
+              before == null
+                  || !before.is(DEAD)
+                  || before.isPartial()
+                  || since.stream().anyMatch(e -> e.is(ALIVE));
+          default -> true;
+        };
+    if (!hasShown) {
+      find(Rule.STATEMENTS, act, act.endMillis(), "no event for the result: " + act);
     }
   }
 
@@ -295,9 +438,8 @@ public final class Checker {
   private void checkClosedConnection(Act act, long untilMillis) {
     Protocol protocol = act.step().protocol();
     boolean isCalm = history.outages(act.beginMillis() - BOUND_MILLIS, untilMillis).isEmpty();
-    if (protocol != Protocol.HTTP
-        && protocol != Protocol.UDP
-        && protocol != Protocol.BROKER
+    if (protocol.isConnected()
+        && !act.step().timing().hasTimeout()
         && isCalm
         && !history.isLossy()
         && untilMillis - act.beginMillis() > Story.INTERVAL_MILLIS
@@ -322,25 +464,33 @@ public final class Checker {
               && between(act.beginMillis(), untilMillis, e -> true).isEmpty();
       if (untilMillis > limitMillis(act) && !isStillReported) {
         Rule rule = isGoodbye && mustHold(act) ? Rule.STATEMENTS : Rule.COMPLETENESS;
-        find(rule, "not reported by " + seconds(untilMillis) + ": " + act);
+        find(rule, act, untilMillis, "not reported by " + seconds(untilMillis) + ": " + act);
       }
       return;
     }
     long seenMillis = reports.stream().mapToLong(Event::seenMillis).min().orElseThrow();
     long tookMillis = seenMillis - act.dueMillis();
     if (seenMillis > limitMillis(act)) {
-      find(Rule.DETECTION_TIME, "reported after " + seconds(tookMillis) + ": " + act);
+      String late = seconds(tookMillis) + ", not " + seconds(limitMillis(act) - act.dueMillis());
+      find(Rule.DETECTION_TIME, act, seenMillis, "reported after " + late + ": " + act);
     }
     List<Outage> faults = history.outages(act.beginMillis(), seenMillis);
-    if (act.action() == Action.CRASH || act.action() == Action.HANG) {
+    if ((act.action() == Action.CRASH || act.action() == Action.HANG) && wasSteadyBefore(act)) {
       detections.add(new Detection(tookMillis, !faults.isEmpty()));
     }
     List<Event> deaths =
         reports.stream().filter(e -> e.is(DEAD) && e.atMillis() >= deadFrom(act)).toList();
     long ofThisRun = deaths.stream().filter(e -> !isAboutPreviousRun(e, act)).count();
     if (ofThisRun > 1 + failuresUnderWay(act) && !wasPartitioned(deaths)) {
-      find(Rule.COMPLETENESS, "reported " + deaths.size() + " times: " + act);
+      long lastMillis = deaths.get(deaths.size() - 1).atMillis();
+      find(Rule.COMPLETENESS, act, lastMillis, "reported " + deaths.size() + " times: " + act);
     }
+  }
+
+  /** True for a client with the usual timing that has never paused. */
+  private boolean wasSteadyBefore(Act act) {
+    return act.step().timing().equals(Timing.USUAL)
+        && acts.stream().takeWhile(a -> !a.equals(act)).noneMatch(a -> a.action() == Action.HANG);
   }
 
   /** True if a death crossed the start of the short run that this act ends. */
@@ -369,7 +519,10 @@ public final class Checker {
   private boolean wasPartitioned(List<Event> deaths) {
     long fromMillis = deaths.get(0).atMillis() - NEAR_MILLIS;
     return history.outages(fromMillis, deaths.get(deaths.size() - 1).atMillis()).stream()
-        .anyMatch(outage -> outage.fault().kind() == NodeFault.Kind.CUT);
+        .anyMatch(
+            outage ->
+                outage.fault().kind() == NodeFault.Kind.CUT
+                    || outage.fault().kind() == NodeFault.Kind.PARTITION);
   }
 
   private void checkSnapshot(Snapshot snapshot, @Nullable Event last) {
@@ -379,19 +532,31 @@ public final class Checker {
     String listed = snapshot.verdicts().getOrDefault(id, UNLISTED);
     String text = "at the end " + listed + " on " + Backend.name(snapshot.node());
     Act act = acts.get(acts.size() - 1);
-    if (listed.equals("UNKNOWN") && act.action() == Action.QUIET && act.dueMillis() > endMillis) {
-      listed = ALIVE; // a takeover makes it UNKNOWN without an event, and it has not beaten since
+    if (last == null) {
+      last = lastBeforeRestart();
+    }
+    if (listed.equals("UNKNOWN") && !act.action().isBeating() && limitMillis(act) >= endMillis) {
+      return; // a takeover makes it UNKNOWN without an event, and it has not beaten since
     }
     if (!listed.equals(last == null ? UNLISTED : last.verdict())) {
       String logged = last == null ? "no event" : last.verdict() + " as the last event";
-      find(Rule.AGREEMENT, text + ", whose log has " + logged);
+      find(Rule.AGREEMENT, act, endMillis, text + ", whose log has " + logged);
     }
     Set<String> expected = isKnownAfter(acts.size() - 1) ? finalVerdicts(act) : Set.of();
     if (!expected.isEmpty() && !expected.contains(listed)) {
       Rule otherwise = expected.contains(DEAD) ? Rule.COMPLETENESS : Rule.ACCURACY;
       boolean isBroken = mustHold(act) && !expected.contains(DEAD);
-      find(isBroken ? Rule.STATEMENTS : otherwise, text + ", after: " + act);
+      find(isBroken ? Rule.STATEMENTS : otherwise, act, endMillis, text + ", after: " + act);
     }
+  }
+
+  /** The event log does not survive a restart of all nodes. */
+  private @Nullable Event lastBeforeRestart() {
+    return history.outages(0, endMillis).stream()
+        .filter(outage -> outage.fault().kind().isRestartOfAll())
+        .reduce((a, b) -> b)
+        .map(restart -> lastBefore(restart.endMillis()))
+        .orElse(null);
   }
 
   /** Returns the right verdicts at the end of the run, or none if the truth does not decide. */
@@ -408,6 +573,9 @@ public final class Checker {
     if (limitMillis(last) < endMillis) {
       return last.action() == Action.GOODBYE ? Set.of(LEFT, DEAD) : Set.of(DEAD);
     }
+    if (last.action() == Action.RUN || last.step().timing().isCron()) {
+      return Set.of();
+    }
     // A job is SUSPECT well before its deadline.
     boolean isExcused = last.beginMillis() + last.step().silenceMillis() / 2 > endMillis;
     return mustHold(last) && isExcused ? Set.of(ALIVE) : Set.of();
@@ -422,6 +590,16 @@ public final class Checker {
 
   private @Nullable Event lastBefore(long atMillis) {
     return events.stream().filter(e -> e.atMillis() < atMillis).reduce((a, b) -> b).orElse(null);
+  }
+
+  /** Records a finding about an act, unless the nodes had lost their record of it by that time. */
+  private void find(Rule rule, Act act, long atMillis, String text) {
+    Optional<String> evidence = lostState(act, atMillis);
+    if (evidence.isEmpty()) {
+      find(rule, text);
+    } else if (losses.isEmpty()) {
+      losses.add(new Finding(rule, id, text + "; " + evidence.orElseThrow()));
+    }
   }
 
   private void find(Rule rule, String text) {

@@ -85,7 +85,7 @@ final class Fate {
                 .mapToLong(Event::seenMillis)
                 .reduce(nextActMillis(act.beginMillis()), Math::min);
         if (!isOver(act.beginMillis(), untilMillis)) {
-          waits.add(new Period(act.dueMillis() + DEADLINE_MILLIS, untilMillis));
+          waits.add(new Period(truth.deadlineMillis(act), untilMillis));
         }
       }
     }
@@ -153,7 +153,7 @@ final class Fate {
   }
 
   private boolean isJob() {
-    return acts.stream().anyMatch(act -> act.action() == Action.JOB);
+    return acts.stream().anyMatch(act -> act.step().timing().isJob());
   }
 
   private @Nullable Event lastEventAt(long atMillis) {

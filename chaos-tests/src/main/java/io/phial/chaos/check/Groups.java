@@ -22,7 +22,11 @@ final class Groups {
   private static final long AGE_MILLIS = 5_000;
 
   private static final Set<NodeFault.Kind> RESTARTS =
-      Set.of(NodeFault.Kind.KILL, NodeFault.Kind.STOP);
+      Set.of(
+          NodeFault.Kind.KILL,
+          NodeFault.Kind.STOP,
+          NodeFault.Kind.KILL_ALL,
+          NodeFault.Kind.STOP_ALL);
 
   private Groups() {}
 
@@ -40,8 +44,16 @@ final class Groups {
       }
       long fromMillis = complete.getOrDefault(count.node(), count).askedMillis() - AGE_MILLIS;
       long untilMillis = count.answeredMillis();
-      long least = members.stream().filter(m -> m.isSurelyLive(fromMillis, untilMillis)).count();
-      long most = members.stream().filter(m -> !m.isSurelyGone(fromMillis, untilMillis)).count();
+      long least =
+          members.stream()
+              .filter(m -> m.isSurelyLive(fromMillis, untilMillis))
+              .limit(Story.GROUP_MIN)
+              .count();
+      long most =
+          members.stream()
+              .filter(m -> !m.isSurelyGone(fromMillis, untilMillis))
+              .limit(Story.GROUP_MIN)
+              .count();
       Boolean isMet = count.met().get(group);
       String wrong = "";
       if (isMet == null) {
@@ -71,6 +83,6 @@ final class Groups {
         && partial.answeredMillis() - complete.askedMillis() < Checker.BOUND_MILLIS
         && history.outages(complete.askedMillis(), partial.answeredMillis()).stream()
             .map(History.Outage::fault)
-            .noneMatch(fault -> fault.node() == partial.node() && RESTARTS.contains(fault.kind()));
+            .noneMatch(fault -> fault.hits(partial.node()) && RESTARTS.contains(fault.kind()));
   }
 }

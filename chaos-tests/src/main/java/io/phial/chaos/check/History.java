@@ -46,6 +46,12 @@ public final class History {
     @Override
     public String toString() {
       String text = action() + " over " + step.protocol() + " at " + Backend.name(node);
+      Timing timing = step.timing();
+      if (action() == Action.START && !timing.equals(Timing.USUAL)) {
+        text += " every " + seconds(timing.intervalMillis());
+        text += timing.hasTimeout() ? " with a grace of " + seconds(timing.graceMillis()) : "";
+      }
+      text += timing.isCron() ? " by cron" : "";
       if (step.silenceMillis() > 0) {
         text += " for " + seconds(step.silenceMillis());
       }
@@ -56,8 +62,16 @@ public final class History {
     }
   }
 
+  /** A beat that a node has acknowledged. */
+  record Beat(long sentMillis, long answeredMillis) {}
+
   /** A fault, from its injection until the cluster was whole again. */
   public record Outage(NodeFault fault, long beginMillis, long endMillis) {
+    /** Returns when the fault itself ended. The cluster is whole some time later. */
+    long healedMillis() {
+      return beginMillis + fault.lastsMillis();
+    }
+
     boolean overlaps(long fromMillis, long untilMillis) {
       return beginMillis <= untilMillis && fromMillis <= endMillis;
     }
@@ -88,6 +102,10 @@ public final class History {
         Comparator.comparingLong(Event::atMillis)
             .thenComparingInt(event -> event.key.length())
             .thenComparing(Event::key);
+
+    boolean isBy(int node) {
+      return key.startsWith(Backend.name(node) + "/");
+    }
 
     boolean is(String wanted) {
       return verdict.equals(wanted);
@@ -123,6 +141,7 @@ public final class History {
 
   private final boolean isLossy;
   private final Map<String, List<Act>> acts = new LinkedHashMap<>();
+  private final Map<String, List<Beat>> beats = new HashMap<>();
   private final Map<String, List<Event>> events = new HashMap<>();
   private final Set<String> eventKeys = new HashSet<>();
   private final List<Outage> outages = new ArrayList<>();
@@ -227,6 +246,10 @@ public final class History {
     }
   }
 
+  synchronized void add(String id, Beat beat) {
+    beats.computeIfAbsent(id, unused -> new ArrayList<>()).add(beat);
+  }
+
   /** Gives the client's latest act its outcome. */
   synchronized void finish(String id, Outcome outcome, int node, long nowMillis) {
     List<Act> all = acts.get(id);
@@ -257,6 +280,10 @@ public final class History {
 
   synchronized List<Act> acts(String id) {
     return List.copyOf(acts.get(id));
+  }
+
+  synchronized List<Beat> beats(String id) {
+    return List.copyOf(beats.getOrDefault(id, List.of()));
   }
 
   /** Returns a client's events in the order in which they were decided. */

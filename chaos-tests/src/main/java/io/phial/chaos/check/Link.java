@@ -10,24 +10,24 @@ public interface Link {
   /** The reason that a client gives with {@link Kind#FAILURE}. */
   String FAILURE_REASON = "disk on fire";
 
-  /**
-   * What a client declares about itself.
-   *
-   * @param graceMillis 0 unless it is a job
-   */
-  record Sender(String id, long incarnation, long intervalMillis, long graceMillis) {}
+  /** What a client declares about itself. A job's incarnation names its run. */
+  record Sender(String id, long incarnation, Timing timing) {}
 
   /** What a message says. */
   enum Kind {
-    /** A beat, which is a statement if the sender is a job. */
+    /** A service's beat. */
     BEAT,
     /** Announces a silence. */
     QUIET,
     /** Says goodbye. */
     GOODBYE,
-    /** Reports that the watched program has died. Only TCP can. */
+    /** Reports that the watched program has died. Only TCP can, and a job over HTTP. */
     FAILURE,
-    /** Declares that the sender must exist. Only HTTP can send this and the following kinds. */
+    /** Starts a job's run. Only HTTP can send this and the following kinds. */
+    RUN,
+    /** Reports that a job's run has succeeded. */
+    SUCCESS,
+    /** Declares that the sender must exist. */
     EXPECT,
     /** Declares that the sender's id is a group of {@link Story#GROUP_MIN} live members. */
     GROUP,

@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /**
- * One fault of the schedule. No fault keeps a client from reaching the other nodes.
+ * One fault of the schedule.
  *
  * @param peer another node, to which {@link Kind#CUT} drops the packets
  * @param calmMillis from the cluster's recovery from the previous fault to this one
@@ -38,7 +38,15 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     /** No node reaches the store, while gossip works. */
     STORE_AWAY(8, 20),
     /** It freezes again and again; see {@link #pausesMillis}. */
-    PAUSES(20, 60);
+    PAUSES(20, 60),
+    /** It and {@linkplain Story#isWithMinority some clients} are cut off from all others. */
+    PARTITION(10, 75),
+    /** All nodes stop gracefully at once, and start again. */
+    STOP_ALL(1, 10),
+    /** All nodes are killed at once, and start again with their data directories. */
+    KILL_ALL(1, 10),
+    /** Its wall clock or that of all nodes steps, and later steps back; see {@link #stepMillis}. */
+    CLOCK(10, 30);
 
     private final int secondsMin;
     private final int secondsMax;
@@ -46,6 +54,11 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     Kind(int secondsMin, int secondsMax) {
       this.secondsMin = secondsMin;
       this.secondsMax = secondsMax;
+    }
+
+    /** Returns whether the store and the event log begin anew. */
+    public boolean isRestartOfAll() {
+      return this == STOP_ALL || this == KILL_ALL;
     }
 
     @Override
@@ -88,16 +101,29 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
   }
 
   /**
-   * Returns for how long the node keeps getting its slots back, if it pauses again and again. It
-   * gives them up for good when it resumes from its third pause. Returns 0 for other kinds.
+   * Returns the step of {@link Kind#CLOCK}, forward or back. It is longer than any run, so the time
+   * of an event shows whether its judge's clock was wrong.
    */
-  long undecidedMillis() {
-    return kind == Kind.PAUSES ? pausesMillis().stream().limit(5).reduce(0L, Long::sum) : 0;
+  public long stepMillis() {
+    RandomGenerator random = new SplittableRandom(lastsMillis);
+    return random.nextLong(3_600, 100_000) * (random.nextBoolean() ? 1_000 : -1_000);
+  }
+
+  /** Returns whether the fault hits a node itself, be it alone or with the others. */
+  public boolean hits(int any) {
+    return any == node || isOfAllNodes();
+  }
+
+  private boolean isOfAllNodes() {
+    return kind == Kind.STORE_AWAY
+        || kind.isRestartOfAll()
+        || (kind == Kind.CLOCK && lastsMillis % 2 == 0);
   }
 
   @Override
   public String toString() {
-    String subject = kind == Kind.STORE_AWAY ? "" : " " + Backend.name(node);
+    String subject = isOfAllNodes() ? "" : " " + Backend.name(node);
+    subject += kind == Kind.CLOCK ? " by " + stepMillis() / 1_000 + " s" : "";
     String target = kind == Kind.CUT ? " to " + Backend.name(peer) : "";
     return kind + subject + target + " for " + History.seconds(lastsMillis);
   }

@@ -32,6 +32,8 @@ final class Player {
 
   private @Nullable Link link;
   private Protocol protocol = Protocol.HTTP;
+  private Timing timing = Timing.USUAL;
+  private @Nullable Action previous;
   private long incarnation;
   private int node;
   private int misses;
@@ -75,9 +77,12 @@ final class Player {
 
   private void play(Step step) {
     switch (step.action()) {
-      case START, JOB -> {
-        incarnation = backend.nowMillis() + 1;
-        open(step, 0);
+      case START, RUN, JOB, FAILURE -> {
+        boolean isSameRun = step.action() != Action.RUN && previous == Action.RUN;
+        if (step.action() == Action.START || step.timing().isJob()) {
+          incarnation = isSameRun ? incarnation : backend.nowMillis() + 1;
+          open(step, 0);
+        }
       }
       case MOVE, EXPECT, FORGET, GROUP -> open(step, 0);
       case ROAM -> open(step, ABANDONED_MILLIS);
@@ -88,6 +93,7 @@ final class Player {
       }
       default -> {}
     }
+    previous = step.action();
     history.begin(id, Act.begun(step, node, backend.nowMillis()));
     switch (step.action()) {
       case START, RESUME, MOVE, ROAM -> {
@@ -103,7 +109,8 @@ final class Player {
       case GOODBYE -> state(step, Kind.GOODBYE, 0);
       case FAILURE -> state(step, Kind.FAILURE, 0);
       case QUIET -> state(step, Kind.QUIET, step.silenceMillis());
-      case JOB -> state(step, Kind.BEAT, 0);
+      case RUN -> state(step, Kind.RUN, 0);
+      case JOB -> state(step, Kind.SUCCESS, 0);
       case EXPECT -> state(step, Kind.EXPECT, 0);
       case FORGET -> state(step, Kind.FORGET, 0);
       case GROUP -> state(step, Kind.GROUP, 0);
@@ -117,15 +124,15 @@ final class Player {
 
   private void open(Step step, long closeOldMillis) {
     close(closeOldMillis);
-    boolean isJob = step.action() == Action.JOB;
-    long graceMillis = isJob ? step.silenceMillis() / 3 : 0;
-    long intervalMillis = isJob ? step.silenceMillis() - graceMillis : Story.INTERVAL_MILLIS;
     protocol = step.protocol();
+    timing = step.timing();
     node = step.node();
     misses = 0;
-    Link.Sender sender = new Link.Sender(id, incarnation, intervalMillis, graceMillis);
+    Link.Sender sender = new Link.Sender(id, incarnation, timing);
+    boolean isWithMinority = Story.isWithMinority(id) && !step.action().isByOperator();
     long number = ++links;
-    link = backend.link(protocol, sender, from -> onSentAway(number, from));
+    link =
+        new SidedLink(backend, protocol, sender, isWithMinority, from -> onSentAway(number, from));
   }
 
   private void close(long afterMillis) {
@@ -149,7 +156,7 @@ final class Player {
     if (ofRhythm != rhythm) {
       return;
     }
-    long dueMillis = backend.nowMillis() + Story.INTERVAL_MILLIS;
+    long dueMillis = backend.nowMillis() + timing.intervalMillis();
     Consumer<Outcome> then =
         outcome -> {
           Runnable first = onFirstAck;
@@ -196,16 +203,20 @@ final class Player {
         return;
       }
       long attempt = ++attempts;
+      long sentMillis = backend.nowMillis();
       awaited = attempt;
       Consumer<Outcome> once =
           outcome -> {
             if (awaited == attempt) {
               awaited = 0;
+              if (outcome == Outcome.ACKNOWLEDGED && message.kind() == Kind.BEAT) {
+                history.add(id, new History.Beat(sentMillis, backend.nowMillis()));
+              }
               onOutcome(target, outcome);
             }
           };
       Objects.requireNonNull(link).send(target, message, once);
-      backend.later(protocol.timeoutMillis(), () -> once.accept(Outcome.UNANSWERED));
+      backend.later(protocol.timeoutMillis(timing), () -> once.accept(Outcome.UNANSWERED));
     }
 
     private void onOutcome(int target, Outcome outcome) {

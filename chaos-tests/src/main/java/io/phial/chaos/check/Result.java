@@ -16,20 +16,25 @@ import java.util.stream.Stream;
 /**
  * What the {@link Checker} found.
  *
+ * @param losses findings that a known loss of stored state explains; they do not fail the run
  * @param gaps why parts of the run could not be checked
  */
 public record Result(
-    History history, List<Finding> findings, List<Detection> detections, List<String> gaps) {
+    History history,
+    List<Finding> findings,
+    List<Finding> losses,
+    List<Detection> detections,
+    List<String> gaps) {
   /** How long before a client's first act a fault may still explain a finding. */
   private static final long BEFORE_MILLIS = 10_000;
 
   /** What must hold. */
   public enum Rule {
-    /** No client that runs is DEAD or LEFT. */
+    /** No client is DEAD or LEFT while it runs, or before its deadline. */
     ACCURACY,
-    /** Every death that outlasts the bound is reported, and once unless there was a partition. */
+    /** Every death that outlasts its limit is reported, and once unless there was a partition. */
     COMPLETENESS,
-    /** A death is reported within the bound, also during a node's fault. */
+    /** A death is reported by the client's own deadline, plus the time that faults explain. */
     DETECTION_TIME,
     /** A statement holds if it was acknowledged, or if no fault was near. */
     STATEMENTS,
@@ -59,10 +64,15 @@ public record Result(
    *
    * @param id the client, or empty if it is about the cluster
    */
-  public record Finding(Rule rule, String id, String text) {}
+  public record Finding(Rule rule, String id, String text) {
+    @Override
+    public String toString() {
+      return (id.isEmpty() ? "cluster" : id) + ", " + rule + ": " + text;
+    }
+  }
 
   /**
-   * The time from a crash or hang to its report.
+   * The time from the crash or hang of a steady client at the usual interval to its report.
    *
    * @param isDuringFault true if a node's fault overlapped that time
    */
@@ -77,11 +87,9 @@ public record Result(
   public String details() {
     StringBuilder text = new StringBuilder();
     for (String id : findings.stream().map(Finding::id).distinct().toList()) {
-      String subject = id.isEmpty() ? "cluster" : id;
       findings.stream()
           .filter(finding -> finding.id().equals(id))
-          .forEach(
-              finding -> text.append(subject + ", " + finding.rule + ": " + finding.text + "\n"));
+          .forEach(finding -> text.append(finding + "\n"));
       text.append(id.isEmpty() ? "" : trace(id)).append('\n');
     }
     return text.toString();
@@ -166,6 +174,7 @@ public record Result(
       long count = findings.stream().filter(finding -> finding.rule() == rule).count();
       lines.add("findings, " + rule + ": " + count);
     }
+    losses.forEach(loss -> lines.add("lost state: " + loss));
     gaps.forEach(why -> lines.add("not checked: " + why));
     lines.add(hasPassed() ? "passed" : findings.isEmpty() ? "INCOMPLETE" : "FAILED");
     return String.join("\n", lines);

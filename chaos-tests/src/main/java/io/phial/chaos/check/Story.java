@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
 
 /** What one client is going to do. It stays in the state of its last step. */
 public record Story(String id, long startMillis, List<Step> steps) {
-  /** The interval of all clients but jobs. */
+  /** The interval of most services. */
   public static final long INTERVAL_MILLIS = 1_000;
 
   /** How long the nodes wait for an expected client. */
@@ -22,6 +22,14 @@ public record Story(String id, long startMillis, List<Step> steps) {
   private static final long DAY_MILLIS = 86_400_000;
 
   private static final int STEADY_CLIENTS = 20;
+  private static final int VETERANS = 5;
+
+  /** So many that each of three nodes has more than 20, and more of them than of all others. */
+  private static final int FLEET = 150;
+
+  /** A run has one fleet, or none, in each period of this length. */
+  private static final long FLEET_GAP_MILLIS = 90_000;
+
   private static final int GROUPS = 20;
   private static final int GROUP_SIZE = 4;
   private static final List<Protocol> PROTOCOLS =
@@ -31,7 +39,7 @@ public record Story(String id, long startMillis, List<Step> steps) {
   public enum Action {
     /** Starts as a new incarnation and beats. */
     START,
-    /** Beats again during an announced silence, as the same incarnation. */
+    /** Beats again after a hang or during an announced silence, as the same incarnation. */
     RESUME,
     /** Closes its socket, and goes on at another node or over another protocol. */
     MOVE,
@@ -43,11 +51,13 @@ public record Story(String id, long startMillis, List<Step> steps) {
     HANG,
     /** Says goodbye and ends. */
     GOODBYE,
-    /** Reports its own failure and ends. */
+    /** Reports its own failure, or that of its run, and ends. */
     FAILURE,
     /** Announces a silence and disconnects. */
     QUIET,
-    /** Starts as a job, sends one beat and ends. */
+    /** A job reports the start of a run. */
+    RUN,
+    /** A job reports that a run has succeeded. */
     JOB,
     /** An operator declares that the client must exist. It has not started. */
     EXPECT,
@@ -64,6 +74,10 @@ public record Story(String id, long startMillis, List<Step> steps) {
       return !isBeating() && this != CRASH && this != HANG;
     }
 
+    boolean isByOperator() {
+      return this == EXPECT || this == FORGET || this == GROUP;
+    }
+
     boolean isLeaving() {
       return this == GOODBYE || this == FORGET;
     }
@@ -73,16 +87,27 @@ public record Story(String id, long startMillis, List<Step> steps) {
    * One step of a story.
    *
    * @param node where a new link tries first
-   * @param silenceMillis the announced silence, a job's interval plus grace, or the wait for an
-   *     expected client; otherwise 0
+   * @param silenceMillis the announced silence, a job's longest run or its interval plus grace, or
+   *     the wait for an expected client; otherwise 0
    * @param lastsMillis from the step's first answer, if it expects one, to the next step
    */
   public record Step(
-      Action action, Protocol protocol, int node, long silenceMillis, long lastsMillis) {}
+      Action action,
+      Protocol protocol,
+      int node,
+      long silenceMillis,
+      long lastsMillis,
+      Timing timing) {
+    /** A step of a client with the usual timing. */
+    public Step(Action action, Protocol protocol, int node, long silenceMillis, long lastsMillis) {
+      this(action, protocol, node, silenceMillis, lastsMillis, Timing.USUAL);
+    }
+  }
 
   /**
    * Returns some clients that beat throughout, and a new random story at each gap. The former are
-   * in groups that cannot spare a member. Some of the latter are in groups that come and go.
+   * in groups that cannot spare a member. Some of the latter are in groups that come and go. Now
+   * and then a fleet starts, of which a third or nearly all die together.
    */
   public static List<Story> random(RandomGenerator random, long durationMillis, long gapMillis) {
     List<Story> stories = new ArrayList<>();
@@ -98,12 +123,36 @@ public record Story(String id, long startMillis, List<Step> steps) {
       stories.add(
           new Story(group + "c" + stories.size(), i * gapMillis, new Author(random).write()));
     }
+    for (int i = 0; i < VETERANS && durationMillis > Deadlines.KNOWN_MILLIS; i++) {
+      stories.add(new Story("c" + stories.size(), 0, new Author(random).hangOnceKnown()));
+    }
+    for (long from = 0; from + FLEET_GAP_MILLIS / 3 < durationMillis; from += FLEET_GAP_MILLIS) {
+      addFleet(stories, random, from, Math.min(durationMillis, from + FLEET_GAP_MILLIS));
+    }
     Map<String, Long> groups = new LinkedHashMap<>();
     stories.forEach(story -> groups.putIfAbsent(groupOf(story.id), story.startMillis));
     groups.remove("");
     Step declare = new Step(Action.GROUP, Protocol.HTTP, 0, 0, 0);
     groups.forEach((id, atMillis) -> stories.add(new Story(id, atMillis, List.of(declare))));
     return stories;
+  }
+
+  private static void addFleet(
+      List<Story> stories, RandomGenerator random, long fromMillis, long untilMillis) {
+    int dying = List.of(0, FLEET / 3, FLEET - 5).get(random.nextInt(3));
+    long beatsMillis = random.nextLong(8_000, 15_000);
+    long startMillis = random.nextLong(fromMillis, untilMillis - beatsMillis - 5_000);
+    String group = random.nextBoolean() ? "fleet" + fromMillis / FLEET_GAP_MILLIS + "/" : "";
+    for (int i = 0; i < FLEET && dying > 0; i++) {
+      long lateMillis = random.nextLong(3_000);
+      List<Step> steps = new Author(random).serveInFleet(beatsMillis - lateMillis, i < dying);
+      stories.add(new Story(group + "c" + stories.size(), startMillis + lateMillis, steps));
+    }
+  }
+
+  /** Returns whether a client is on the side of the single node in each partition. */
+  public static boolean isWithMinority(String id) {
+    return Math.floorMod(id.hashCode(), 4) == 0 && !Devices.isDevice(id);
   }
 
   /** Returns the group of a client, or an empty text. */
@@ -116,6 +165,7 @@ public record Story(String id, long startMillis, List<Step> steps) {
     private final RandomGenerator random;
     private final List<Step> steps = new ArrayList<>();
     private Protocol protocol;
+    private Timing timing = Timing.USUAL;
 
     Author(RandomGenerator random) {
       this.random = random;
@@ -131,15 +181,16 @@ public record Story(String id, long startMillis, List<Step> steps) {
       if (plot == 1 && !expect()) {
         return steps;
       }
-      // A job needs MQTT 5, and the clients speak 3.1.1.
-      if (protocol != Protocol.MQTT && random.nextInt(6) == 0) {
+      if (random.nextInt(6) == 0) {
         runAsJob();
         return steps;
+      }
+      if (random.nextInt(4) == 0) {
+        beSlowOrHaveTimeout();
       }
       beat(Action.START);
       Action ending = end();
       while (random.nextInt(3) == 0) {
-        // A client that is overdue and then goes on would teach phi to wait longer for all others.
         Step last = steps.get(steps.size() - 1);
         boolean canResume = ending == Action.QUIET && last.lastsMillis() < last.silenceMillis();
         if (canResume && random.nextBoolean()) {
@@ -151,6 +202,27 @@ public record Story(String id, long startMillis, List<Step> steps) {
         ending = end();
       }
       return steps;
+    }
+
+    List<Step> hangOnceKnown() {
+      add(Action.START, 0, Deadlines.KNOWN_MILLIS + 2 * INTERVAL_MILLIS);
+      add(Action.HANG, 0, 0);
+      return steps;
+    }
+
+    /** Those who survive leave one by one, when the others' deaths must have been reported. */
+    List<Step> serveInFleet(long beatsMillis, boolean dies) {
+      add(Action.START, 0, beatsMillis + (dies ? 0 : random.nextLong(10_000, 20_000)));
+      add(dies ? random.nextBoolean() ? Action.CRASH : Action.HANG : Action.GOODBYE, 0, 0);
+      return steps;
+    }
+
+    /** A timeout leaves room for one attempt at a node that does not answer. */
+    private void beSlowOrHaveTimeout() {
+      boolean hasTimeout = protocol != Protocol.MQTT && random.nextBoolean();
+      long intervalMillis = 1_000L * random.nextInt(hasTimeout ? 1 : 2, 6);
+      long graceMillis = intervalMillis * 3 / 2 + random.nextLong(2_000, 10_000);
+      timing = Timing.service(intervalMillis, hasTimeout ? graceMillis : 0);
     }
 
     /** Restarts after a growing delay, as under Kubernetes or systemd. */
@@ -176,14 +248,23 @@ public record Story(String id, long startMillis, List<Step> steps) {
       return comes;
     }
 
+    /** Each run succeeds, fails or hangs. Some are missed, as are all after the last one. */
     private void runAsJob() {
-      if (random.nextInt(3) == 0) {
-        add(Action.JOB, DAY_MILLIS, 0);
-        return;
-      }
-      for (int runs = random.nextInt(1, 5); runs > 0; runs--) {
-        boolean isLate = random.nextInt(5) == 0;
-        add(Action.JOB, 12_000, isLate ? random.nextLong(12_000, 40_000) : 8_000);
+      protocol = Protocol.HTTP;
+      int plot = random.nextInt(5);
+      timing = plot == 0 ? Timing.cronJob(4_000) : Timing.job(plot == 1 ? DAY_MILLIS : 8_000);
+      long silenceMillis = timing.intervalMillis() + timing.graceMillis();
+      for (int runs = plot == 0 ? 1 : random.nextInt(1, 6); runs > 0; runs--) {
+        long gapMillis = random.nextInt(5) == 0 ? random.nextLong(12_000, 40_000) : 8_000;
+        int end = random.nextInt(6);
+        if (end == 0) {
+          add(Action.RUN, timing.runMillisMax(), gapMillis);
+          continue;
+        }
+        if (random.nextBoolean()) {
+          add(Action.RUN, timing.runMillisMax(), random.nextLong(100, 2_000));
+        }
+        add(end == 1 ? Action.FAILURE : Action.JOB, end == 1 ? 0 : silenceMillis, gapMillis);
       }
     }
 
@@ -192,6 +273,10 @@ public record Story(String id, long startMillis, List<Step> steps) {
       while (random.nextInt(4) == 0) {
         protocol = random.nextBoolean() ? anyProtocol() : protocol;
         add(random.nextBoolean() ? Action.MOVE : Action.ROAM, 0, beatingMillis());
+      }
+      for (int pauses = random.nextInt(6) == 0 ? random.nextInt(1, 4) : 0; pauses > 0; pauses--) {
+        add(Action.HANG, 0, random.nextLong(1_000, random.nextBoolean() ? 4_000 : 12_000));
+        add(Action.RESUME, 0, beatingMillis());
       }
     }
 
@@ -217,11 +302,13 @@ public record Story(String id, long startMillis, List<Step> steps) {
 
     private void add(Action action, long silenceMillis, long lastsMillis) {
       int node = random.nextInt(Backend.NODES);
-      steps.add(new Step(action, protocol, node, silenceMillis, lastsMillis));
+      steps.add(new Step(action, protocol, node, silenceMillis, lastsMillis, timing));
     }
 
+    /** MQTT 3.1.1 cannot declare a timeout. */
     private Protocol anyProtocol() {
-      return PROTOCOLS.get(random.nextInt(PROTOCOLS.size()));
+      Protocol any = PROTOCOLS.get(random.nextInt(PROTOCOLS.size()));
+      return any == Protocol.MQTT && timing.hasTimeout() ? Protocol.TCP : any;
     }
   }
 }

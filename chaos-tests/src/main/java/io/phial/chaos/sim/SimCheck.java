@@ -13,10 +13,14 @@ import io.phial.chaos.check.NodeFault;
 import io.phial.chaos.check.Protocol;
 import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
+import io.phial.chaos.check.Timing;
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
+import io.vertx.core.Future;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,6 +28,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -47,9 +52,12 @@ public final class SimCheck implements Backend {
   private final Run.Plan plan;
   private final double lossShare;
   private final Scheduler time;
-  private final SimStore.Shared store;
+  private final Map<String, SimDisk> disks = new HashMap<>();
+  private final long[] clockStepsMillis = new long[NODES];
   private final Map<String, SimProcess> processes = new TreeMap<>();
   private final Set<String> clients = new LinkedHashSet<>();
+  private SimStore.Shared store;
+  private OptionalInt cutOffNode = OptionalInt.empty();
   private @Nullable Consumer<String> out;
   private int tracedSlot = -1;
   private long originNanos;
@@ -128,7 +136,9 @@ public final class SimCheck implements Backend {
 
   private void start(SimNode node) {
     log(node + " starts");
-    processes.put(node.id, new SimProcess(this, node, store));
+    processes.put(
+        node.id,
+        new SimProcess(this, node, store, disks.computeIfAbsent(node.id, id -> new SimDisk())));
   }
 
   private SimProcess processOf(SimNode node) {
@@ -212,12 +222,42 @@ public final class SimCheck implements Backend {
               apply(
                   Rule.loss(
                       NodeFault.LOSS_SHARE, (from, to) -> from.equals(node) != to.equals(node))));
+      case PARTITION -> {
+        Runnable mend = apply(Rule.cut((from, to) -> from.equals(node) != to.equals(node)));
+        cutOffNode = OptionalInt.of(node.index);
+        healLater.accept(
+            () -> {
+              mend.run();
+              cutOffNode = OptionalInt.empty();
+            });
+      }
+      case KILL_ALL -> {
+        processes().forEach(SimProcess::kill);
+        healLater.accept(this::startAllAgain);
+      }
+      case STOP_ALL ->
+          Future.all(processes().stream().map(SimProcess::stop).toList())
+              .onSuccess(ended -> healLater.accept(this::startAllAgain));
+      case CLOCK -> {
+        Arrays.setAll(clockStepsMillis, each -> fault.hits(each) ? fault.stepMillis() : 0);
+        healLater.accept(() -> Arrays.fill(clockStepsMillis, 0));
+      }
       case STORE_AWAY -> {
         store.isAway = true;
         // TCP has backed off, so the store needs a while to notice.
         healLater.accept(() -> later(cluster.random.nextLong(3_000), () -> store.isAway = false));
       }
     }
+  }
+
+  private void startAllAgain() {
+    store = store.afterRestart();
+    cluster.nodes.subList(0, SPARE).forEach(this::start);
+  }
+
+  @Override
+  public OptionalInt cutOffNode() {
+    return cutOffNode;
   }
 
   @Override
@@ -240,16 +280,26 @@ public final class SimCheck implements Backend {
     if (protocol == Protocol.BROKER) {
       return broker.link(sender.id());
     }
-    boolean isConnected = protocol != Protocol.UDP && protocol != Protocol.HTTP;
+    Timing timing = sender.timing();
     ClientSpec spec =
         new ClientSpec(
                 sender.id(),
                 0,
                 protocol == Protocol.MQTT ? 0 : sender.incarnation(),
-                isConnected ? Transport.TCP : Transport.UDP,
-                sender.intervalMillis() * MILLI,
+                protocol.isConnected() ? Transport.TCP : Transport.UDP,
+                timing.intervalMillis() * MILLI,
                 false)
-            .withGrace(sender.graceMillis() * MILLI);
+            .withGrace(timing.graceMillis() * MILLI);
+    if (timing.isJob()) {
+      spec =
+          spec.withSchedule(
+              new Schedule(
+                  timing.isCron() ? Timing.CRON : "",
+                  "",
+                  timing.isCron() ? 0 : spec.intervalNanos(),
+                  spec.graceNanos(),
+                  timing.runMillisMax() * MILLI));
+    }
     return protocol == Protocol.UDP
         ? new SimDatagramLink(this, spec, onSentAway)
         : new SimStreamLink(this, protocol, spec, onSentAway);
@@ -270,14 +320,14 @@ public final class SimCheck implements Backend {
     time.later(millis * MILLI, task);
   }
 
-  /** Returns the time of day, on which all nodes agree. */
-  long epochMillis() {
-    return EPOCH_MILLIS_AT_START + time.now() / MILLI;
+  /** Returns by how much a node's wall clock is ahead of the true time of day. */
+  long clockStepMillis(SimNode node) {
+    return clockStepsMillis[node.index];
   }
 
-  /** Converts a time of day to the time since the run began. */
-  long millisOf(long epochMillis) {
-    return epochMillis - EPOCH_MILLIS_AT_START - originNanos / MILLI;
+  /** Returns the true time of day. */
+  long epochMillis() {
+    return EPOCH_MILLIS_AT_START + time.now() / MILLI;
   }
 
   boolean isTraced(int slot) {

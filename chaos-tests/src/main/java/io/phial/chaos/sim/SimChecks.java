@@ -22,6 +22,7 @@ public final class SimChecks {
   public static boolean play(Run.Plan first, int seeds, double lossShare, PrintWriter out) {
     List<Detection> detections = new ArrayList<>();
     int failed = 0;
+    int lost = 0;
     for (long seed = first.seed(); seed < first.seed() + seeds; seed++) {
       Result result;
       try {
@@ -30,20 +31,17 @@ public final class SimChecks {
         throw new IllegalStateException("seed " + seed + " has failed", e);
       }
       String prefix = "seed " + seed + ": ";
-      Stream.concat(result.findings().stream().map(SimChecks::text), result.gaps().stream())
+      Stream.concat(result.findings().stream().map(Finding::toString), result.gaps().stream())
           .forEach(line -> out.println(prefix + line));
+      lost += result.losses().isEmpty() ? 0 : 1;
       failed += result.hasPassed() ? 0 : 1;
       detections.addAll(result.detections());
     }
     out.println("crashes and hangs without a fault: " + times(detections, false));
     out.println("crashes and hangs during a fault: " + times(detections, true));
+    out.println("seeds with findings from lost state: " + lost);
     out.println(failed == 0 ? seeds + " seeds passed" : failed + " of " + seeds + " seeds FAILED");
     return failed == 0;
-  }
-
-  private static String text(Finding finding) {
-    String subject = finding.id().isEmpty() ? "cluster" : finding.id();
-    return subject + ", " + finding.rule() + ": " + finding.text();
   }
 
   private static String times(List<Detection> detections, boolean isDuringFault) {

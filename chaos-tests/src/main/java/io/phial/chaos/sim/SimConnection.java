@@ -16,7 +16,6 @@ import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +59,7 @@ final class SimConnection implements ConnectionListener {
     input(
         () -> {
           // Only MQTT can refuse in the answer to its greeting.
-          if (open(reply -> {}).number() != 0 || protocol != Protocol.MQTT) {
+          if (open().number() != 0 || protocol != Protocol.MQTT) {
             acknowledge();
           }
         });
@@ -105,31 +104,24 @@ final class SimConnection implements ConnectionListener {
       return;
     }
     boolean isFirst = routed == null;
-    boolean isJobBeat = spec.isJob() && message.kind() == Kind.BEAT;
-    RoutedConnection connection =
-        routed != null ? routed : open(isJobBeat ? this::confirm : reply -> {});
+    RoutedConnection connection = routed != null ? routed : open();
     Sender.Connected from = connection.sender();
     isQuiet = message.kind() == Kind.QUIET;
-    if (message.kind() == Kind.BEAT && !isJobBeat) {
+    if (message.kind() == Kind.BEAT) {
       if (!isFirst) {
         beat(connection);
       }
       acknowledge();
-    } else if (from.number() != 0 && !(isFirst && isJobBeat)) {
+    } else if (from.number() != 0) {
       state(from, message);
     }
   }
 
-  private RoutedConnection open(Consumer<Reply> handler) {
+  private RoutedConnection open() {
     long waitedNanos = routing.waitedNanos();
     RoutedConnection connection = new RoutedConnection(spec, this, process.clock() - waitedNanos);
     routed = connection;
-    routing.router.open(
-        connection,
-        spec,
-        waitedNanos,
-        reply -> socket.post(() -> handler.accept(reply)),
-        process.clock());
+    routing.router.open(connection, spec, waitedNanos, reply -> {}, process.clock());
     return connection;
   }
 
@@ -153,7 +145,6 @@ final class SimConnection implements ConnectionListener {
   private void state(Sender from, Link.Message message) {
     Report report =
         switch (message.kind()) {
-          case BEAT -> new Report.Beat(from, NO_PAYLOAD);
           case QUIET -> new Report.Quiet(from, (int) message.quietMillis());
           case GOODBYE -> new Report.Goodbye(from, "");
           default -> new Report.Failure(from, Link.FAILURE_REASON);
@@ -197,10 +188,15 @@ final class SimConnection implements ConnectionListener {
       return;
     }
     Report report =
-        message.kind() == Kind.GOODBYE
-            ? new Report.Goodbye(new Sender.Named(spec.id()), "")
-            : new Report.DeclaredBeat(
-                spec, caller(), protocol(), NO_PAYLOAD, (int) message.quietMillis());
+        switch (message.kind()) {
+          case GOODBYE -> new Report.Goodbye(new Sender.Named(spec.id()), "");
+          case RUN -> run(Report.Run.Step.START, "");
+          case SUCCESS -> run(Report.Run.Step.SUCCESS, "");
+          case FAILURE -> run(Report.Run.Step.FAILURE, Link.FAILURE_REASON);
+          default ->
+              new Report.DeclaredBeat(
+                  spec, caller(), protocol(), NO_PAYLOAD, (int) message.quietMillis());
+        };
     routing.request(
         report,
         socket,
@@ -214,6 +210,10 @@ final class SimConnection implements ConnectionListener {
           }
           reset();
         });
+  }
+
+  private Report.Run run(Report.Run.Step step, String reason) {
+    return new Report.Run(spec, caller(), step, 0, NO_PAYLOAD, reason);
   }
 
   private void repeat(Link.Message message) {

@@ -5,7 +5,6 @@ import static io.phial.chaos.sim.SimConnection.WAY_NANOS;
 
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Link;
-import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
@@ -129,7 +128,7 @@ final class SimDatagramLink implements Link {
           case QUIET -> new Report.Quiet(from, (int) sent.quietMillis());
           default -> new Report.Goodbye(from, "");
         };
-    if (sent.kind() != Kind.BEAT || Slots.isJobSession(from.session())) {
+    if (sent.kind() != Kind.BEAT) {
       routing.request(report, process.datagrams, reply -> answer(process, from, reply));
       return;
     }

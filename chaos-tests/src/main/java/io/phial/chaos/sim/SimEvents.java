@@ -35,13 +35,22 @@ final class SimEvents {
       Comparator.<Entry>comparingLong(entry -> entry.verdict.atEpochMillis())
           .thenComparingLong(Entry::number);
 
-  /** One event. */
+  /**
+   * One event.
+   *
+   * @param atMillis the true time of its verdict, whatever the judge's clock said
+   */
   record Entry(
-      String key, long number, String judge, String id, PastVerdict verdict, boolean isPartial) {}
+      String key,
+      long number,
+      String judge,
+      String id,
+      PastVerdict verdict,
+      boolean isPartial,
+      long atMillis) {}
 
   private final SimProcess process;
   private final Scheduler time;
-  private final List<Entry> log;
   private final Inbox.Source loop;
   private final Map<String, History.Event> journal = new LinkedHashMap<>();
   private final Map<String, Entry> newest = new HashMap<>();
@@ -63,14 +72,17 @@ final class SimEvents {
   private boolean isHeld;
   private boolean isLoaded;
 
-  SimEvents(SimProcess process, List<Entry> log) {
+  SimEvents(SimProcess process) {
     this.process = process;
     this.time = process.cluster.time;
-    this.log = log;
     loop = process.inbox.source();
     flushedNanos = time.now();
     process.inbox.every(SECOND, this::tick);
     process.inbox.every(10 * SECOND, this::read);
+  }
+
+  private List<Entry> log() {
+    return process.store.shared().log;
   }
 
   Map<String, Takeover.LastEvent> lastEvents() {
@@ -105,7 +117,9 @@ final class SimEvents {
 
   private Entry entry(String id, PastVerdict verdict, boolean isOutOfSight) {
     String key = process.id + "/" + process.birth + "/" + ++number;
-    return new Entry(key, number, process.id, id, verdict, process.isPartial(isOutOfSight));
+    long atMillis = process.run.nowMillis() - (process.epochMillis() - verdict.atEpochMillis());
+    return new Entry(
+        key, number, process.id, id, verdict, process.isPartial(isOutOfSight), atMillis);
   }
 
   void onJudgeDied(String node) {
@@ -114,6 +128,7 @@ final class SimEvents {
 
   void onOwnDeath() {
     unsent.clear();
+    position = 0; // it may have read a log of its own
   }
 
   private void flush() {
@@ -129,7 +144,7 @@ final class SimEvents {
     List<Entry> batch = List.copyOf(unsent);
     unsent.clear();
     batch.forEach(this::tell);
-    process.store.call(() -> log.addAll(batch)).onSuccess(done -> readSoon());
+    process.store.call(() -> log().addAll(batch)).onSuccess(done -> readSoon());
     Network network = process.cluster.network;
     for (SimProcess other : process.run.processes()) {
       if (!other.equals(process) && !network.isBlocked(process.node, other.node)) {
@@ -155,12 +170,12 @@ final class SimEvents {
   void read() {
     process
         .store
-        .call(log::size)
+        .call(() -> log().size())
         .onSuccess(
             end -> {
               while (position < end) {
-                unlogged.remove(log.get(position));
-                tell(log.get(position++));
+                unlogged.remove(log().get(position));
+                tell(log().get(position++));
               }
               isLoaded = true;
             });
@@ -179,7 +194,7 @@ final class SimEvents {
             past.verdict().name(),
             entry.isPartial,
             past.reason(),
-            process.run.millisOf(past.atEpochMillis()),
+            entry.atMillis,
             process.run.nowMillis());
     journal.put(entry.key, event);
     process.run.history.add(event);
@@ -200,7 +215,7 @@ final class SimEvents {
     if (!deadJudges.isEmpty() && process.store.isUsable()) {
       List<Entry> orphans = unlogged.stream().filter(e -> deadJudges.contains(e.judge)).toList();
       deadJudges.clear();
-      process.store.call(() -> log.addAll(orphans));
+      process.store.call(() -> log().addAll(orphans));
     }
     boolean isWhole =
         process.store.isUsable() && !process.gossip().impaired() && !process.isPartial(false);
@@ -219,7 +234,7 @@ final class SimEvents {
     unconfirmed.put(id, ticks + RETRY_TICKS);
     if (process.lookUp(id) == Verdict.ALIVE) {
       String reason = "beats are arriving; the previous verdict came from a node that missed them";
-      long atMillis = process.run.epochMillis();
+      long atMillis = process.epochMillis();
       tell(entry(id, new PastVerdict(atMillis, Verdict.ALIVE, Evidence.BEAT, reason), false));
     }
   }

@@ -27,23 +27,24 @@ final class SimExpectations {
 
   private final SimProcess process;
 
-  /** The last change of each id, in the store and in this node's copy. */
-  private final Map<String, Kind> stored;
-
+  /** The last change of each id, as far as this node has read it. */
   private Map<String, Kind> copy = Map.of();
+
   private boolean wasRead;
   private Map<String, Integer> complete = Map.of();
   private long completeMillis;
 
-  SimExpectations(SimProcess process, Map<String, Kind> stored) {
+  SimExpectations(SimProcess process) {
     this.process = process;
-    this.stored = stored;
     process.inbox.every(SECOND, this::tick);
   }
 
   private void tick() {
     if (process.store.isUsable()) {
-      process.store.call(() -> new TreeMap<>(stored)).onSuccess(this::adopt);
+      process
+          .store
+          .call(() -> new TreeMap<>(process.store.shared().expectations))
+          .onSuccess(this::adopt);
     }
     tellShards();
   }
@@ -68,7 +69,7 @@ final class SimExpectations {
   void change(String id, Kind kind, Inbox.Source socket, Consumer<Boolean> onDone) {
     process
         .store
-        .call(() -> stored.put(id, kind))
+        .call(() -> process.store.shared().expectations.put(id, kind))
         .onSuccess(
             before -> {
               if (kind == Kind.FORGET) {

@@ -49,6 +49,7 @@ final class SimProcess {
   final Inbox inbox;
   final Inbox.Source datagrams;
   final SimStore store;
+  final SimDisk disk;
   final SimEvents events;
   final SimRouting routing;
   final SimExpectations expectations;
@@ -71,14 +72,16 @@ final class SimProcess {
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
   private long gossipNanos;
   private long pausingVersion;
+  private boolean hasLoaded;
   private boolean isRejoining;
   private boolean isPaused = true;
 
   /** Starts a node. */
-  SimProcess(SimCheck run, SimNode node, SimStore.Shared shared) {
+  SimProcess(SimCheck run, SimNode node, SimStore.Shared shared, SimDisk disk) {
     this.run = run;
     this.cluster = run.cluster;
     this.node = node;
+    this.disk = disk;
     id = node.id;
     birth = cluster.wallSeconds();
     random = cluster.random.split();
@@ -87,10 +90,10 @@ final class SimProcess {
     datagrams = inbox.source();
     viewLoop = inbox.source();
     store = new SimStore(this, shared);
-    events = new SimEvents(this, shared.log);
+    events = new SimEvents(this);
     routing = new SimRouting(this);
     shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
-    expectations = new SimExpectations(this, shared.expectations);
+    expectations = new SimExpectations(this);
     slots = new SlotOwners(id);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     connector = new SimConnector(this);
@@ -100,6 +103,7 @@ final class SimProcess {
   private void join() {
     node.start(birth);
     events.read();
+    store.restore(disk.recordsFor(store.shared()));
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
     inbox.every(CHECKPOINT_NANOS, this::checkpoint);
@@ -108,6 +112,11 @@ final class SimProcess {
   /** Returns the monotonic time. It does not drift, because the checker times jobs exactly. */
   long clock() {
     return clockOffsetNanos + cluster.time.now();
+  }
+
+  /** Returns the time of day by this node's clock. */
+  long epochMillis() {
+    return run.epochMillis() + run.clockStepMillis(node);
   }
 
   GossipLoop.Snapshot gossip() {
@@ -139,6 +148,26 @@ final class SimProcess {
     if (store.isUsable()) {
       shards.forEach(SimShard::checkpoint);
     }
+    snapshot();
+  }
+
+  /** Until the shards have had their clients, a snapshot would replace the saved ones. */
+  private void snapshot() {
+    hasLoaded |= slots.view() != null && shards.stream().noneMatch(it -> it.owner.isLoading());
+    if (hasLoaded && !isDraining) {
+      disk.snapshot(store.era(), shards.stream().flatMap(it -> it.records().stream()).toList());
+    }
+  }
+
+  /** Gives clients time to find a cluster that restored its records this long ago. */
+  void awaitClients(long agoNanos) {
+    eachOwner((owner, now) -> owner.shard().onClusterRestart(agoNanos, now));
+  }
+
+  /** Some node has put the records from its disk into the store. */
+  void onRestored() {
+    awaitClients(0);
+    routing.reload();
   }
 
   private void onView(@Nullable View previous, View next) {
@@ -303,6 +332,7 @@ final class SimProcess {
 
   /** Like SIGTERM. Completes when the process has ended. */
   Future<Void> stop() {
+    snapshot();
     isDraining = true;
     shards.forEach(SimShard::checkpoint);
     Promise<Void> drained = Promise.promise();

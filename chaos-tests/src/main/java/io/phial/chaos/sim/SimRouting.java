@@ -141,6 +141,11 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
     flushSoon();
   }
 
+  void reload() {
+    takeover.reload(process.clock());
+    flushSoon();
+  }
+
   void onOwnDeath() {
     view = null;
     takeover.releaseAll();

@@ -17,6 +17,7 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.wire.SessionMasterSecret;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -111,9 +112,20 @@ final class SimShard implements Owner.Actions {
                 .forEachRow(
                     row -> {
                       if (!own.shard().verdict(row).isOver() && !own.isFenced(now)) {
-                        save(own.record(row, now), 0);
+                        process.store.putRecords(List.of(withHistory(own.record(row, now))));
                       }
                     }));
+  }
+
+  /** Returns the records of all clients. */
+  List<ClientRecord> records() {
+    List<ClientRecord> records = new ArrayList<>();
+    owner.shard().forEachRow(row -> records.add(withHistory(owner.record(row, process.clock()))));
+    return records;
+  }
+
+  private ClientRecord withHistory(ClientRecord record) {
+    return record.withHistory(histories.getOrDefault(record.spec().id(), List.of()));
   }
 
   @Override
@@ -156,7 +168,9 @@ final class SimShard implements Owner.Actions {
   @Override
   public void save(ClientRecord record, long statement) {
     String id = record.spec().id();
-    process.store.putRecords(List.of(record.withHistory(histories.getOrDefault(id, List.of()))));
+    ClientRecord whole = withHistory(record);
+    process.store.putRecords(List.of(whole));
+    process.disk.onChange(whole, statement != 0 || record.spec().isJob());
     if (statement != 0) {
       process
           .store
@@ -179,6 +193,6 @@ final class SimShard implements Owner.Actions {
 
   @Override
   public long epochMillisAt(long nowNanos) {
-    return process.run.epochMillis() - (process.clock() - nowNanos) / MILLI;
+    return process.epochMillis() - (process.clock() - nowNanos) / MILLI;
   }
 }

@@ -27,14 +27,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's access to a model of Hazelcast. The store loses nothing and never splits. An operation
- * needs all members, so it hangs while one of them is frozen, dead or cut off and not yet evicted.
+ * One node's access to a model of Hazelcast. An operation needs all members, so it hangs while one
+ * of them is frozen, dead or cut off and not yet evicted. A node that reaches no other for 30 s
+ * goes on with a copy, which it drops when it rejoins. A restart of all nodes empties the store.
  */
 final class SimStore implements ClusterStore {
   private static final long TIMEOUT_NANOS = 8 * SECOND;
   private static final long RETRY_NANOS = 250 * MILLI;
   private static final long PROBE_NANOS = 1_500 * MILLI;
   private static final long USABLE_SILENCE_NANOS = 3 * SECOND;
+
+  private static final long SPLIT_NANOS = 30 * SECOND;
 
   /** What all nodes share. */
   static final class Shared {
@@ -47,9 +50,27 @@ final class SimStore implements ClusterStore {
     private final Map<String, SimStore> members = new TreeMap<>();
     private @Nullable View view;
 
+    /** When a node last restored records from its disk, or -1. */
+    private long restoredNanos = -1;
+
     /** Creates a store whose operations take up to the given time on each way. */
     Shared(long latencyNanos) {
       this.latencyNanos = latencyNanos;
+    }
+
+    /** Returns the next store. Each node has the expectations on its disk. */
+    Shared afterRestart() {
+      Shared next = new Shared(latencyNanos);
+      next.expectations.putAll(expectations);
+      return next;
+    }
+
+    private Shared copy() {
+      Shared copy = afterRestart();
+      copy.log.addAll(log);
+      copy.records.putAll(records);
+      copy.view = view;
+      return copy;
     }
   }
 
@@ -61,8 +82,12 @@ final class SimStore implements ClusterStore {
   }
 
   private final SimProcess process;
-  private final Shared shared;
+  private final Shared common;
   private final Scheduler time;
+
+  /** The common store, or this node's own copy. */
+  private Shared shared;
+
   private Batch waiting = new Batch();
   private Batch underWay = new Batch();
   private Runnable viewHint = () -> {};
@@ -75,9 +100,19 @@ final class SimStore implements ClusterStore {
 
   SimStore(SimProcess process, Shared shared) {
     this.process = process;
+    this.common = shared;
     this.shared = shared;
     this.time = process.cluster.time;
     process.inbox.every(PROBE_NANOS, this::probe);
+  }
+
+  /** Returns the store that all nodes have shared since they last started together. */
+  Shared era() {
+    return common;
+  }
+
+  Shared shared() {
+    return shared;
   }
 
   private boolean isMember() {
@@ -108,15 +143,17 @@ final class SimStore implements ClusterStore {
   <T> Future<T> call(Supplier<T> operation) {
     Promise<T> result = Promise.promise();
     int ofSession = session;
-    time.later(wayNanos(), () -> attempt(ofSession, operation, result));
+    if (isJoined) {
+      time.later(wayNanos(), () -> attempt(ofSession, operation, result));
+    }
     return result.future();
   }
 
   private <T> void attempt(int ofSession, Supplier<T> operation, Promise<T> result) {
-    if (ofSession != session || !isMember()) {
+    if (ofSession != session || (process.inbox.hasEnded() && !isMember())) {
       return;
     }
-    if (!reachesAll()) {
+    if (!isMember() || !reachesAll()) {
       time.later(RETRY_NANOS, () -> attempt(ofSession, operation, result));
       return;
     }
@@ -147,6 +184,14 @@ final class SimStore implements ClusterStore {
   }
 
   private void probe() {
+    if (isJoined
+        && shared.equals(common)
+        && process.run.cutOffNode().orElse(-1) == process.node.index
+        && time.now() - answeredNanos >= SPLIT_NANOS) {
+      process.log("goes on with a store of its own");
+      shared = common.copy();
+      shared.members.put(process.id, this);
+    }
     if (!isProbing) {
       isProbing = true;
       callInTime(this::epoch)
@@ -184,6 +229,38 @@ final class SimStore implements ClusterStore {
     joined.complete();
   }
 
+  /** Restores the saved records that the store lacks, as {@code WarmRestart} does. */
+  void restore(List<ClientRecord> saved) {
+    if (shared.restoredNanos >= 0) {
+      process.awaitClients(time.now() - shared.restoredNanos);
+    }
+    if (saved.isEmpty()) {
+      return;
+    }
+    call(() -> saved.stream().filter(this::isLacking).toList())
+        .onSuccess(
+            lacking -> {
+              if (!lacking.isEmpty()) {
+                process.log("restores " + lacking.size() + " records from its disk");
+                shared.restoredNanos = time.now();
+                process.awaitClients(0);
+                putRecords(lacking);
+                whenAllWritten(id -> true).onSuccess(done -> announceRestored());
+              }
+            });
+  }
+
+  private boolean isLacking(ClientRecord record) {
+    byte[] held = shared.records.get(record.spec().id());
+    return held == null || record.supersedes(decode(held));
+  }
+
+  private void announceRestored() {
+    for (SimStore member : shared.members.values()) {
+      member.process.inbox.later(member.wayNanos(), member.process::onRestored);
+    }
+  }
+
   @Override
   public Future<Void> rejoin() {
     waiting = new Batch();
@@ -194,6 +271,7 @@ final class SimStore implements ClusterStore {
 
   private void leave() {
     shared.members.remove(process.id, this);
+    shared = common;
     isJoined = false;
     session++;
   }

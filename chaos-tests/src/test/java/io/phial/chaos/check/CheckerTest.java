@@ -5,6 +5,7 @@ import static io.phial.chaos.check.Link.Outcome.SENT;
 import static io.phial.chaos.check.Link.Outcome.UNANSWERED;
 import static io.phial.chaos.check.NodeFault.Kind.CUT;
 import static io.phial.chaos.check.NodeFault.Kind.FREEZE;
+import static io.phial.chaos.check.NodeFault.Kind.KILL_ALL;
 import static io.phial.chaos.check.NodeFault.Kind.PAUSES;
 import static io.phial.chaos.check.Result.Rule.ACCURACY;
 import static io.phial.chaos.check.Result.Rule.AGREEMENT;
@@ -88,13 +89,130 @@ class CheckerTest {
   @Test
   void shouldFindAnUnreportedDeathUnlessItWasShort() {
     running().does(10, CRASH).breaks(COMPLETENESS);
-    running().does(10, CRASH).starts(31).breaks(COMPLETENESS);
-    running().does(10, CRASH).event(10, "SUSPECT").starts(29).event(29, "ALIVE").breaks();
+    running().does(10, CRASH).starts(21).breaks(COMPLETENESS);
+    running().does(10, CRASH).event(10, "SUSPECT").starts(19).event(19, "ALIVE").breaks();
   }
 
   @Test
-  void shouldFindALateReport() {
-    running().fault(FREEZE, 9, 20).does(10, CRASH).event(31, "DEAD").breaks(DETECTION_TIME);
+  void shouldWantASteadyClientDeadWithinNineSecondsOnACalmCluster() {
+    running().does(10, HANG).event(20, "DEAD").breaks();
+    running().does(10, HANG).event(21, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldWantAClientDeadSoonerOnceItHasBeatenForFiveMinutes() {
+    running().beats(-300, 10).does(10, HANG).event(17, "DEAD").breaks();
+    running().beats(-300, 10).does(10, HANG).event(18, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldFindADeathBeforeTheFloor() {
+    running().beats(0, 10).does(10, HANG).event(13, "DEAD").breaks(ACCURACY);
+    running().beats(0, 10).does(10, CRASH).event(13, "DEAD").breaks();
+  }
+
+  @Test
+  void shouldWaitUpToTheCeilingForAClientThatHasPaused() {
+    paused().event(51, "DEAD").breaks();
+    paused().event(52, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  private static Client paused() {
+    return running()
+        .beats(0, 5)
+        .does(5, HANG)
+        .says(9, Action.RESUME, 0, ACKNOWLEDGED)
+        .beats(9, 20)
+        .does(20, HANG);
+  }
+
+  @Test
+  void shouldHoldAFixedTimeoutFromBothSides() {
+    withTimeout().event(22, "DEAD").breaks();
+    withTimeout().event(21, "DEAD").breaks(ACCURACY);
+    withTimeout().event(24, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  private static Client withTimeout() {
+    return new Client()
+        .declares(Timing.service(2_000, 10_000))
+        .starts(0)
+        .beats(10, 10)
+        .does(10, CRASH);
+  }
+
+  @Test
+  void shouldAddOnlyTheTimeThatAFaultExplains() {
+    running().fault(FREEZE, 9, 20).does(10, CRASH).event(39, "DEAD").breaks();
+    running().fault(FREEZE, 9, 20).does(10, CRASH).event(40, "DEAD").breaks(DETECTION_TIME);
+    running().fault(FREEZE, 9, 80).does(10, CRASH).event(41, "DEAD").breaks(DETECTION_TIME);
+    running().fault(FREEZE, 25, 40).does(10, CRASH).event(26, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldWaitLongerOnlyForACrowdOfMostServices() {
+    assertThat(crowd(50, 20)).isEmpty();
+    assertThat(crowd(50, 21)).containsOnly(DETECTION_TIME);
+    assertThat(crowd(145, 35)).isEmpty();
+    assertThat(crowd(145, 36)).containsOnly(DETECTION_TIME);
+  }
+
+  /** Checks 150 clients, some of which hang at 10 s. */
+  private static List<Rule> crowd(int dying, int deadAt) {
+    History history = new History(false);
+    for (int i = 0; i < 150; i++) {
+      Client client = new Client(history, "c" + i).starts(0).event(0, "ALIVE");
+      if (i < dying) {
+        client.does(10, HANG).event(deadAt, "DEAD");
+      }
+    }
+    history.over(100_000);
+    return Checker.check(history).findings().stream().map(Finding::rule).toList();
+  }
+
+  @Test
+  void shouldExcuseAPartialDeathOnlyAcrossAPartition() {
+    cutOff(1).partial(20, "DEAD").event(35, "ALIVE").breaks();
+    cutOff(1).event(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+    cutOff(1).partial(20, "DEAD").event(70, "ALIVE").breaks(ACCURACY);
+    cutOff(1).partial(40, "DEAD").event(41, "ALIVE").breaks(ACCURACY);
+    cutOff(0).partial(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+    running().partition(0).partial(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+    running().partition(1).partial(20, "DEAD").event(35, "ALIVE").breaks(ACCURACY);
+  }
+
+  /** A client that is cut off together with this node. Node 0 judges it. */
+  private static Client cutOff(int withNode) {
+    assertThat(Story.isWithMinority("c7")).isTrue();
+    return new Client(new History(false), "c7").starts(0).event(0, "ALIVE").partition(withNode);
+  }
+
+  @Test
+  void shouldNameLostStateOnlyWithEvidence() {
+    Client saved = running().does(40, CRASH).fault(KILL_ALL, 41, 50);
+    assertThat(saved.check("not listed").findings()).isNotEmpty();
+
+    Client unsaved = new Client().starts(35).event(35, "ALIVE").does(40, CRASH);
+    Result result = unsaved.fault(KILL_ALL, 41, 50).check("not listed");
+    assertThat(result.findings()).isEmpty();
+    assertThat(result.summary()).containsPattern("lost state: c1, .*after the last snapshot");
+  }
+
+  @Test
+  void shouldWantARunThatHangsOrFailsDead() {
+    started().event(14, "DEAD").breaks();
+    started().event(13, "DEAD").breaks(STATEMENTS);
+    started().event(16, "DEAD").breaks(DETECTION_TIME);
+    started().says(11, FAILURE, 0, ACKNOWLEDGED).failed(11).breaks();
+    started().says(11, FAILURE, 0, ACKNOWLEDGED).event(12, "DEAD").breaks(STATEMENTS);
+    started().event(14, "DEAD").says(20, JOB, 12, ACKNOWLEDGED).breaks(STATEMENTS);
+  }
+
+  private static Client started() {
+    return new Client()
+        .declares(Timing.job(8_000))
+        .says(10, Action.RUN, 4, ACKNOWLEDGED)
+        .event(10, "ALIVE");
   }
 
   @Test
@@ -221,9 +339,9 @@ class CheckerTest {
   }
 
   @Test
-  void shouldCountTheBoundFromTheThirdPauseOfANode() {
-    running().fault(PAUSES, 9, 69).does(10, CRASH).event(40, "DEAD").breaks();
-    running().fault(PAUSES, 9, 69).does(10, CRASH).event(75, "DEAD").breaks(DETECTION_TIME);
+  void shouldWaitWhileANodeKeepsPausing() {
+    running().fault(PAUSES, 9, 49).does(10, CRASH).event(60, "DEAD").breaks();
+    running().fault(PAUSES, 9, 49).does(10, CRASH).event(75, "DEAD").breaks(DETECTION_TIME);
   }
 
   @Test
@@ -266,6 +384,7 @@ class CheckerTest {
 
   private static Client job(Outcome ofSecondBeat) {
     return new Client()
+        .declares(Timing.job(8_000))
         .fault(FREEZE, 7, 20)
         .says(0, JOB, 12, ACKNOWLEDGED)
         .event(0, "ALIVE")
@@ -276,6 +395,7 @@ class CheckerTest {
     final History history;
     final String id;
     final List<Event> log = new ArrayList<>();
+    private Timing timing = Timing.USUAL;
 
     Client() {
       this(new History(false), ID);
@@ -284,6 +404,25 @@ class CheckerTest {
     Client(History history, String id) {
       this.history = history;
       this.id = id;
+    }
+
+    Client declares(Timing declared) {
+      timing = declared;
+      return this;
+    }
+
+    Client beats(int from, int until) {
+      for (long at = from; at <= until; at++) {
+        history.add(id, new History.Beat(at * 1_000, at * 1_000));
+      }
+      return this;
+    }
+
+    /** Cuts a node off from 10 to 30 s. */
+    Client partition(int node) {
+      NodeFault fault = new NodeFault(NodeFault.Kind.PARTITION, node, 2, 0, 20_000);
+      history.add(new History.Outage(fault, 10_000, 30_000));
+      return this;
     }
 
     Client starts(int at) {
@@ -295,7 +434,7 @@ class CheckerTest {
     }
 
     Client says(int at, Action action, int silence, Outcome outcome) {
-      Story.Step step = new Story.Step(action, Protocol.TCP, 0, silence * 1_000L, 0);
+      Story.Step step = new Story.Step(action, Protocol.TCP, 0, silence * 1_000L, 0, timing);
       history.begin(id, History.Act.begun(step, 0, at * 1_000L));
       history.finish(id, outcome, 0, at * 1_000L);
       return this;
@@ -328,7 +467,7 @@ class CheckerTest {
     }
 
     Result check(String listed) {
-      history.add(new History.Snapshot(0, 100_000, Map.of(ID, listed), log));
+      history.add(new History.Snapshot(0, 100_000, Map.of(id, listed), log));
       return Checker.check(history);
     }
 

@@ -3,6 +3,7 @@ package io.phial.chaos.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.History.Outage;
 import io.phial.chaos.check.Link.Outcome;
 import io.phial.chaos.check.Story.Action;
 import java.util.ArrayDeque;
@@ -10,7 +11,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -38,9 +41,27 @@ class RunTest {
 
   @Test
   void shouldFindTheOnlyNodeThatAnswers() {
-    assertThat(acts(play(1, node -> node == 2)))
+    assertThat(acts(play(1, node -> node == 2, Set.of())))
         .filteredOn(act -> act.action().isBeating() || act.action().isStatement())
         .allMatch(Act::isAcknowledged);
+  }
+
+  @Test
+  void shouldLetNoMessageCrossAPartition() {
+    History history = play(1, node -> true);
+    Outage partition =
+        history.outages(0, Long.MAX_VALUE).stream()
+            .filter(outage -> outage.fault().kind() == NodeFault.Kind.PARTITION)
+            .findFirst()
+            .orElseThrow();
+    for (String id : history.ids()) {
+      assertThat(history.acts(id))
+          .filteredOn(act -> act.action().isBeating() && act.isAcknowledged())
+          .filteredOn(act -> act.step().protocol() != Protocol.UDP)
+          .filteredOn(act -> act.beginMillis() > partition.beginMillis())
+          .filteredOn(act -> act.endMillis() < partition.endMillis())
+          .allMatch(act -> (act.node() == partition.fault().node()) == Story.isWithMinority(id));
+    }
   }
 
   @Test
@@ -60,9 +81,13 @@ class RunTest {
   }
 
   private static History play(long seed, IntPredicate answers) {
+    return play(seed, answers, EnumSet.allOf(NodeFault.Kind.class));
+  }
+
+  private static History play(long seed, IntPredicate answers, Set<NodeFault.Kind> faults) {
     History history = new History(false);
     Puppet backend = new Puppet(answers);
-    Run.Plan plan = new Run.Plan(seed, 300_000, 1_000, EnumSet.allOf(NodeFault.Kind.class));
+    Run.Plan plan = new Run.Plan(seed, 600_000, 2_000, faults);
     new Run(plan, backend, history, backend.tasks::clear).start();
     backend.runAll();
     return history;
@@ -71,6 +96,7 @@ class RunTest {
   private static final class Puppet implements Backend, Backend.Broker {
     final TreeMap<Long, Queue<Runnable>> tasks = new TreeMap<>();
     private final IntPredicate answers;
+    private OptionalInt cutOffNode = OptionalInt.empty();
     private long nowMillis;
 
     Puppet(IntPredicate answers) {
@@ -126,10 +152,19 @@ class RunTest {
     public void start() {}
 
     @Override
+    public OptionalInt cutOffNode() {
+      return cutOffNode;
+    }
+
+    @Override
     public void count(int node) {}
 
     @Override
     public void inject(NodeFault fault, Runnable onRecovered) {
+      if (fault.kind() == NodeFault.Kind.PARTITION) {
+        cutOffNode = OptionalInt.of(fault.node());
+      }
+      later(fault.lastsMillis(), () -> cutOffNode = OptionalInt.empty());
       later(fault.lastsMillis(), onRecovered);
     }
   }

@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Plays clients whose true story is known against three nodes that fail one at a time.",
+      "Plays clients whose true story is known against three nodes, with one fault at a time.",
       "Then compares the events, the API and the alerts with that truth."
     },
     exitCodeListHeading = "Exit codes:%n",
@@ -65,7 +65,8 @@ public final class CheckCommand implements Callable<Integer> {
 
   private static final Duration GAP_MIN = Duration.ofMillis(250);
 
-  private static final Set<Kind> NETWORK_FAULTS = Set.of(Kind.CUT, Kind.LOSS, Kind.STORE_AWAY);
+  private static final Set<Kind> NETWORK_FAULTS =
+      Set.of(Kind.CUT, Kind.LOSS, Kind.STORE_AWAY, Kind.PARTITION);
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -94,9 +95,10 @@ public final class CheckCommand implements Callable<Integer> {
       paramLabel = "KIND",
       split = ",",
       description =
-          "Some of kill, freeze, pauses, stop, join, cut, loss and store-away, or none."
-              + " The last three need Linux and root. broker-away, broker-down and broker-flaps"
-              + " need Mosquitto (default: all that can run).")
+          "Some of kill, freeze, pauses, stop, join, stop-all, kill-all, clock, cut, loss,"
+              + " store-away and partition, or none. The last four need Linux and root, and clock"
+              + " needs libfaketime. broker-away, broker-down and broker-flaps need Mosquitto"
+              + " (default: all that can run).")
   private @Nullable List<String> faults;
 
   @Option(
@@ -162,7 +164,7 @@ public final class CheckCommand implements Callable<Integer> {
         if (faults != null || lossPercent > 0) {
           throw new IOException(obstacle.get());
         }
-        out.println("Leaving out cut, loss and store-away, because " + obstacle.get());
+        out.println("Leaving out cut, loss, store-away and partition, because " + obstacle.get());
         kinds.removeAll(NETWORK_FAULTS);
       }
       return run(kinds, out);
@@ -249,6 +251,7 @@ public final class CheckCommand implements Callable<Integer> {
     History history = new History(lossPercent > 0);
     Isolation isolation = isInOwnNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
     try (Cluster cluster = Cluster.open(Backend.NODES, "n", isolation, directory)) {
+      allowClockSteps(cluster, kinds, out);
       String host = ownAddress(cluster);
       try (Receivers receivers = new Receivers(host, history);
           Mosquitto broker = hasBroker ? new Mosquitto(cluster, host, directory, history) : null;
@@ -283,6 +286,24 @@ public final class CheckCommand implements Callable<Integer> {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(new InetSocketAddress(node.address(), node.port()));
       return socket.getLocalAddress().getHostAddress();
+    }
+  }
+
+  /** The library slows the nodes down, so they get it only if a clock is going to step. */
+  private void allowClockSteps(Cluster cluster, Set<Kind> kinds, PrintWriter out)
+      throws IOException {
+    try {
+      if (kinds.contains(Kind.CLOCK)) {
+        for (Member node : cluster.members()) {
+          node.allowClockJumps();
+        }
+      }
+    } catch (IOException e) {
+      if (faults != null) {
+        throw e;
+      }
+      out.println("Leaving out clock, because " + e.getMessage());
+      kinds.remove(Kind.CLOCK);
     }
   }
 

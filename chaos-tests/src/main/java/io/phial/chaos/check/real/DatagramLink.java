@@ -61,11 +61,11 @@ final class DatagramLink implements Link {
 
   private void register() {
     if (hello == null) {
-      long graceMillis = sender.graceMillis();
+      long graceMillis = sender.timing().graceMillis();
       ClientTraits traits =
           graceMillis > 0 ? ClientTraits.NONE.withGrace(graceMillis) : ClientTraits.NONE;
       long nonce = ThreadLocalRandom.current().nextLong();
-      int intervalMillis = (int) sender.intervalMillis();
+      int intervalMillis = (int) sender.timing().intervalMillis();
       hello = new Hello(nonce, 0, sender.incarnation(), intervalMillis, sender.id(), traits);
     }
     write(hello.encode(), nodes.get(node));

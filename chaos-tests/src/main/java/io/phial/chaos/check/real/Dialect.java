@@ -8,6 +8,7 @@ import io.phial.chaos.check.Link.Kind;
 import io.phial.chaos.check.Link.Message;
 import io.phial.chaos.check.Link.Sender;
 import io.phial.chaos.check.Story;
+import io.phial.chaos.check.Timing;
 import io.phial.testkit.Mqtt;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +22,17 @@ enum Dialect {
     @Override
     Exchange encode(Sender sender, Message message) {
       String path = " /v1/clients/" + sender.id() + "/beat";
+      String run =
+          (path + "?" + keys(sender, message, "&"))
+              + ("&max-run=" + sender.timing().runMillisMax() + "ms");
       String expectation = " /v1/expectations/" + sender.id();
       String request =
           switch (message.kind()) {
             case BEAT, QUIET -> "PUT" + path + "?" + keys(sender, message, "&");
-            case GOODBYE, FAILURE -> "DELETE" + path;
+            case GOODBYE -> "DELETE" + path;
+            case RUN -> "PUT" + run + "&run=start";
+            case SUCCESS -> "PUT" + run + "&exit=0";
+            case FAILURE -> "DELETE" + run + "&failure=" + Link.FAILURE_REASON.replace(' ', '+');
             case EXPECT -> "PUT" + expectation;
             case GROUP -> "PUT" + expectation + "?min=" + Story.GROUP_MIN;
             case FORGET -> "DELETE" + expectation;
@@ -87,7 +94,7 @@ enum Dialect {
   MQTT {
     @Override
     Exchange greeting(Sender sender, Message first) {
-      byte[] head = {Mqtt.V311, Mqtt.CLEAN, 0, (byte) (sender.intervalMillis() / 1_000)};
+      byte[] head = {Mqtt.V311, Mqtt.CLEAN, 0, (byte) (sender.timing().intervalMillis() / 1_000)};
       byte[] connect = Mqtt.packet(0x10, Mqtt.string("MQTT"), head, Mqtt.string(sender.id()));
       return Exchange.of(new String(connect, ISO_8859_1), "\40\2\0\0"); // CONNACK
     }
@@ -157,8 +164,13 @@ enum Dialect {
   abstract Exchange encode(Sender sender, Message message);
 
   private static String keys(Sender sender, Message message, String separator) {
-    String keys = "interval=" + sender.intervalMillis() + "ms incarnation=" + sender.incarnation();
-    keys += sender.graceMillis() > 0 ? " grace=" + sender.graceMillis() + "ms" : "";
+    Timing timing = sender.timing();
+    String keys =
+        timing.isCron()
+            ? "cron=" + Timing.CRON.replace(' ', '+')
+            : "interval=" + timing.intervalMillis() + "ms";
+    keys += " incarnation=" + sender.incarnation();
+    keys += timing.graceMillis() > 0 ? " grace=" + timing.graceMillis() + "ms" : "";
     keys += message.kind() == Kind.QUIET ? " quiet=" + message.quietMillis() + "ms" : "";
     return keys.replace(" ", separator);
   }

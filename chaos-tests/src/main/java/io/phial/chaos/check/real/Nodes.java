@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -57,6 +58,8 @@ final class Nodes {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  final ClockSteps clockSteps = new ClockSteps();
+
   private final Cluster cluster;
   private final Path directory;
   private final @Nullable Path jar;
@@ -65,6 +68,7 @@ final class Nodes {
   private final List<Fault> loss = new ArrayList<>();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private volatile OptionalInt cutOffNode = OptionalInt.empty();
 
   /**
    * Prepares the nodes without starting them.
@@ -144,16 +148,14 @@ final class Nodes {
   /** Injects a fault and heals it. Returns false if the cluster does not recover. */
   boolean suffer(NodeFault fault) throws IOException, InterruptedException {
     Member node = all().get(fault.node());
+    List<Member> others = all().stream().filter(other -> !other.equals(node)).toList();
     List<Fault> active = new ArrayList<>();
     switch (fault.kind()) {
       case KILL -> active.add(cluster.kill(node, FOREVER));
       case FREEZE -> active.add(cluster.freeze(node, FOREVER));
       case STOP -> active.add(cluster.restart(node, FOREVER));
       case CUT -> active.add(cluster.block(node, all().get(fault.peer()), FOREVER));
-      case LOSS -> {
-        List<Member> others = all().stream().filter(other -> !other.equals(node)).toList();
-        active.add(cluster.loss(List.of(node), others, NodeFault.LOSS_SHARE, FOREVER));
-      }
+      case LOSS -> active.add(cluster.loss(List.of(node), others, NodeFault.LOSS_SHARE, FOREVER));
       case STORE_AWAY -> {
         for (Member each : regular()) {
           active.add(cluster.blockPort(each, each.port() + HAZELCAST, FOREVER));
@@ -169,6 +171,20 @@ final class Nodes {
         }
         return awaitWhole(regular());
       }
+      case PARTITION -> {
+        active.add(cluster.partition(List.of(node), others, FOREVER));
+        cutOffNode = OptionalInt.of(fault.node());
+      }
+      case STOP_ALL, KILL_ALL -> endAll(fault.kind() == NodeFault.Kind.KILL_ALL);
+      case CLOCK -> {
+        clockSteps.add(fault.stepMillis());
+        for (int each = 0; each < Backend.SPARE; each++) {
+          if (fault.hits(each)) {
+            Duration step = Duration.ofMillis(fault.stepMillis());
+            active.add(cluster.jumpClock(all().get(each), step, FOREVER));
+          }
+        }
+      }
       case JOIN -> {
         launch(node);
         if (!awaitWhole(all())) {
@@ -180,10 +196,31 @@ final class Nodes {
     for (Fault each : active) {
       each.heal();
     }
+    cutOffNode = OptionalInt.empty();
     if (fault.kind() == NodeFault.Kind.JOIN) {
       stop(node);
+    } else if (fault.kind().isRestartOfAll()) {
+      for (Member each : regular()) {
+        launch(each);
+      }
     }
     return awaitWhole(regular());
+  }
+
+  /** Signals all nodes before it waits for any, so that none outlives the others for long. */
+  private void endAll(boolean isKill) throws InterruptedException {
+    for (Member node : regular()) {
+      ProcessHandle.of(node.process().pid())
+          .ifPresent(isKill ? ProcessHandle::destroyForcibly : ProcessHandle::destroy);
+    }
+    for (Member node : regular()) {
+      node.process().end(STOP_LIMIT);
+    }
+  }
+
+  /** Returns the node that a partition has cut off now. Thread-safe, and does not block. */
+  OptionalInt cutOffNode() {
+    return cutOffNode;
   }
 
   /** Sends SIGTERM, and kills the node only if that does not end it. */

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.IntConsumer;
@@ -167,6 +168,11 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   @Override
+  public OptionalInt cutOffNode() {
+    return nodes.cutOffNode();
+  }
+
+  @Override
   public void count(int node) {
     long askedMillis = nowMillis();
     nodes.askSoon(
@@ -263,7 +269,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
             json.path("to").asText(),
             json.path("partial").asBoolean(),
             json.path("reason").asText(),
-            json.path("at").asLong() - originMillis,
+            nodes.clockSteps.trueMillis(json.path("at").asLong()) - originMillis,
             nowMillis()));
   }
 

@@ -1,0 +1,138 @@
+package io.phial.chaos.check;
+
+import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.History.Outage;
+import io.phial.chaos.check.Story.Action;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The periods of a run that may postpone a verdict. They come from the injected faults and the true
+ * stories, not from what the nodes call blind. Overlapping periods count once.
+ */
+final class Delays {
+  /** The time that a verdict needs to reach a reader. */
+  private static final long PUBLISH_MILLIS = 1_000;
+
+  /** After a fault, the time that clients need to find a node, besides one interval. */
+  private static final long RETURN_MILLIS = 7_000;
+
+  /** After a restart of all nodes, clients have this long to come back. */
+  private static final long RESTART_MILLIS = 60_000;
+
+  /** What the fault of one node explains at most, however long it lasts. */
+  private static final long TAKEOVER_MILLIS_MAX = 20_000;
+
+  /** What a steady loss of packets between the nodes explains. */
+  private static final long LOSS_MILLIS = 15_000;
+
+  private static final long CROWD_MILLIS = 15_000;
+  private static final int CROWD_MIN = 20;
+
+  /** Below this share of all services, those who die are not half of any node's services. */
+  private static final double CROWD_SHARE_MIN = 0.4;
+
+  /** Deaths within this time are together. */
+  private static final long TOGETHER_MILLIS = 2_000;
+
+  /** A crowd has fallen silent, and its blind period has passed, within this time. */
+  private static final long CROWD_OVER_MILLIS = 25_000;
+
+  /**
+   * A period that may postpone verdicts.
+   *
+   * @param millisMax by how much at most
+   * @param isAbrupt true if an owner may lose the silence that it has seen but not saved
+   */
+  private record Period(long beginMillis, long endMillis, long millisMax, boolean isAbrupt) {}
+
+  private final boolean isLossy;
+  private final List<Period> periods = new ArrayList<>();
+
+  Delays(History history) {
+    isLossy = history.isLossy();
+    history.outages(0, Long.MAX_VALUE).forEach(outage -> periods.add(periodOf(outage)));
+    addCrowds(history);
+    periods.sort(Comparator.comparingLong(Period::beginMillis));
+  }
+
+  private static Period periodOf(Outage outage) {
+    long begin = outage.beginMillis();
+    long end = outage.endMillis() + RETURN_MILLIS;
+    long restarted = outage.endMillis() + RESTART_MILLIS;
+    long unlimited = Integer.MAX_VALUE;
+    return switch (outage.fault().kind()) {
+      case STOP, JOIN, CLOCK -> new Period(begin, end, TAKEOVER_MILLIS_MAX, false);
+      case PAUSES, PARTITION -> new Period(begin, end, unlimited, true);
+      case STOP_ALL -> new Period(begin, restarted, unlimited, false);
+      case KILL_ALL -> new Period(begin, restarted, unlimited, true);
+      default -> new Period(begin, end, TAKEOVER_MILLIS_MAX, true);
+    };
+  }
+
+  private void addCrowds(History history) {
+    List<List<Act>> clients = history.ids().stream().map(history::acts).toList();
+    long[] deaths =
+        clients.stream()
+            .flatMap(List::stream)
+            .filter(act -> act.action() == Action.CRASH || act.action() == Action.HANG)
+            .mapToLong(Act::beginMillis)
+            .sorted()
+            .toArray();
+    for (int first = 0, last = 0; first < deaths.length; first++) {
+      long atMillis = deaths[first];
+      while (last < deaths.length && deaths[last] - atMillis <= TOGETHER_MILLIS) {
+        last++;
+      }
+      if (last - first >= CROWD_MIN
+          && last - first >= CROWD_SHARE_MIN * beating(clients, atMillis)) {
+        periods.add(new Period(atMillis, atMillis + CROWD_OVER_MILLIS, CROWD_MILLIS, false));
+        first = last - 1;
+      }
+    }
+  }
+
+  private static long beating(List<List<Act>> clients, long atMillis) {
+    return clients.stream()
+        .flatMap(
+            acts ->
+                acts.stream().filter(a -> a.beginMillis() < atMillis).reduce((a, b) -> b).stream())
+        .filter(act -> act.action().isBeating())
+        .count();
+  }
+
+  /**
+   * Returns by when a reader must have the DEAD of a service.
+   *
+   * @param fromMillis its last beat, at the earliest
+   * @param savedMillis from when its silence was surely in its record
+   */
+  long limitMillis(long fromMillis, long savedMillis, long deadlineMillis, long intervalMillis) {
+    long limit = deadlineMillis + PUBLISH_MILLIS + (isLossy ? LOSS_MILLIS : 0);
+    long countedMillis = fromMillis;
+    for (Period period : periods) {
+      long endMillis = period.endMillis + intervalMillis;
+      if (period.beginMillis > limit || endMillis <= countedMillis) {
+        continue;
+      }
+      long beginMillis = Math.max(period.beginMillis, countedMillis);
+      long blindMillis = Math.min(endMillis - beginMillis, period.millisMax);
+      boolean isLost = period.isAbrupt && savedMillis > period.beginMillis;
+      limit += blindMillis + (isLost ? beginMillis - countedMillis : 0);
+      countedMillis = beginMillis + blindMillis;
+    }
+    return limit;
+  }
+
+  /** Returns by when something must have happened that is due at a time, such as a job's DEAD. */
+  long limitMillis(long dueMillis) {
+    long limit = dueMillis + PUBLISH_MILLIS + (isLossy ? LOSS_MILLIS : 0);
+    for (Period period : periods) {
+      if (period.beginMillis <= limit && period.endMillis > limit) {
+        limit = Math.min(period.endMillis + PUBLISH_MILLIS, limit + period.millisMax);
+      }
+    }
+    return limit;
+  }
+}
