@@ -273,8 +273,9 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private Nodes nodes(
-      Cluster cluster, Path directory, Receivers receivers, @Nullable Mosquitto broker) {
-    List<String> all = new ArrayList<>(receivers.nodeSettings());
+      Cluster cluster, Path directory, Receivers receivers, @Nullable Mosquitto broker)
+      throws IOException {
+    List<String> all = new ArrayList<>(receivers.nodeSettings(directory));
     all.addAll(broker == null ? List.of() : broker.nodeSettings());
     all.addAll(settings);
     return new Nodes(cluster, directory, nodeJar, all);

@@ -13,6 +13,8 @@ import io.phial.core.alert.Alert.Kind;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -56,12 +58,14 @@ final class Receivers implements AutoCloseable {
     clock = nowMillis;
   }
 
-  /** Returns what the nodes need to send here. */
-  List<String> nodeSettings() {
+  /** Returns what the nodes need to send here, and writes the file that it names. */
+  List<String> nodeSettings(Path directory) throws IOException {
     InetSocketAddress own = server.getAddress();
     String url = "http://" + own.getHostString() + ":" + own.getPort();
+    List<String> lines =
+        List.of("pager " + url + "/api/v2/alerts", "chat " + url + "/chat format=text");
     return List.of(
-        "alerts.receivers=pager " + url + "/api/v2/alerts, chat " + url + "/chat format=text",
+        "alerts.receivers-file=" + Files.write(directory.resolve("receivers.txt"), lines),
         "alerts.close-after=" + Notice.CLOSE_AFTER_MILLIS + "ms");
   }
 
