@@ -19,7 +19,7 @@ abstract sealed class Beater permits UdpBeater, TcpBeater {
     this.random = random;
     payload = options.payload();
     tally = new ConnectionStatusTracker(options.nodes(), listener);
-    statements = new Statements(options, tally, this::onStatement);
+    statements = new Statements(tally, this::onStatement);
     schedule = new BeatSchedule(options.intervalNanos());
   }
 

@@ -6,6 +6,7 @@ import static io.phial.core.Nanos.MILLI;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.core.DurationText;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import java.util.List;
@@ -55,11 +56,11 @@ record BeaterOptions(
     }
     check(!nodes.isEmpty() && nodes.size() <= NODES_MAX, "nodes", "1 to 64", nodes.size());
     check(!manual || transport == Transport.TCP, "transport", "TCP for manual beats", transport);
-    if (transport == Transport.TCP && usage.graceMillis() > 0) {
+    if (transport == Transport.TCP && intervalNanos > ClientIds.INTERVAL_MILLIS_MAX * MILLI) {
       check(
-          ClientIds.isJobTime(intervalNanos / MILLI),
+          intervalNanos <= PhiModel.INTERVAL_NANOS_MAX,
           "interval",
-          "10ms to 31d",
+          "10ms to 7d",
           DurationText.exact(intervalNanos));
     } else {
       checkInterval("interval", intervalNanos);
@@ -84,7 +85,8 @@ record BeaterOptions(
     return leavesInterval ? 0 : (int) (intervalNanos / MILLI);
   }
 
-  boolean isJob() {
-    return usage.graceMillis() > 0;
+  /** Whether no profile may change the interval: there is a fixed timeout, or it exceeds a day. */
+  boolean keepsInterval() {
+    return usage.graceMillis() > 0 || intervalNanos > ClientIds.INTERVAL_MILLIS_MAX * MILLI;
   }
 }

@@ -24,9 +24,9 @@ final class IntervalPolicy {
     this.wishNanos = follows() && options.leavesInterval() ? 0 : options.intervalNanos();
   }
 
-  /** False for manual beats, whose timing only the program controls, and for jobs. */
+  /** False for manual beats, whose timing only the program controls, and for a fixed interval. */
   boolean follows() {
-    return !options.manual() && !options.isJob();
+    return !options.manual() && !options.keepsInterval();
   }
 
   long intervalNanos() {

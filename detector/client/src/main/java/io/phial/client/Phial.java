@@ -60,10 +60,9 @@ import org.jspecify.annotations.Nullable;
  * phone.background(true);
  * }</pre>
  *
- * <p>A goodbye, a failure, a silence and a job's beat are <em>statements</em>. The client repeats a
- * statement for up to 10 s, at other nodes too, until the cluster confirms it. Otherwise it logs a
- * warning. Methods that return the outcome block meanwhile. In a listener they return false at
- * once.
+ * <p>A goodbye, a failure and a silence are <em>statements</em>. The client repeats a statement for
+ * up to 10 s, at other nodes too, until the cluster confirms it. Otherwise it logs a warning.
+ * Methods that return the outcome block meanwhile. In a listener they return false at once.
  *
  * <p>All clients of a process share one daemon thread. Thread-safe.
  */
@@ -74,7 +73,6 @@ public final class Phial implements AutoCloseable {
   private final String id;
   private final ClientChannel channel;
   private final boolean manual;
-  private final boolean job;
 
   /**
    * What a program does while it beats.
@@ -90,7 +88,7 @@ public final class Phial implements AutoCloseable {
   private Phial(String id, ClientChannel channel, BeaterOptions options) {
     this.id = id;
     this.manual = options.manual();
-    this.job = options.isJob();
+
     this.channel = channel;
   }
 
@@ -112,8 +110,8 @@ public final class Phial implements AutoCloseable {
 
   /**
    * Does the work on this thread, then stops the client. If the work returns, the client says
-   * goodbye; a {@linkplain Builder#grace job} sends a last beat instead and keeps its schedule. If
-   * the work throws, the client {@linkplain #gone(Throwable) reports that} and throws it again.
+   * goodbye. If the work throws, the client {@linkplain #gone(Throwable) reports that} and throws
+   * it again.
    */
   public <E extends Exception> void run(Work<E> work) throws E {
     try {
@@ -122,12 +120,7 @@ public final class Phial implements AutoCloseable {
       gone(e);
       throw e;
     }
-    if (job) {
-      confirmBeat();
-      abandon();
-    } else {
-      close();
-    }
+    close();
   }
 
   /** Replaces the {@linkplain Builder#payload payload} from the next beat on. Never blocks. */
@@ -195,20 +188,6 @@ public final class Phial implements AutoCloseable {
     // Use the wall clock, because the monotonic clock stops while a device sleeps.
     long end = left.isNegative() ? 0 : until.toEpochMilli();
     return state(Statement.silence(Kind.QUIET, () -> end - System.currentTimeMillis()));
-  }
-
-  /**
-   * Sends a {@link Builder#grace job's} beat now. Call this before {@link #abandon} ends a run. If
-   * a health check has only ever failed, this reports that failure instead.
-   *
-   * @return true if the cluster confirmed the beat
-   * @throws IllegalStateException if the client is not a job
-   */
-  public boolean confirmBeat() {
-    if (!job) {
-      throw new IllegalStateException("confirmBeat() requires a grace, id=" + id);
-    }
-    return state(Statement.of(Kind.JOB_BEAT, ""));
   }
 
   /** Beats now; only for a client with {@link Builder#manual manual} beats. Never blocks. */
@@ -394,7 +373,7 @@ public final class Phial implements AutoCloseable {
 
     /**
      * Sets the transport. The default is UDP, unless an option needs TCP: TLS, a token without
-     * session URLs, manual beats, a background interval, or a job's interval above 24 h.
+     * session URLs, manual beats, a background interval, or an interval above 24 h.
      */
     public Builder transport(Transport value) {
       transport = value;
@@ -402,7 +381,8 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sets the time between beats, 10 ms to 24 h. By default the cluster derives it from the target
+     * Sets the time between beats, 10 ms to 24 h, or to 7 days over TCP. For {@link #startRun} it
+     * is the time between runs, up to 31 days. By default the cluster derives it from the target
      * detection time of the {@link #profile}. Without a profile, or with {@link #manual} beats, the
      * default is 1 s.
      */
@@ -454,10 +434,9 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Makes the client a job: it is DEAD once it has been silent for its interval plus this time,
-     * even if it disconnects earlier. Over TCP, its interval may be up to 31 days. End a run with
-     * {@link Phial#confirmBeat} and {@link Phial#abandon}, because a goodbye ends the schedule.
-     * Connecting counts as a success; {@link #startRun} does not.
+     * Replaces phi with a fixed timeout: the client is DEAD once it has been silent for its
+     * interval plus this time, even if it disconnects earlier. For {@link #startRun}, it says how
+     * late a run may be.
      *
      * @throws IllegalArgumentException when it is not 10 ms to 31 days
      */
@@ -497,8 +476,8 @@ public final class Phial implements AutoCloseable {
 
     /**
      * Reports over TCP that a run of a job starts, and does not wait for the cluster. The job's
-     * schedule is its {@link #interval} or {@link #cron}, and its {@link #grace}. Unlike a beat, a
-     * start does not make a failed job ALIVE.
+     * schedule is its {@link #interval} or {@link #cron}, and its {@link #grace}. Without one, the
+     * job keeps the schedule that it has. A start does not make a failed job ALIVE.
      *
      * @throws IllegalArgumentException if an option is invalid
      */
@@ -577,8 +556,7 @@ public final class Phial implements AutoCloseable {
      *
      * <p>Three failures in a row make the client DEAD with their reason. It is ALIVE again once the
      * check passes. The client registers at the first pass, and reports that it never came up if 60
-     * checks fail before that. {@link Phial#quietUntil} and {@link Phial#confirmBeat} return false
-     * unless the last check passed.
+     * checks fail before that. {@link Phial#quietUntil} returns false unless the last check passed.
      */
     public Builder healthyWhen(Callable<Boolean> check) {
       healthCheck = Objects.requireNonNull(check, "check");

@@ -15,7 +15,6 @@ import java.util.function.LongSupplier;
 record Statement(
     Kind kind, String how, LongSupplier millisLeft, CompletableFuture<Boolean> confirmed) {
   enum Kind {
-    JOB_BEAT,
     QUIET,
     HANDOVER,
     GOODBYE,
@@ -49,6 +48,6 @@ record Statement(
 
   /** True if the client stops after this statement. */
   boolean isLast() {
-    return kind != Kind.JOB_BEAT && kind != Kind.QUIET && kind != Kind.UNHEALTHY;
+    return kind != Kind.QUIET && kind != Kind.UNHEALTHY;
   }
 }

@@ -15,7 +15,7 @@ final class Statements {
 
   private final ConnectionStatusTracker tally;
   private final LongConsumer send;
-  private final boolean isJob;
+
   private @Nullable Statement pending;
   private long begunNanos;
   private boolean unreachable;
@@ -28,8 +28,8 @@ final class Statements {
   private boolean isReportedDead;
 
   /** {@code send} gets the time, and sends the pending statement or else a plain beat. */
-  Statements(BeaterOptions options, ConnectionStatusTracker tally, LongConsumer send) {
-    this.isJob = options.isJob();
+  Statements(ConnectionStatusTracker tally, LongConsumer send) {
+
     this.tally = tally;
     this.send = send;
   }
@@ -47,16 +47,8 @@ final class Statements {
       done = true;
     } else if (next.kind() == Kind.GOODBYE && health.forbidsGoodbye()) {
       add(new Statement(Kind.FAILURE, health.why(), () -> 0, next.confirmed()), nowNanos);
-    } else if (next.kind() == Kind.JOB_BEAT
-        && health.forbidsGoodbye()
-        && health.failures() > 0
-        && !isReportedDead) {
-      // The run is ending, and the cluster may never have heard of this job.
-      Statement failure = Statement.of(Kind.UNHEALTHY, health.why());
-      var unused = failure.confirmed().thenRun(() -> next.confirmed().complete(false));
-      add(failure, nowNanos);
-    } else if (!health.isPassing() && (next.kind() == Kind.QUIET || next.kind() == Kind.JOB_BEAT)) {
-      // Both count as beats.
+    } else if (!health.isPassing() && next.kind() == Kind.QUIET) {
+      // It counts as a beat.
       tally.unconfirmed(next.name(), health.why());
       next.confirmed().complete(false);
     } else {
@@ -74,22 +66,15 @@ final class Statements {
     boolean recovers = next.isPassing() && !health.isPassing();
     health = next;
     isReportedDead &= !next.isPassing();
-    if (done || isSilent() || (isPending() && !is(Kind.JOB_BEAT))) {
+    if (done || isSilent() || isPending()) {
       return;
     }
-    // A job can be listed only by a beat, which would move its deadline.
-    boolean isDue = !isReportedDead || (!isJob && nowNanos - begunNanos >= REPEAT_NANOS);
+
+    boolean isDue = !isReportedDead || nowNanos - begunNanos >= REPEAT_NANOS;
     if (next.state() == Health.State.FAILED && isDue) {
       add(Statement.of(Kind.UNHEALTHY, next.why()), nowNanos);
     } else if (recovers) {
       send.accept(nowNanos);
-    }
-  }
-
-  /** Awaits the confirmation of a job's beat, unless another statement is pending. */
-  void onJobBeat(long nowNanos) {
-    if (pending == null) {
-      begin(Statement.of(Kind.JOB_BEAT, ""), nowNanos);
     }
   }
 
@@ -181,7 +166,7 @@ final class Statements {
 
   /** True if a beat would undo the pending statement, or hide a failing health check. */
   boolean forbidsBeats() {
-    return !health.isPassing() || (pending != null && !is(Kind.JOB_BEAT));
+    return !health.isPassing() || pending != null;
   }
 
   /** True if the client must send nothing, because of a silence or its health check. */

@@ -189,9 +189,7 @@ final class TcpBeater extends Beater {
     if (statements.forbidsBeats()) {
       return;
     }
-    if (options.isJob()) {
-      statements.onJobBeat(nowNanos);
-    }
+
     known = true;
     payload = text.isEmpty() ? payload : text;
     wanted = true;
@@ -242,9 +240,7 @@ final class TcpBeater extends Beater {
   }
 
   private void send(byte[] bytes, long nowNanos) {
-    if (options.isJob()) {
-      statements.onJobBeat(nowNanos);
-    }
+
     if (statements.isPending() && !isEnding()) {
       waiting.markStatement();
     }
@@ -292,7 +288,7 @@ final class TcpBeater extends Beater {
   private void onError(String text, long nowNanos) {
     // If the node also closes the connection, wait the requested time before reconnecting.
     retryAfterNanos = Backoff.askedNanos(text);
-    wanted |= options.isJob();
+
     boolean closes = retryAfterNanos > 0 || AccessProblems.isRefusal(text);
     closeReason = closes ? text.substring(4) : closeReason;
     tally.refused(tally.node(), text.substring(4), retryAfterNanos);
@@ -303,7 +299,7 @@ final class TcpBeater extends Beater {
     if (closes && statements.isPending()) {
       fail(closeReason, nowNanos);
     } else if (statements.isRun()) {
-      // The line is invalid, so a repeat would be refused too.
+      // The line is invalid or the id is a service, so a repeat would be refused too.
       statements.fail(text.substring(4), nowNanos);
     } else if (isSilenceRefused && statements.is(Kind.HANDOVER) && limitMillis > 0) {
       quietMillisMax = limitMillis;
@@ -333,8 +329,6 @@ final class TcpBeater extends Beater {
     if (roundTripNanos < 0) {
       return;
     }
-    // Repeating a delivered beat on a later connection would move the deadline of a job.
-    wanted &= !(options.isJob() && waiting.isEmpty());
     if (!statements.isPending()) {
       // A statement delays the acks, which says nothing about the network.
       patience.answered(roundTripNanos);
@@ -345,10 +339,7 @@ final class TcpBeater extends Beater {
       tally.registered(tally.node(), schedule.intervalNanos());
     }
     tally.acknowledged(tally.node(), roundTripNanos);
-    boolean wasStatement = waiting.wasStatement();
-    if (wasStatement && statements.is(Kind.JOB_BEAT)) {
-      statements.confirm();
-    } else if (wasStatement && statements.isPending()) {
+    if (waiting.wasStatement() && statements.isPending()) {
       onSilenceConfirmed(nowNanos);
       return;
     }

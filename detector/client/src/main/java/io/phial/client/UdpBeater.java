@@ -341,9 +341,7 @@ final class UdpBeater extends Beater {
     if (isLost(nowNanos) && !registration.isRunning()) {
       rejoin(tally.node(), nowNanos);
     }
-    if (options.isJob()) {
-      statements.onJobBeat(nowNanos);
-    }
+
     tally.beat();
     beatsSinceWelcome++;
     send(nowNanos);

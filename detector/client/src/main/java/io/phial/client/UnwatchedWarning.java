@@ -34,7 +34,9 @@ final class UnwatchedWarning implements ConnectionStatusListener {
   @Override
   public void onRefused(Endpoint node, String reason, Duration retryAfter) {
     boolean wasLastAttempt = attemptsLeft > 0 && --attemptsLeft == 0;
-    if (!hasWarned && (wasLastAttempt || AccessProblems.isRefusal(reason))) {
+    // A node may acknowledge a connection before the owner of its id refuses it.
+    boolean isLasting = retryAfter.compareTo(Duration.ofMinutes(1)) >= 0;
+    if (!hasWarned && (wasLastAttempt || isLasting || AccessProblems.isRefusal(reason))) {
       hasWarned = true;
       warning.accept(node + ": " + reason);
     }

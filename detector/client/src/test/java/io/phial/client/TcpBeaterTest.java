@@ -40,10 +40,7 @@ class TcpBeaterTest {
   }
 
   private TcpBeater beater(long seed, boolean manual) {
-    return beater(seed, manual, 0);
-  }
 
-  private TcpBeater beater(long seed, boolean manual, long graceMillis) {
     TcpBeaterActions outbox =
         new TcpBeaterActions() {
           @Override
@@ -73,8 +70,7 @@ class TcpBeaterTest {
         };
     BeaterOptions usual = TestOptions.of("a", nodes, Transport.TCP, SECOND, 5);
     return new TcpBeater(
-        TestOptions.with(
-            usual, manual, usual.usage().withGrace(graceMillis), usual.backgroundNanosMax(), 1),
+        TestOptions.with(usual, manual, usual.usage(), usual.backgroundNanosMax(), 1),
         recorder,
         new SplittableRandom(seed),
         outbox);
@@ -512,7 +508,7 @@ class TcpBeaterTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"GOODBYE, 1", "HANDOVER, 1", "FAILURE, 10", "JOB_BEAT, 10"})
+  @CsvSource({"GOODBYE, 1", "HANDOVER, 1", "FAILURE, 10"})
   void shouldNotHoldUpAShutdownWhenEveryNodeRefusesTheConnection(Kind kind, int seconds) {
     connected();
     beater.onDisconnected("closed", now);
@@ -523,32 +519,6 @@ class TcpBeaterTest {
       passTime();
     }
     assertThat(now - begun).isEqualTo(seconds * SECOND);
-  }
-
-  @Test
-  void shouldRepeatTheBeatOfAJobForLongerThanItsInterval() {
-    beater = beater(1, true, 5_000);
-    beater.start(now);
-    beater.beat("", now);
-    for (int i = 0; i < 3; i++) {
-      reconnect();
-      drain();
-      while (!done.contains("disconnect")) {
-        passTime();
-      }
-    }
-    reconnect();
-    assertThat(drain()).last().asString().startsWith("HEARTBEAT a ");
-  }
-
-  @Test
-  void shouldNotConfirmAJobsBeatWithTheAckOfAnEarlierOne() {
-    beater.onConnected(now);
-    Statement beat = state(Kind.JOB_BEAT);
-    bytes("ACK\n");
-    assertThat(beat.confirmed()).isNotDone();
-    bytes("ACK\n");
-    assertThat(beat.confirmed()).isCompletedWithValue(true);
   }
 
   private Statement state(Kind kind) {
@@ -624,15 +594,11 @@ class TcpBeaterTest {
   }
 
   @Test
-  void shouldNotRepeatTheDeliveredBeatOfAJob() {
-    beater = beater(1, true, 5_000);
-    beater.start(now);
-    beater.beat("", now);
-    beater.onConnected(now);
-    bytes("ACK\n");
+  void shouldWaitAMinuteWhenItsIdIsAJob() {
+    connected();
+    bytes("ERR this id is a job, which takes only runs, retry after 60000 ms\n");
     beater.onDisconnected("closed", now);
-    drain();
-    beater.onWake(now + 900 * MILLI);
-    assertThat(drain()).isEmpty();
+
+    assertThat(beater.wakeAtNanos() - now).isGreaterThanOrEqualTo(60 * SECOND);
   }
 }

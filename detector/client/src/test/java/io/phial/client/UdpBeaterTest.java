@@ -418,23 +418,6 @@ class UdpBeaterTest {
   }
 
   @Test
-  void shouldRepeatTheBeatOfAJobAtEachNodeAndInANewSession() {
-    welcome(0, nextHello(0), SESSION, 3_600_000);
-    Statement beat = Statement.of(Statement.Kind.JOB_BEAT, "");
-    beater.state(beat, now);
-    beater.onWake(now);
-    for (int attempt = 0; attempt < 5; attempt++) {
-      passUntilBeat(attempt % 3, SESSION, 1);
-    }
-    ack(1, 1, BeatCodec.REGISTER_AGAIN, 0);
-    welcome(0, nextHello(0), SESSION, 3_600_000);
-    beater.onWake(now);
-    assertThat(beat.confirmed()).isNotDone();
-    ack(0, nextBeat(0), 0, 0);
-    assertThat(beat.confirmed()).isCompletedWithValue(true);
-  }
-
-  @Test
   void shouldBeDoneWhenItsGoodbyeIsAcknowledged() {
     register();
     beater.goodbye(now);

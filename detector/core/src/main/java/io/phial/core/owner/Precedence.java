@@ -26,8 +26,8 @@ final class Precedence {
   enum Weight {
     /** A plain beat ends neither a statement nor a death that may be newer. */
     BEAT,
-    /** A job's beat must be newer than its last one. It may end a death, which its delay caused. */
-    JOB_BEAT,
+    /** A job's run must be newer than its last one. It may end a death, which its delay caused. */
+    RUN,
     /** Other statements must be newer than the client's last beat, too. */
     STATEMENT
   }

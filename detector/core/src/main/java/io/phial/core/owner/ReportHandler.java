@@ -39,7 +39,7 @@ final class ReportHandler {
   /**
    * The connection that speaks for a client. Attached to the client's row.
    *
-   * @param isRun whether it is one run of an expected job, so that its beats are no successes
+   * @param isRun whether it is one run of an expected job. Its beats then count for nothing.
    */
   private record Holder(
       String node, int number, long openedNanos, ConnectionDetails details, boolean isRun) {}
@@ -103,14 +103,21 @@ final class ReportHandler {
    */
   Reply apply(Delivery delivery, int row, boolean mayBeKnown, long nowNanos) {
     Report report = delivery.report();
+    boolean isJob = isJob(report.from(), row);
     if (report instanceof Report.Open open) {
-      return onOpen(delivery, open, row, mayBeKnown, nowNanos);
+      return isJob && !isOneRun(open)
+          ? Reply.Refused.IS_JOB
+          : onOpen(delivery, open, row, isJob, mayBeKnown, nowNanos);
     } else if (nowNanos - delivery.earliestNanos() > Router.AGE_NANOS_MAX) {
       return Status.OUTDATED;
+    } else if (report instanceof Report.Run run) {
+      return isJob || isKindOpen(row)
+          ? onRun(delivery, run, row, mayBeKnown, nowNanos)
+          : onRunOfService(delivery, run, row, nowNanos);
+    } else if (isJob) {
+      return applyToJob(delivery, row, nowNanos);
     } else if (report instanceof Report.DeclaredBeat beat) {
       return onDeclaredBeat(delivery, beat, row, mayBeKnown, nowNanos);
-    } else if (report instanceof Report.Run run) {
-      return onRun(delivery, run, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.Register register) {
       return onRegister(delivery, register, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.BrokerMessage message) {
@@ -124,12 +131,168 @@ final class ReportHandler {
       return onWill(will, row, nowNanos);
     } else if (report instanceof Report.Closed closed) {
       return onClosed(delivery, closed, row, nowNanos);
-    } else if (report instanceof Report.Goodbye || report instanceof Report.Failure) {
-      return onEnd(delivery, row, nowNanos);
+    } else if (report instanceof Report.Goodbye goodbye) {
+      boolean isIgnored = goodbye.isRetirement() && shard.verdict(row) != Verdict.DEAD;
+      return isIgnored ? Status.OUTDATED : onEnd(delivery, report, row, nowNanos);
+    } else if (shard.jobs().contains(row)) {
+      // The job was retired. Its sender must register, which makes it a service.
+      shard.attach(row, null);
+      return Status.UNKNOWN;
+    } else if (report instanceof Report.Failure) {
+      return onEnd(delivery, report, row, nowNanos);
     } else if (report instanceof Report.Quiet quiet) {
       return onQuiet(delivery, quiet, row, nowNanos);
     }
     return onSignOfLife(delivery, row, nowNanos);
+  }
+
+  /** Whether a report is about a job. An expected one may not be listed yet. */
+  private boolean isJob(Sender from, int row) {
+    if (row != Shard.NONE && shard.jobs().contains(row) && shard.verdict(row) != Verdict.LEFT) {
+      return true;
+    }
+    return from instanceof Sender.Named named
+        ? shard.runs().isExpected(named.id())
+        : from instanceof Sender.Connected by && shard.runs().isExpected(by.id());
+  }
+
+  /**
+   * Whether a run may make this client a job: it has left, or has never declared a kind. The broker
+   * gives way too, because anybody may have published under the job's id.
+   */
+  private boolean isKindOpen(int row) {
+    return row == Shard.NONE
+        || shard.verdict(row) == Verdict.LEFT
+        || isViaBroker(row)
+        || isStandIn(row);
+  }
+
+  /** Whether a row only stands for an expected client of which nothing was ever heard. */
+  private boolean isStandIn(int row) {
+    return shard.hasNeverCome(row) && !shard.hasNeverAnswered(row);
+  }
+
+  /** Whether a connection is one run of its job, as is that of the agent in a CronJob's pod. */
+  private boolean isOneRun(Report.Open open) {
+    return open.spec().incarnation() != 0 && shard.runs().isExpected(open.spec().id());
+  }
+
+  /** Says what a report means for a job, unless it is a run or opens a connection. */
+  private Reply applyToJob(Delivery delivery, int row, long nowNanos) {
+    Report report = delivery.report();
+    if (report instanceof Report.BrokerMessage || report instanceof Report.Will) {
+      return Status.REPLACED;
+    } else if (isOnlyForServices(report)) {
+      return Reply.Refused.IS_JOB;
+    } else if (row == Shard.NONE || !shard.jobs().contains(row)) {
+      // The owner is about to list the expected job.
+      return Status.NOT_NOW;
+    } else if (report instanceof Report.DeclaredBeat beat) {
+      return onBeatOfJob(delivery, beat, row, nowNanos);
+    } else if (report instanceof Report.ProbeFailed probe) {
+      return onCheckOfJob(delivery, probe, row, nowNanos);
+    } else if (report instanceof Report.Closed closed) {
+      return onClosed(delivery, closed, row, nowNanos);
+    } else if (report instanceof Report.Failure failure) {
+      return onFailureOfJob(delivery, failure, row, nowNanos);
+    } else if (report instanceof Report.Goodbye goodbye && goodbye.from() instanceof Sender.Named) {
+      boolean isKept = !goodbye.isRetirement() && shard.runs().isExpected(row);
+      return isKept ? Reply.Refused.IS_EXPECTED_JOB : onEnd(delivery, report, row, nowNanos);
+    } else if (!isFromHolder(delivery, row) || !isInRun(row)) {
+      // The sender then registers again, and is refused unless it is one run.
+      return Status.UNKNOWN;
+    } else if (report instanceof Report.Goodbye) {
+      shard.attach(row, null);
+      // If the run is over, this is a copy, or follows the run's failure.
+      if (shard.runs().isRunning(row)) {
+        endRun(delivery, row, null, nowNanos);
+      }
+    } else if (report instanceof Report.Payload payload) {
+      actions.onPayload(shard.id(row), "", payload.payload(), nowNanos);
+    } else if (report instanceof Report.Beat beat && beat.payload().length > 0) {
+      actions.onPayload(shard.id(row), "", beat.payload(), nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+
+  private boolean isOnlyForServices(Report report) {
+    if (report instanceof Report.DeclaredBeat beat) {
+      return beat.quietMillis() > 0 || beat.protocol().equals(Report.DeclaredBeat.PROBE);
+    } else if (report instanceof Report.ProbeFailed probe) {
+      // The agent of one run may report that its program is starting, or has failed.
+      return probe.spec().incarnation() == 0 || !shard.runs().isExpected(probe.spec().id());
+    }
+    return report instanceof Report.Register || report instanceof Report.Quiet;
+  }
+
+  /** A plain beat is a successful run, and declares nothing. */
+  private Reply onBeatOfJob(Delivery delivery, Report.DeclaredBeat beat, int row, long nowNanos) {
+    if (isOutdated(delivery, Weight.RUN, row, nowNanos)) {
+      return Status.OUTDATED;
+    }
+    actions.onPayload(shard.id(row), beat.protocol(), beat.payload(), nowNanos);
+    endRun(delivery, row, null, nowNanos);
+    return Reply.APPLIED;
+  }
+
+  /** An agent's conclusion ends its run once, even if the program never came up to start it. */
+  private Reply onCheckOfJob(Delivery delivery, Report.ProbeFailed probe, int row, long nowNanos) {
+    long later = probe.spec().incarnation() - shard.spec(row).incarnation();
+    boolean isOpen = later > 0 || (later == 0 && shard.runs().isRunning(row));
+    if (isOpen && probe.check().state() == FailedCheck.State.FAILED) {
+      endRun(delivery, shard.declareJob(probe.spec(), nowNanos), probe.check().cause(), nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+
+  private Reply onFailureOfJob(Delivery delivery, Report.Failure failure, int row, long nowNanos) {
+    if (isFromReplaced(delivery, row)) {
+      return Status.REPLACED;
+    }
+    boolean isOutdated = isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
+    if (isFromHolder(delivery, row)) {
+      shard.attach(row, null);
+    }
+    boolean isDead = shard.verdict(row) == Verdict.DEAD;
+    boolean isCopy =
+        isDead
+            && !shard.runs().isRunning(row)
+            && precedence.statementAgeNanos(shard.id(row), nowNanos) >= 0;
+    if (!isOutdated && !isCopy) {
+      endRun(delivery, row, failure.reason(), nowNanos);
+    }
+    return isOutdated && !isDead ? Status.OUTDATED : Reply.APPLIED;
+  }
+
+  /** Ends a run with this reason of its failure, or well if that is null. */
+  private void endRun(Delivery delivery, int row, @Nullable String failure, long nowNanos) {
+    String id = shard.id(row);
+    actions.onRunEnded(id);
+    if (failure == null) {
+      shard.runs().onSuccess(row, nowNanos);
+    } else {
+      shard.runs().onFailure(row, failure, nowNanos);
+    }
+    precedence.onStatement(id, delivery);
+    changed.add(id);
+  }
+
+  /** A service has no runs, but no failure may get lost. */
+  private Reply onRunOfService(Delivery delivery, Report.Run run, int row, long nowNanos) {
+    if (run.step() != Step.FAILURE) {
+      return Reply.Refused.IS_SERVICE;
+    }
+    Reply reply = onEnd(delivery, new Report.Failure(run.from(), failureOf(run)), row, nowNanos);
+    if (reply instanceof Reply.Applied && run.payload().length > 0) {
+      actions.onPayload(shard.id(row), "", run.payload(), nowNanos);
+    }
+    return reply;
+  }
+
+  private static String failureOf(Report.Run run) {
+    return run.reason().isEmpty() && run.exitCode() != 0
+        ? "exit code " + run.exitCode()
+        : run.reason();
   }
 
   private @Nullable Holder holder(int row) {
@@ -177,10 +340,6 @@ final class ReportHandler {
         && Precedence.mayPredateBeat(delivery, silenceNanos, nowNanos);
   }
 
-  private Weight beatWeight(int row) {
-    return row != Shard.NONE && shard.jobs().contains(row) ? Weight.JOB_BEAT : Weight.BEAT;
-  }
-
   private static int sequence(Delivery delivery) {
     return delivery.report().from() instanceof Sender.Datagram from ? from.sequence() : -1;
   }
@@ -192,9 +351,7 @@ final class ReportHandler {
 
   /** Counts a beat, and returns false if it is a duplicate. */
   private boolean countBeat(Delivery delivery, int row, long nowNanos) {
-    if (isFromHolder(delivery, row) && isInRun(row)) {
-      return true;
-    } else if (isLate(delivery, nowNanos)) {
+    if (isLate(delivery, nowNanos)) {
       long ageNanos = Math.max(0, nowNanos - delivery.readNanos());
       return shard.onLateBeat(row, sequence(delivery), ageNanos, nowNanos);
     }
@@ -206,19 +363,27 @@ final class ReportHandler {
   }
 
   void countBeatOfHolder(int row, long nowNanos) {
+    if (shard.jobs().contains(row)) {
+      return;
+    }
     if (Objects.requireNonNull(holder(row)).details.isKeepAlive()) {
       shard.onKeepAlive(row, nowNanos);
-    } else if (!isInRun(row)) {
+    } else {
       shard.onBeat(row, -1, nowNanos);
     }
   }
 
   private boolean isInRun(int row) {
-    return Objects.requireNonNull(holder(row)).isRun && shard.runs().isExpected(row);
+    Holder holder = holder(row);
+    return holder != null && holder.isRun;
   }
 
   /** Returns the reply to a beat. Allocates only if the client must change its interval. */
   Reply afterBeat(int row) {
+    if (shard.jobs().contains(row)) {
+      // Otherwise an operator has made this service a job.
+      return isInRun(row) ? Reply.APPLIED : Status.UNKNOWN;
+    }
     long before = shard.pacing().changes();
     int millis = shard.pacing().toTellMillis(row);
     if (shard.pacing().changes() != before) {
@@ -238,12 +403,9 @@ final class ReportHandler {
     Report report = delivery.report();
     if (report.from() instanceof Sender.Connected && !isFromHolder(delivery, row)) {
       // The access node then describes the connection, with the time of this beat.
-      boolean isJobBeat = report instanceof Report.Beat && shard.jobs().contains(row);
-      if (!isJobBeat || holder(row) != null || shard.runs().isRunning(row)) {
-        return Status.UNKNOWN;
-      }
+      return Status.UNKNOWN;
     }
-    if (isOutdated(delivery, beatWeight(row), row, nowNanos)) {
+    if (isOutdated(delivery, Weight.BEAT, row, nowNanos)) {
       return Status.OUTDATED;
     }
     if (report instanceof Report.Payload payload) {
@@ -254,7 +416,7 @@ final class ReportHandler {
       }
       shard.onInterval(row, -1, interval.millis() * MILLI, nowNanos);
       changed.add(shard.id(row));
-    } else if (report instanceof Report.Deferred deferred && !shard.jobs().contains(row)) {
+    } else if (report instanceof Report.Deferred deferred) {
       shard.onQuiet(row, -1, delivery.readNanos() + deferred.millis() * MILLI, nowNanos);
     } else if (report instanceof Report.Beat beat) {
       if (countBeat(delivery, row, nowNanos) && beat.payload().length > 0) {
@@ -294,16 +456,11 @@ final class ReportHandler {
     return isNew;
   }
 
-  /** Handles a goodbye or a failure. */
-  private Reply onEnd(Delivery delivery, int row, long nowNanos) {
-    Report report = delivery.report();
+  /** Handles a goodbye, or the failure of a service. */
+  private Reply onEnd(Delivery delivery, Report report, int row, long nowNanos) {
     Verdict end = report instanceof Report.Goodbye ? Verdict.LEFT : Verdict.DEAD;
     if (isFromReplaced(delivery, row)) {
       return Status.REPLACED;
-    }
-    boolean isRetirement = report.equals(Report.Goodbye.retire(shard.id(row)));
-    if (isRetirement && shard.verdict(row) != Verdict.DEAD) {
-      return Status.OUTDATED;
     }
     boolean isOutdated = isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
     if (isFromHolder(delivery, row)) {
@@ -313,19 +470,7 @@ final class ReportHandler {
       return shard.verdict(row) == end ? Reply.APPLIED : Status.OUTDATED;
     }
     int sequence = sequence(delivery);
-    if (end == Verdict.LEFT && !isRetirement && shard.runs().isExpected(row)) {
-      // A program that does not know its schedule ends each good run with a goodbye.
-      if (sequence < 0 || shard.onBeat(row, sequence, nowNanos)) {
-        actions.onRunEnded(shard.id(row));
-        shard.runs().onSuccess(row, nowNanos);
-        precedence.onStatement(shard.id(row), delivery);
-      }
-      return Reply.APPLIED;
-    }
-    if (report instanceof Report.Failure failure && isOfNewRun(failure, row, nowNanos)) {
-      actions.onRunEnded(shard.id(row));
-      shard.runs().onFailure(row, failure.reason(), nowNanos);
-    } else if (report instanceof Report.Failure failure) {
+    if (report instanceof Report.Failure failure) {
       if (failure.from() instanceof Sender.Named
           && (shard.verdict(row) == Verdict.LEFT || shard.hasNeverCome(row))) {
         // A new run has failed before its first beat. Other protocols would have registered it.
@@ -345,17 +490,6 @@ final class ReportHandler {
     return Reply.APPLIED;
   }
 
-  /** Whether a failure ends a job's run, or follows its last statement too late to be a repeat. */
-  private boolean isOfNewRun(Report.Failure failure, int row, long nowNanos) {
-    if (shard.runs().isRunning(row)) {
-      return !(failure.from() instanceof Sender.Datagram);
-    }
-    return failure.from() instanceof Sender.Named
-        && shard.jobs().contains(row)
-        && shard.verdict(row) == Verdict.DEAD
-        && precedence.statementAgeNanos(shard.id(row), nowNanos) < 0;
-  }
-
   private Reply onRun(
       Delivery delivery, Report.Run run, int listedRow, boolean mayBeKnown, long nowNanos) {
     ClientSpec spec = run.spec();
@@ -372,7 +506,7 @@ final class ReportHandler {
         && precedence.statementAgeNanos(spec.id(), nowNanos) >= 0) {
       // This run has just ended, so the report is a copy or was overtaken.
       return Reply.APPLIED;
-    } else if (isOutdated(delivery, Weight.JOB_BEAT, listedRow, nowNanos)) {
+    } else if (isOutdated(delivery, Weight.RUN, listedRow, nowNanos)) {
       return Status.OUTDATED;
     }
     Holder holder = holder(listedRow);
@@ -387,19 +521,12 @@ final class ReportHandler {
     replace(holder, known, run.caller(), spec, nowNanos);
     actions.onPayload(
         spec.id(), spec.transport() == Transport.TCP ? "tcp" : "http", run.payload(), nowNanos);
-    if (isEnd) {
-      actions.onRunEnded(spec.id());
-    }
     int row = shard.rowOf(spec.id());
-    if (run.step() == Step.START) {
+    if (isEnd) {
+      endRun(delivery, row, run.step() == Step.FAILURE ? failureOf(run) : null, nowNanos);
+      return Reply.APPLIED;
+    } else if (run.step() == Step.START) {
       shard.runs().onStart(row, nowNanos);
-    } else if (run.step() == Step.SUCCESS) {
-      shard.runs().onSuccess(row, nowNanos);
-    } else if (run.step() == Step.FAILURE) {
-      boolean hasOnlyCode = run.reason().isEmpty() && run.exitCode() != 0;
-      shard
-          .runs()
-          .onFailure(row, hasOnlyCode ? "exit code " + run.exitCode() : run.reason(), nowNanos);
     }
     precedence.onStatement(spec.id(), delivery);
     changed.add(spec.id());
@@ -437,12 +564,19 @@ final class ReportHandler {
         });
   }
 
+  /** Handles a connection of a service, or one that is a run of a job. */
   private Reply onOpen(
-      Delivery delivery, Report.Open open, int row, boolean mayBeKnown, long nowNanos) {
+      Delivery delivery,
+      Report.Open open,
+      int row,
+      boolean isRun,
+      boolean mayBeKnown,
+      long nowNanos) {
+    if (isRun && (row == Shard.NONE || !shard.jobs().contains(row))) {
+      return Status.NOT_NOW;
+    }
     ClientSpec spec = open.spec();
     long openedNanos = delivery.earliestNanos() - open.openNanos();
-    boolean isRun =
-        row != Shard.NONE && !open.details().isKeepAlive() && shard.runs().isOneRun(row, spec);
     Holder holder =
         new Holder(delivery.origin(), open.from().number(), openedNanos, open.details(), isRun);
     Holder rival = isFromHolder(delivery, row) ? null : holder(row);
@@ -473,13 +607,13 @@ final class ReportHandler {
             Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
     // The last owner may have failed before it saved a new client or a restart. Nobody else would
     // report that run.
-    boolean isNextRun = known != null && !spec.isJob() && spec.incarnation() > known.incarnation();
+    boolean isNextRun = known != null && spec.incarnation() > known.incarnation();
     boolean isUnsaved = known == null ? !mayBeKnown : isNextRun && known.incarnation() != 0;
     boolean mustBeRecent = open.isRepeat() && !isUnsaved;
+    Weight weight = !wasConnected ? Weight.STATEMENT : isRun ? Weight.RUN : Weight.BEAT;
     boolean isNews =
         nowNanos - delivery.earliestNanos() <= (mustBeRecent ? recentNanos : Router.AGE_NANOS_MAX)
-            && !isOutdated(
-                delivery, wasConnected ? beatWeight(row) : Weight.STATEMENT, row, nowNanos);
+            && !isOutdated(delivery, weight, row, nowNanos);
     // A connection that the client has not left speaks for it, however long it has been silent.
     boolean isKept =
         open.isRepeat()
@@ -492,17 +626,21 @@ final class ReportHandler {
     if (!isNews && !isKept) {
       return open.isRepeat() ? Status.OUTDATED : STALE;
     } else if (isRun) {
-      if (spec.incarnation() != shard.spec(row).incarnation()) {
+      boolean wasService = isFromHolder(delivery, row) && !isInRun(row);
+      if (wasService || spec.incarnation() != shard.spec(row).incarnation()) {
         shard.runs().onStart(shard.declareJob(spec, nowNanos), nowNanos);
         changed.add(spec.id());
       }
+    } else if (known != null && known.isJob()) {
+      // The job was retired, so its id is free.
+      reply = register(open, mayBeKnown, nowNanos);
     } else if ((wasConnected || (known != null && shard.verdict(row) == Verdict.DEAD))
         && isEndOfSameRun(row, spec, nowNanos)) {
       // It may only be back to repeat its goodbye or failure. If it lives, its next beat says so.
       reply = Reply.APPLIED;
     } else if (!open.isRepeat() || !wasConnected || isUnsaved || (isNextRun && isNews)) {
       reply = register(open, mayBeKnown, nowNanos);
-    } else if (isNews && !spec.isJob()) {
+    } else if (isNews) {
       shard.onLateBeat(row, -1, Math.max(0, nowNanos - delivery.readNanos()), nowNanos);
     }
     if (reply instanceof Reply.Applied) {
@@ -515,7 +653,6 @@ final class ReportHandler {
   /** Whether this incarnation has just said goodbye or reported its failure. */
   private boolean isEndOfSameRun(int row, ClientSpec spec, long nowNanos) {
     return shard.verdict(row).isOver()
-        && !spec.isJob()
         && spec.incarnation() != 0
         && spec.incarnation() == shard.spec(row).incarnation()
         && precedence.statementAgeNanos(spec.id(), nowNanos) >= 0;
@@ -587,14 +724,9 @@ final class ReportHandler {
       boolean mayBeKnown,
       long nowNanos) {
     ClientSpec spec = beat.spec();
-    if (listedRow != Shard.NONE && shard.runs().isRunning(listedRow) && beat.quietMillis() == 0) {
-      var success = new Report.Run(spec, beat.caller(), Step.SUCCESS, 0, beat.payload());
-      return onRun(delivery, success, listedRow, mayBeKnown, nowNanos);
-    }
     boolean isListed = listedRow != Shard.NONE && isListedAs(listedRow, spec);
     boolean changesMore = !isListed || beat.quietMillis() > 0 || holder(listedRow) != null;
-    if (isOutdated(
-        delivery, changesMore ? Weight.STATEMENT : beatWeight(listedRow), listedRow, nowNanos)) {
+    if (isOutdated(delivery, changesMore ? Weight.STATEMENT : Weight.BEAT, listedRow, nowNanos)) {
       return Status.OUTDATED;
     }
     // The address alone proves nothing, because one client's requests may pass several proxies.
@@ -647,7 +779,8 @@ final class ReportHandler {
                 || spec.intervalNanos() == known.intervalNanos()
                 || spec.intervalNanos() == shard.overruledIntervalNanos(row);
     boolean sameGrace =
-        spec.graceNanos() == known.graceNanos() || (!spec.isJob() && spec.intervalNanos() == 0);
+        spec.graceNanos() == known.graceNanos()
+            || (!spec.hasTimeout() && spec.intervalNanos() == 0);
     return shard.verdict(row) != Verdict.LEFT
         && !shard.hasNeverCome(row)
         && !known.terms().viaBroker()
@@ -666,12 +799,12 @@ final class ReportHandler {
       changed.add(spec.id());
     }
     if (probe.check().state() == FailedCheck.State.PROBED) {
-      if (row != Shard.NONE && probe.check().cause().endsWith(FailedCheck.REFUSED)) {
+      if (row != Shard.NONE && probe.isPortClosed()) {
         actions.onPortClosed(spec.id(), shard.snapshot(row, nowNanos).beats(), nowNanos);
       }
       // The operator chose the targets of probes, so no quota applies.
       list.run();
-      actions.onPayload(spec.id(), "probe", new byte[0], nowNanos);
+      actions.onPayload(spec.id(), Report.DeclaredBeat.PROBE, new byte[0], nowNanos);
       return Reply.APPLIED;
     }
     if (precedence.statementAgeNanos(spec.id(), nowNanos) >= 0
@@ -697,22 +830,19 @@ final class ReportHandler {
    * Phial cannot tell who published a message, so any other sender takes an id from the broker, and
    * the broker takes none.
    */
-  private boolean isOpenToBroker(String id, int row) {
-    return !shard.runs().isExpected(id)
-        && (row == Shard.NONE
-            || isViaBroker(row)
-            || (shard.hasNeverCome(row) && !shard.hasNeverAnswered(row)));
+  private boolean isOpenToBroker(int row) {
+    return row == Shard.NONE || isViaBroker(row) || isStandIn(row);
   }
 
   private Reply onBrokerMessage(
       Report.BrokerMessage message, int row, boolean mayBeKnown, long nowNanos) {
     ClientSpec spec = message.spec();
-    if (!isOpenToBroker(spec.id(), row)) {
+    if (!isOpenToBroker(row)) {
       return Status.REPLACED;
     } else if (row == Shard.NONE && mayBeKnown) {
       // The unread record may be another sender's. It gives a device time for its next message,
-      // but keeps the deadline of a job.
-      return spec.isJob() ? Status.NOT_NOW : Status.OUTDATED;
+      // but a fixed timeout may not last that long.
+      return spec.hasTimeout() ? Status.NOT_NOW : Status.OUTDATED;
     } else if (message.mayRegister() && (!isViaBroker(row) || needsRegistration(row, spec))) {
       Reply.Refused full = register(spec, Caller.BROKER, false, nowNanos);
       return full != null ? full : Reply.APPLIED;
@@ -731,7 +861,7 @@ final class ReportHandler {
   }
 
   private Reply onWill(Report.Will will, int row, long nowNanos) {
-    if (!isOpenToBroker(shard.id(row), row)) {
+    if (!isOpenToBroker(row)) {
       return Status.REPLACED;
     } else if (isViaBroker(row) && will.isRetained()) {
       shard.broker().onRetainedWill(row);

@@ -32,31 +32,23 @@ public final class Slots {
     return session & MASK;
   }
 
-  /**
-   * Whether a session belongs to a job. The top bit says so, because the node that receives a job's
-   * beat must not acknowledge it before it is confirmed.
-   */
-  public static boolean isJobSession(int session) {
-    return session < 0;
-  }
-
   /** Returns a session in a slot, made from random bits. The result may be 0. */
-  public static int session(int slot, boolean isJob, int randomBits) {
-    return (isJob ? Integer.MIN_VALUE : 0) | (randomBits * COUNT & Integer.MAX_VALUE) | slot;
+  public static int session(int slot, int randomBits) {
+    return randomBits * COUNT | slot;
   }
 
-  /** Returns the next session of the same slot and kind. Skips 0, which means no session. */
+  /** Returns the next session of the same slot. Skips 0, which means no session. */
   public static int sessionAfter(int session) {
     return step(session, COUNT);
   }
 
-  /** Returns the previous session of the same slot and kind. */
+  /** Returns the previous session of the same slot. */
   public static int sessionBefore(int session) {
     return step(session, -COUNT);
   }
 
   private static int step(int session, int distance) {
-    int next = (session & Integer.MIN_VALUE) | (session + distance & Integer.MAX_VALUE);
-    return next == 0 ? distance & Integer.MAX_VALUE : next;
+    int next = session + distance;
+    return next == 0 ? distance : next;
   }
 }

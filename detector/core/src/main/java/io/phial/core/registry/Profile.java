@@ -112,6 +112,17 @@ public record Profile(
     return fixedCeiling || silenceNanosMax < USUAL_NANOS_MAX ? silenceNanosMax : SILENCE_NANOS_MAX;
   }
 
+  /**
+   * Returns the longest silence of a service. Where jobs may be slower than {@code
+   * silenceNanosMax}, so may a service: it keeps its fixed timeout, or may lose one beat.
+   *
+   * @param graceNanos 0 if phi judges it
+   */
+  public long serviceSilenceNanosMax(long intervalNanos, long graceNanos) {
+    long neededNanos = intervalNanos + (graceNanos > 0 ? graceNanos : intervalNanos);
+    return Math.min(jobSilenceNanosMax(), Math.max(silenceNanosMax, neededNanos));
+  }
+
   /** Returns the shortest silence before DEAD at this interval. */
   long floorNanos(long intervalNanos) {
     return Math.max((long) (missedBeatsMin * intervalNanos), silenceNanosMin);

@@ -50,8 +50,8 @@ public final class SessionAllocator {
       // A retransmitted hello gets the same reply.
       int next = shard.isSessionUsed(row) ? Slots.sessionAfter(session) : session;
       boolean isFree = next == session || shard.rowOfSession(next) == Shard.NONE;
-      boolean fits = session != 0 && Slots.isJobSession(session) == spec.isJob();
-      if (fits && isFree && isSameLife(shard.verdict(row), known, spec.incarnation())) {
+
+      if (session != 0 && isFree && isSameLife(shard.verdict(row), known, spec.incarnation())) {
         return new Given(next, session);
       }
     }
@@ -75,7 +75,7 @@ public final class SessionAllocator {
 
   private int unused(Shard shard, ClientSpec spec) {
     for (int i = 0; i < TRIES_MAX; i++) {
-      int session = Slots.session(Slots.slotOf(spec.id()), spec.isJob(), random.nextInt());
+      int session = Slots.session(Slots.slotOf(spec.id()), random.nextInt());
       // The successor of a session in use may already be assigned to the same client.
       if (session != 0
           && shard.rowOfSession(session) == Shard.NONE

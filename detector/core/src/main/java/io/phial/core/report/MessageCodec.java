@@ -52,6 +52,7 @@ public final class MessageCodec {
   private static final int HANDOVER = 16;
   private static final int AGENT_CHECK_FAILED = 17;
   private static final int RUN = 18;
+  private static final int RETIREMENT = 19;
 
   private static final int NAMED = 1;
   private static final int CONNECTED = 2;
@@ -61,6 +62,7 @@ public final class MessageCodec {
   private static final int REFUSED = 2;
   private static final int FIRST_STATUS = 3;
   private static final List<Reply.Status> STATUSES = List.of(Reply.Status.values());
+  private static final List<Reply.Refused.Cause> REFUSALS = List.of(Reply.Refused.Cause.values());
   private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
   private static final List<FailedCheck.State> STATES = List.of(FailedCheck.State.values());
 
@@ -151,7 +153,8 @@ public final class MessageCodec {
     } else if (report instanceof Closed closed) {
       writeNumber(CAUSES.indexOf(closed.cause()), head(CLOSED, closed, out));
     } else if (report instanceof Report.Goodbye goodbye) {
-      writeString(goodbye.reason(), head(GOODBYE, goodbye, out));
+      writeString(
+          goodbye.reason(), head(goodbye.isRetirement() ? RETIREMENT : GOODBYE, goodbye, out));
     } else if (report instanceof Report.Failure failure) {
       writeString(failure.reason(), head(FAILURE, failure, out));
     } else if (report instanceof Report.ProbeFailed probe) {
@@ -164,6 +167,9 @@ public final class MessageCodec {
         writeNumber(probe.check().waitMillis(), out);
       }
       writeString(probe.check().cause(), out);
+      if (isProbe) {
+        write(probe.isPortClosed(), out);
+      }
     } else if (report instanceof Report.BrokerMessage message) {
       write(message.mayRegister(), head(BROKER_MESSAGE, message, out));
     } else if (report instanceof Report.Will will) {
@@ -202,8 +208,10 @@ public final class MessageCodec {
       case DEFERRED -> new Report.Deferred(sender(in), millis(in));
       case CLOSED -> new Closed(sender(in), CAUSES.get((int) readNumber(in, CAUSES.size() - 1)));
       case GOODBYE -> new Report.Goodbye(sender(in), readString(in));
+      case RETIREMENT -> new Report.Goodbye(sender(in), readString(in), true);
       case FAILURE -> new Report.Failure(sender(in), readString(in));
-      case PROBE_FAILED -> new Report.ProbeFailed(ClientSpecCodec.read(in), readString(in));
+      case PROBE_FAILED ->
+          new Report.ProbeFailed(ClientSpecCodec.read(in), readString(in), readByte(in) != 0);
       case AGENT_CHECK_FAILED ->
           new Report.ProbeFailed(ClientSpecCodec.read(in), caller(in), check(in));
       case BROKER_MESSAGE -> new Report.BrokerMessage(ClientSpecCodec.read(in), readByte(in) != 0);
@@ -266,7 +274,8 @@ public final class MessageCodec {
       writeNumber(Integer.toUnsignedLong(applied.session()), out.put((byte) APPLIED));
       writeNumber(applied.intervalMillis(), out);
     } else if (reply instanceof Reply.Refused refused) {
-      writeString(refused.reason(), out.put((byte) REFUSED));
+      writeNumber(REFUSALS.indexOf(refused.cause()), out.put((byte) REFUSED));
+      writeString(refused.reason(), out);
       writeNumber(refused.retryAfterMillis(), out);
     } else {
       out.put((byte) (FIRST_STATUS + STATUSES.indexOf(reply)));
@@ -278,7 +287,8 @@ public final class MessageCodec {
     if (type == APPLIED) {
       return new Reply.Applied(unsigned(in), (int) readNumber(in, Integer.MAX_VALUE));
     } else if (type == REFUSED) {
-      return new Reply.Refused(readString(in), (int) readNumber(in, Integer.MAX_VALUE));
+      Reply.Refused.Cause cause = REFUSALS.get((int) readNumber(in, REFUSALS.size() - 1));
+      return new Reply.Refused(cause, readString(in), (int) readNumber(in, Integer.MAX_VALUE));
     } else if (type < FIRST_STATUS || type >= FIRST_STATUS + STATUSES.size()) {
       throw unknown("reply");
     }

@@ -14,11 +14,42 @@ public sealed interface Reply {
   record Applied(int session, int intervalMillis) implements Reply {}
 
   /**
-   * The report was not accepted or not confirmed, and the client should try again.
+   * The report was not accepted or not confirmed.
    *
    * @param reason a few words for the client
+   * @param retryAfterMillis when the client should try again; 0 if that would not help
    */
-  record Refused(String reason, int retryAfterMillis) implements Reply {}
+  record Refused(Cause cause, String reason, int retryAfterMillis) implements Reply {
+    /** Answers a report that only a service makes. Its sender goes on, so it retries slowly. */
+    public static final Refused IS_JOB =
+        new Refused(Cause.KIND, "this id is a job, which takes only runs", 60_000);
+
+    /** Answers a step of a run. */
+    public static final Refused IS_SERVICE =
+        new Refused(
+            Cause.KIND,
+            "this id is a service, which has no runs; use another id, or retire this one first",
+            0);
+
+    /** Answers a goodbye. */
+    public static final Refused IS_EXPECTED_JOB =
+        new Refused(Cause.KIND, "an operator expects this job; only 'phial forget' retires it", 0);
+
+    /** Why a report was refused. The order gives the codes on the wire, so only append. */
+    public enum Cause {
+      /** It exceeds a quota, a rate or another limit. */
+      LIMIT,
+      /** The owner may never have seen it. */
+      UNDELIVERED,
+      /** It does not fit the kind of the listed client. */
+      KIND
+    }
+
+    /** A refusal because of a limit. */
+    public Refused(String reason, int retryAfterMillis) {
+      this(Cause.LIMIT, reason, retryAfterMillis);
+    }
+  }
 
   /** Replies without values. The order gives the codes on the wire, so only append. */
   enum Status implements Reply {

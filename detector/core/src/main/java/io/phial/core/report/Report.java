@@ -79,14 +79,15 @@ public sealed interface Report {
   }
 
   /**
-   * A beat of a registered client. A job's beat is a statement.
+   * A beat of a registered service.
    *
    * @param payload empty to keep the previous one
    */
   record Beat(Sender from, byte[] payload) implements Report {}
 
   /**
-   * A beat that registers its client if necessary, as over HTTP or from a probe.
+   * A beat that registers its client if necessary, as over HTTP or from a probe. For a job, an HTTP
+   * beat is a successful run.
    *
    * @param spec an interval of 0 keeps what was declared before
    * @param protocol one lower-case word
@@ -96,9 +97,16 @@ public sealed interface Report {
   record DeclaredBeat(
       ClientSpec spec, Caller caller, String protocol, byte[] payload, int quietMillis)
       implements Declaring {
+    /** The protocol of a node's own probe. */
+    public static final String PROBE = "probe";
+
+    /** An access node keeps a report for this long. */
+    private static final long KEPT_NANOS = 60_000_000_000L;
+
+    /** Also true if the next beat would come too late to repair the loss of this one. */
     @Override
     public boolean isKept() {
-      return spec.isJob() || quietMillis > 0;
+      return quietMillis > 0 || spec.hasTimeout() || spec.intervalNanos() >= KEPT_NANOS;
     }
   }
 
@@ -167,24 +175,42 @@ public sealed interface Report {
     }
   }
 
-  /** The client stops on purpose. The reason may be empty. */
-  record Goodbye(Sender from, String reason) implements Report {
-    private static final String RETIRED = "an operator retired it";
+  /**
+   * The client stops on purpose.
+   *
+   * @param reason may be empty
+   * @param isRetirement true if an operator says it for the client
+   */
+  record Goodbye(Sender from, String reason, boolean isRetirement) implements Report {
+    /** The client's own goodbye. */
+    public Goodbye(Sender from, String reason) {
+      this(from, reason, false);
+    }
 
-    /** Returns an operator's goodbye for a client. It counts only while the client is DEAD. */
+    /** Returns an operator's goodbye. It ends any job, but a service only while that is DEAD. */
     public static Goodbye retire(String id) {
-      return new Goodbye(new Sender.Named(id), RETIRED);
+      return new Goodbye(new Sender.Named(id), "an operator retired it", true);
     }
   }
 
   /** The client or its agent says that the program has failed. The reason may be empty. */
   record Failure(Sender from, String reason) implements Report {}
 
-  /** A node's probe or an agent's check failed. Lists the client if it is new. Not a beat. */
-  record ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check) implements Declaring {
+  /**
+   * A node's probe or an agent's check failed. Lists the client if it is new. Not a beat.
+   *
+   * @param isPortClosed true if a node's probe found that nothing listens on the port
+   */
+  record ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check, boolean isPortClosed)
+      implements Declaring {
+    /** An agent's check failed. */
+    public ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check) {
+      this(spec, caller, check, false);
+    }
+
     /** A node's own probe failed. */
-    public ProbeFailed(ClientSpec spec, String cause) {
-      this(spec, Caller.UNKNOWN, new FailedCheck(FailedCheck.State.PROBED, 0, cause));
+    public ProbeFailed(ClientSpec spec, String cause, boolean isPortClosed) {
+      this(spec, Caller.UNKNOWN, new FailedCheck(FailedCheck.State.PROBED, 0, cause), isPortClosed);
     }
 
     /** The next check repeats it. */

@@ -2,6 +2,7 @@ package io.phial.core.routing;
 
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.report.Reply.Refused.Cause.UNDELIVERED;
 
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
@@ -45,10 +46,11 @@ public final class Router {
   public static final long AGE_NANOS_MAX = 60 * SECOND;
 
   /** The reply while the owner is unknown or does not answer. */
-  public static final Reply.Refused NOT_REACHED = new Reply.Refused("owner not reached", 500);
+  public static final Reply.Refused NOT_REACHED =
+      new Reply.Refused(UNDELIVERED, "owner not reached", 500);
 
-  private static final Reply.Refused STARTING = new Reply.Refused("starting", 500);
-  private static final Reply.Refused BUSY = new Reply.Refused("busy", 1_000);
+  private static final Reply.Refused STARTING = new Reply.Refused(UNDELIVERED, "starting", 500);
+  private static final Reply.Refused BUSY = new Reply.Refused(UNDELIVERED, "busy", 1_000);
   private static final long ANSWER_NANOS = 2 * SECOND;
   private static final long CONFIRMATION_NANOS = 8 * SECOND;
   private static final long RETRY_NANOS = 250 * MILLI;
@@ -341,7 +343,8 @@ public final class Router {
         !report.isKept()
             || report instanceof Report.Open
             || report instanceof Report.Closed
-            || (report instanceof Report.BrokerMessage message && !message.spec().isJob());
+            || report instanceof Report.BrokerMessage
+            || (report instanceof Report.DeclaredBeat beat && beat.quietMillis() == 0);
     return requests.size() >= (isSpare ? requestsMax - requestsMax / 4 : requestsMax);
   }
 

@@ -11,9 +11,6 @@ import java.util.Locale;
  * @param cause why the check fails
  */
 public record FailedCheck(State state, int waitMillis, String cause) {
-  /** Ends the cause of a probe that found the port closed. */
-  public static final String REFUSED = "connection refused";
-
   /** What the checker concludes. The order gives the codes between nodes, so only append. */
   public enum State {
     /** A node's probe failed. The client's silence decides. */

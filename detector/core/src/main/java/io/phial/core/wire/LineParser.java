@@ -260,9 +260,7 @@ public final class LineParser {
     long waitMillis = line == null || parts.group(3) == null ? 0 : BeatLine.millis(parts.group(3));
     if (line == null
         || line.id().isEmpty()
-        || line.usage().graceMillis() > 0
         || line.intervalMillis() == 0
-        || !ClientIds.isInterval(line.intervalMillis())
         || waitMillis < 0
         || waitMillis > BeatCodec.SILENCE_MILLIS_MAX) {
       fail("expected DOWN id interval=TIME state=STATE [wait=TIME] reason=TEXT", false, sink);

@@ -7,7 +7,6 @@ import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;
-import static io.phial.core.owner.ClusterFixture.job;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
@@ -51,8 +50,8 @@ class BrokerReportsTest {
       case TCP -> f.n3.connect(tcp(1)).close();
       case HTTP -> f.n3.request(http(udp(0)));
       case UDP -> f.n3.register(udp(1));
-      case JOB -> f.n3.request(http(job(udp(0))));
-      case PROBE -> f.n3.send(new Report.ProbeFailed(udp(0), "timeout"));
+      case JOB -> f.n3.request(ClusterFixture.success());
+      case PROBE -> f.n3.send(new Report.ProbeFailed(udp(0), "timeout", false));
       case EXPECTED_JOB -> {
         var schedules = Map.of(ID, new Schedule("", "", 20 * SECOND, 10 * SECOND, 0));
         f.n1.owner.expect(Set.of(ID), schedules, SECOND, f.now);

@@ -17,6 +17,7 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.ProfiledOptions;
+import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.SharedCapacity;
@@ -153,9 +154,14 @@ final class ClusterFixture {
     return new ClientSpec(ID, 0, incarnation, Transport.TCP, SECOND, false);
   }
 
-  /** Makes a job that is DEAD 30 s after its last beat. */
+  /** Makes a job that is DEAD 30 s after its last run. */
   static ClientSpec job(ClientSpec spec) {
-    return spec.withSession(0, 20 * SECOND).withGrace(10 * SECOND);
+    return spec.withSchedule(new Schedule("", "", 20 * SECOND, 10 * SECOND, 0));
+  }
+
+  /** Returns a successful run of the job {@link #ID}, as {@link #job} makes it. */
+  static Report success() {
+    return new Report.Run(job(udp(0)), Caller.UNKNOWN, Report.Run.Step.SUCCESS, 0, new byte[0]);
   }
 
   static Report http(ClientSpec spec) {

@@ -339,7 +339,8 @@ class ConnectionsTest {
     f.n3.router.onOwnDeath();
     client.beat();
     assertThat(client.calls).containsExactly("starting");
-    assertThat(f.n3.request(http(udp(1)))).containsExactly(new Reply.Refused("starting", 500));
+    assertThat(f.n3.request(http(udp(1))))
+        .containsExactly(new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "starting", 500));
     assertThat(f.verdicts()).containsExactly(ALIVE);
   }
 

@@ -64,7 +64,7 @@ class DatagramsTest {
 
   @Test
   void shouldTellTheAccessNodeOfAnUnknownSession() {
-    f.n3.beat(Slots.session(Slots.slotOf(ID), false, 77), 1);
+    f.n3.beat(Slots.session(Slots.slotOf(ID), 77), 1);
     assertThat(f.n3.notices).containsExactly(Status.UNKNOWN);
     assertThat(f.n1.notices).isEmpty();
   }

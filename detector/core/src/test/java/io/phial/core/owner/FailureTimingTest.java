@@ -8,7 +8,6 @@ import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;
-import static io.phial.core.owner.ClusterFixture.job;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -218,9 +217,10 @@ class FailureTimingTest {
 
   @Test
   void shouldIgnoreAJobsBeatThatMayPredateItsLastOne() {
-    f.n3.request(http(job(udp(1))));
+    f.n3.request(ClusterFixture.success());
     f.pass(31_000);
-    assertThat(f.n2.request(http(job(udp(1))), 33 * SECOND)).containsExactly(Status.OUTDATED);
+    assertThat(f.n2.request(ClusterFixture.success(), 33 * SECOND))
+        .containsExactly(Status.OUTDATED);
     assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
   }
 
@@ -282,7 +282,7 @@ class FailureTimingTest {
 
   @Test
   void shouldNotWaitAnotherIntervalForAJobThatWasLateBeforeTheFailure() {
-    f.n3.request(http(job(udp(1))));
+    f.n3.request(ClusterFixture.success());
     f.pass(29_000);
     f.n1.isFrozen = true;
     f.pass(5_000);

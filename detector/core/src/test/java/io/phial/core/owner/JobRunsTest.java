@@ -162,10 +162,12 @@ class JobRunsTest {
   }
 
   @Test
-  void shouldExpectNoRunAfterASuccessWithoutASchedule() {
+  void shouldKeepAJobWithoutAScheduleAliveUntilARunFails() {
     report(ClientSpec.of(ID), SUCCESS);
+    f.pass(100_000);
+    assertThat(f.n1.snapshot().deadInNanos()).isEqualTo(Long.MAX_VALUE);
     report(ClientSpec.of(ID), FAILURE);
-    assertThat(f.verdicts()).containsExactly(LEFT, ALIVE, DEAD);
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD);
   }
 
   @Test
@@ -188,17 +190,6 @@ class JobRunsTest {
     expectFor(1, Map.of(ID, SOON));
     assertThat(f.n3.connect(ClusterFixture.tcp(1)).goodbye()).containsExactly(Reply.APPLIED);
     assertThat(f.n1.snapshot().reason()).startsWith("next run at");
-  }
-
-  @Test
-  void shouldTakeAnyOtherGoodbyeOfAnExpectedJobForASuccess() {
-    expectFor(1, Map.of(ID, SOON));
-    int session = f.n3.register(ClusterFixture.udp(1));
-    assertThat(f.n3.goodbye(session, 1)).containsExactly(Reply.APPLIED);
-    assertThat(f.n3.request(ClusterFixture.goodbye())).containsExactly(Reply.APPLIED);
-    assertThat(f.verdicts()).doesNotContain(LEFT);
-    expectFor(85, Map.of(ID, SOON));
-    assertThat(f.lastEvent().change().reason()).startsWith("missed its run");
   }
 
   @Test
@@ -240,13 +231,6 @@ class JobRunsTest {
   }
 
   @Test
-  void shouldCountTheBeatsOfAServiceThatIsExpectedAtAnInterval() {
-    expectFor(1, Map.of(ID, new Schedule("", "", 4 * SECOND, 0, 0)));
-    f.everySecond(9, f.n1.connect(ClusterFixture.tcp(1))::beat);
-    assertThat(f.verdicts()).containsExactly(ALIVE);
-  }
-
-  @Test
   void shouldPreferAnyRecordToAJobThatHasNotRunYet() {
     expectFor(1, Map.of(ID, SOON));
     long beforeMillis = f.n1.epochMillisAt(f.now) - 9_000;
@@ -271,9 +255,9 @@ class JobRunsTest {
   void shouldFollowTheOperatorsScheduleUntilItIsRemoved() {
     report(HOURLY, SUCCESS);
     expectFor(1, Map.of(ID, new Schedule("", "", 365 * 86_400 * SECOND, SECOND, 0)));
-    f.n3.request(ClusterFixture.http(ClusterFixture.job(ClusterFixture.udp(0))));
+    f.n3.request(ClusterFixture.success());
     assertThat(f.n1.snapshot().deadInNanos() / SECOND / 86_400).isEqualTo(365);
     expectFor(1, Map.of());
-    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+    assertThat(f.verdicts()).containsExactly(ALIVE, ALIVE, LEFT);
   }
 }

@@ -52,17 +52,17 @@ class PrecedenceTest {
         http,       http,        n1,   -1,      0, BEAT,      true
         http,       http,        n1,  500,    501, BEAT,      true
         http,       http,        n1,  500,    499, BEAT,      false
-        http,       http,        n1,   -1,      0, JOB_BEAT,  true
+        http,       http,        n1,   -1,      0, RUN,       true
         http,       http,        n1,   -1,      0, STATEMENT, true
         connection, connection,  n1,  500,    501, BEAT,      false
         connection, connection,  n2,  500,    501, BEAT,      true
         connection, connection2, n1,  500,    501, BEAT,      true
         session,    session,     n2,   -1,      0, BEAT,      false
         session,    session2,    n1,   -1,      0, BEAT,      true
-        restored,   session,     n1,   -1,      0, JOB_BEAT,  true
+        restored,   session,     n1,   -1,      0, RUN,       true
         death,      http,        n1,   -1,      0, BEAT,      true
         death,      http,        n1,    1,      0, BEAT,      false
-        death,      http,        n1,   -1,      0, JOB_BEAT,  false
+        death,      http,        n1,   -1,      0, RUN,       false
         death,      http,        n1,   -1,      0, STATEMENT, false
         """)
   void shouldTellOldNews(

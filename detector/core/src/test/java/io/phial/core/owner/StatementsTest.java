@@ -8,7 +8,6 @@ import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;
-import static io.phial.core.owner.ClusterFixture.job;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
@@ -53,9 +52,9 @@ class StatementsTest {
 
   @Test
   void shouldLetTheOwnerSufficeWhileTheStoreIsAway() {
-    f.n3.request(http(job(udp(1))));
+    f.n3.request(ClusterFixture.success());
     f.store = Store.AWAY;
-    List<Reply> replies = f.n3.request(http(job(udp(1))));
+    List<Reply> replies = f.n3.request(ClusterFixture.success());
     f.pass(6_000);
     assertThat(replies).containsExactly(APPLIED);
     assertThat(f.n1.owner.isStoreAway()).isTrue();
@@ -67,9 +66,9 @@ class StatementsTest {
 
   @Test
   void shouldNotTakeAStoreThatFallsBehindForAway() {
-    f.n3.request(http(job(udp(1))));
+    f.n3.request(ClusterFixture.success());
     f.store = Store.SLOW;
-    f.n3.request(http(job(udp(1))));
+    f.n3.request(ClusterFixture.success());
     List<Reply> replies = f.n3.request(goodbye());
     f.pass(2_500);
     f.n1.owner.onSaved(2, f.now);
@@ -149,7 +148,8 @@ class StatementsTest {
   void shouldBoundTheRequestsThatWait() {
     f.n1.isFrozen = true;
     IntStream.range(0, 100).forEach(i -> f.n3.request(goodbye()));
-    assertThat(f.n3.request(goodbye())).containsExactly(new Reply.Refused("busy", 1_000));
+    assertThat(f.n3.request(goodbye()))
+        .containsExactly(new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "busy", 1_000));
     assertThat(f.n3.connect(tcp(1)).calls).containsExactly("busy");
     assertThat(f.n3.router.requestsWaiting()).isEqualTo(100);
   }
@@ -274,11 +274,11 @@ class StatementsTest {
   }
 
   @Test
-  void shouldNotLoseAJobsBeatInAPlannedMove() {
-    f.n3.request(http(job(udp(1))));
+  void shouldNotLoseAJobsRunInAPlannedMove() {
+    f.n3.request(ClusterFixture.success());
     f.pass(20_000);
     f.store = Store.SLOW;
-    List<Reply> replies = f.n3.request(http(job(udp(1))));
+    List<Reply> replies = f.n3.request(ClusterFixture.success());
     f.adopt(f.drained());
     f.pass(1_000);
     f.store = Store.UP;
@@ -346,8 +346,8 @@ class StatementsTest {
   }
 
   @Test
-  void shouldRetireADisconnectedJobWithAGoodbye() {
-    f.n3.connect(job(tcp(900))).close();
+  void shouldRetireAJobWithAGoodbye() {
+    f.n3.request(ClusterFixture.success());
     f.pass(10_000);
     assertThat(f.n2.request(goodbye())).containsExactly(APPLIED);
     f.pass(40_000);
@@ -355,9 +355,9 @@ class StatementsTest {
   }
 
   @Test
-  void shouldTakeAJobsFirstBeatToTheNextOwner() {
+  void shouldTakeAJobsFirstRunToTheNextOwner() {
     f.n1.isFrozen = true;
-    f.n3.request(http(job(udp(1))));
+    f.n3.request(ClusterFixture.success());
     f.pass(5_000);
     f.kill(f.n1);
     assertThat(f.verdict()).isEqualTo(ALIVE);

@@ -48,18 +48,15 @@ final class SlotsTest {
   }
 
   @Test
-  void shouldKeepTheSlotAndTheKindOfASession() {
-    for (boolean isJob : new boolean[] {false, true}) {
-      for (int bits : new int[] {0, 1, -1, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
-        int session = Slots.session(0x999, isJob, bits);
-        for (int each :
-            new int[] {session, Slots.sessionAfter(session), Slots.sessionBefore(session)}) {
-          assertThat(Slots.isJobSession(each)).isEqualTo(isJob);
-          assertThat(Slots.slotOfSession(each)).isEqualTo(0x999);
-        }
+  void shouldKeepTheSlotOfASession() {
+    for (int bits : new int[] {0, 1, -1, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
+      int session = Slots.session(0x999, bits);
+      for (int each :
+          new int[] {session, Slots.sessionAfter(session), Slots.sessionBefore(session)}) {
+        assertThat(Slots.slotOfSession(each)).isEqualTo(0x999);
       }
     }
-    assertThat(Slots.sessionAfter(0x7FFFF000)).as("skips 0").isEqualTo(0x1000);
-    assertThat(Slots.sessionBefore(0x1000)).isEqualTo(0x7FFFF000);
+    assertThat(Slots.sessionAfter(0xFFFFF000)).as("skips 0").isEqualTo(0x1000);
+    assertThat(Slots.sessionBefore(0x1000)).isEqualTo(0xFFFFF000);
   }
 }

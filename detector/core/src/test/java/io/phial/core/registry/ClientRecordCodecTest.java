@@ -91,9 +91,7 @@ class ClientRecordCodecTest {
             "z".repeat(64),
             "m".repeat(64),
             new IntervalPreferences(true, true, 86_400_000, true, 65_535),
-            nanos,
-            null,
-            0);
+            new Watch.Job(nanos, null, 0));
     ByteBuffer bytes = ByteBuffer.allocate(ClientSpecCodec.BYTES_MAX);
     ClientSpecCodec.write(spec, bytes);
     assertThat(ClientSpecCodec.read(bytes.flip())).isEqualTo(spec);

@@ -47,7 +47,7 @@ class MessageCodecTest {
           new Report.Closed(CONNECTED, Report.Closed.Cause.RELEASED),
           new Report.Goodbye(NAMED, "bye"),
           new Report.Failure(NAMED, "oom"),
-          new Report.ProbeFailed(SPEC, "503"),
+          new Report.ProbeFailed(SPEC, "503", true),
           new Report.BrokerMessage(SPEC, true),
           new Report.Will(NAMED, true),
           new Report.BrokerState(true, -6),
@@ -65,6 +65,8 @@ class MessageCodecTest {
     List<Message> all = new ArrayList<>();
     REPORTS.forEach(report -> all.add(new Delivery("n1", 1, report, -2, 3)));
     Stream.of(Status.values()).forEach(status -> all.add(new Message.Answer(1, status)));
+    all.add(new Delivery("n1", 1, Report.Goodbye.retire("a"), -2, 3));
+    all.add(new Message.Answer(1, new Reply.Refused(Reply.Refused.Cause.KIND, "job", 0)));
     all.add(new Message.Answer(Long.MAX_VALUE, new Reply.Refused("busy", 500)));
     all.add(new Message.Notice(DATAGRAM, new Reply.Applied(-1, 4_000)));
     return all;

@@ -152,6 +152,7 @@ class FrozenFormatsTest {
   void shouldKeepTheOrderOfConstants() {
     FROZEN.check("statuses", List.of(Reply.Status.values()));
     FROZEN.check("causes", List.of(Report.Closed.Cause.values()));
+    FROZEN.check("refusals", List.of(Reply.Refused.Cause.values()));
     FROZEN.check("steps", List.of(Report.Run.Step.values()));
     FROZEN.check("check-states", List.of(FailedCheck.State.values()));
   }
@@ -159,7 +160,7 @@ class FrozenFormatsTest {
   @Test
   void shouldKeepWhatIdsAreMappedTo() {
     FROZEN.check("slot", Slots.slotOf("shop/Küche") + " of " + Slots.COUNT);
-    FROZEN.check("job-session", Slots.session(5, true, 77));
+
     FROZEN.check("shortened-pod", PodIds.shortened("web-".repeat(20), 32));
   }
 }

@@ -92,7 +92,9 @@ public record ClientRow(
         NumberRounding.rounded(client.phi()),
         client.spec().transport().name(),
         NumberRounding.millis(client.spec().intervalNanos()),
-        client.spec().isJob() ? (Long) NumberRounding.millis(client.spec().graceNanos()) : null,
+        client.spec().graceNanos() > 0
+            ? (Long) NumberRounding.millis(client.spec().graceNanos())
+            : null,
         NumberRounding.millis(client.silenceNanos()),
         client.beats(),
         NumberRounding.rounded(client.lossRate()),

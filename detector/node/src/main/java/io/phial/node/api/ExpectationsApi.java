@@ -124,7 +124,7 @@ public final class ExpectationsApi {
         .map(body -> new Outcome(200, body));
   }
 
-  /** Says goodbye for a DEAD client. That ends its alarms and gives it the usual retention. */
+  /** Retires a job or a DEAD service. That ends its alarms and gives it the usual retention. */
   private Future<Boolean> retire(String id) {
     return reports
         .request(Report.Goodbye.retire(id))

@@ -46,16 +46,16 @@ public record TraceAnswer(
     long now = phi.get(phi.size() - 1).get(0).longValue();
     boolean over = client.verdict() == Verdict.DEAD || client.verdict() == Verdict.LEFT;
     boolean suspected = over || client.verdict() == Verdict.SUSPECT;
-    boolean job = client.spec().isJob();
+    boolean hasGrace = client.spec().graceNanos() > 0;
     return new TraceAnswer(
         now,
         phi.get(0).get(0).longValue(),
         trace.beatNanos().stream().map(at -> offsetMillis + NumberRounding.millis(at)).toList(),
         phi,
-        job ? profile.deadPhi() / 2 : profile.suspectPhi(),
+        hasGrace ? profile.deadPhi() / 2 : profile.suspectPhi(),
         profile.deadPhi(),
         suspected ? null : (Long) (now + NumberRounding.millis(client.suspectInNanos())),
         over ? null : (Long) (now + NumberRounding.millis(client.deadInNanos())),
-        job ? (Long) NumberRounding.millis(client.spec().graceNanos()) : null);
+        hasGrace ? (Long) NumberRounding.millis(client.spec().graceNanos()) : null);
   }
 }

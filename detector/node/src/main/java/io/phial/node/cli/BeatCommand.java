@@ -4,6 +4,7 @@ import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
+import io.phial.client.JobRun;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
 import io.phial.core.DurationText;
@@ -51,8 +52,9 @@ final class BeatCommand implements Callable<Integer> {
   @Option(
       names = "--interval",
       paramLabel = "DURATION",
-      description = "Time between heartbeats (default: ${DEFAULT-VALUE}).")
-  private String interval = "1s";
+      description =
+          "Time between heartbeats (default: 1s). With --once, the time between runs (default: the job keeps its schedule).")
+  private @Nullable String interval;
 
   @Option(
       names = "--count",
@@ -63,7 +65,7 @@ final class BeatCommand implements Callable<Integer> {
   @Option(
       names = "--once",
       description =
-          "Send one heartbeat and no goodbye, as a scheduled job. The next is due after --interval.")
+          "Report one successful run of a job, over tcp. The next is due after --interval.")
   private boolean isOnce;
 
   @Option(
@@ -84,7 +86,7 @@ final class BeatCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Duration every = options.duration("--interval", interval);
+    Duration every = options.duration("--interval", interval == null ? "1s" : interval);
     if (count < 0) {
       throw new ParameterException(spec.commandLine(), "--count must be 0 or more, was " + count);
     }
@@ -112,18 +114,17 @@ final class BeatCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--count must not be used with " + (isOnce ? "--once" : "--fail"));
     }
-    if (isOnce && failure != null && transport == null && sessionUrls.isEmpty()) {
-      // A beat before the failure would make a failing job ALIVE for a moment.
-      var run = options.start(Phial.builder().id(id).interval(every), Phial.Builder::startRun);
-      return run.fail(failure) ? Main.OK : Main.FAILED;
+    if (!isOnce && failure != null) {
+      return connect(every).gone(failure) ? Main.OK : Main.FAILED;
     }
-    Phial client = connect(every);
-    try {
-      boolean isConfirmed = failure == null ? client.confirmBeat() : client.gone(failure);
-      return isConfirmed ? Main.OK : Main.FAILED;
-    } finally {
-      client.abandon();
+    if (transport == Transport.UDP || !sessionUrls.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(), "--once must not be used with --transport udp or --session-urls");
     }
+    Phial.Builder job = Phial.builder().id(id);
+    JobRun run =
+        options.start(interval == null ? job : job.interval(every), Phial.Builder::startRun);
+    return (failure == null ? run.end(0) : run.fail(failure)) ? Main.OK : Main.FAILED;
   }
 
   private Phial connect(Duration every) {
@@ -133,15 +134,15 @@ final class BeatCommand implements Callable<Integer> {
         "https://host:port",
         String.join(",", sessionUrls),
         text -> builder.sessionUrls(sessionUrls));
-    boolean isSingle = isOnce || failure != null;
+    boolean isSingle = failure != null;
     if (transport != null) {
       builder.transport(transport);
     } else if (isSingle && sessionUrls.isEmpty()) {
       builder.transport(Transport.TCP);
     }
-    // Cron mails all output, so a single beat prints only failures.
+    // Cron mails all output, so a single report prints only failures.
     builder.listener(isSingle ? new ConnectionStatusListener() {} : new Notes());
-    return options.connect(builder, every, isOnce);
+    return options.start(builder.interval(every), Phial.Builder::connect);
   }
 
   /** Waits for a stop signal or the last beat. Returns false on timeout. */

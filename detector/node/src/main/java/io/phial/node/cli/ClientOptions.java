@@ -4,7 +4,6 @@ import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.node.config.Durations;
 import java.time.Duration;
@@ -34,7 +33,7 @@ final class ClientOptions {
       names = "--grace",
       paramLabel = "DURATION",
       description =
-          "Be DEAD when a heartbeat is this late (default for a scheduled job: half its interval; for a cron expression at most 1h).")
+          "Be DEAD when a heartbeat or a run is this late (default: phi decides; for a job, half its interval, and at most 1h with a cron expression).")
   private @Nullable String grace;
 
   @Option(
@@ -51,16 +50,6 @@ final class ClientOptions {
   ClientOptions(Map<String, String> environment) {
     nodesOfEnvironment = environment.getOrDefault("PHIAL_NODES", "");
     access = new CredentialOptions(environment);
-  }
-
-  /** Starts the client. A scheduled one gets a grace even if the user gave none. */
-  Phial connect(Phial.Builder builder, Duration interval, boolean isScheduled) {
-    long graceNanos =
-        Math.min(ClientSpec.JOB_NANOS_MAX, ClientSpec.defaultGraceNanos(interval.toNanos()));
-    if (isScheduled) {
-      builder.grace(Duration.ofNanos(graceNanos));
-    }
-    return start(builder.interval(interval), Phial.Builder::connect);
   }
 
   /**

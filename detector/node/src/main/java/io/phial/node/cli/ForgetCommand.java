@@ -4,10 +4,11 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Removes an expectation and retires a DEAD client. */
+/** Removes an expectation and retires a job or a DEAD service. */
 @Command(
     name = "forget",
-    description = "Stop expecting a client or a group, and retire a DEAD client and its alert.")
+    description =
+        "Stop expecting a client or a group, and retire a job or a DEAD service with its alert.")
 final class ForgetCommand extends QueryCommand {
 
   @Parameters(paramLabel = "ID", description = "A client's id or a group's prefix.")
@@ -21,13 +22,13 @@ final class ForgetCommand extends QueryCommand {
       throw new IOException(
           "nothing to forget: "
               + name
-              + " is neither expected nor DEAD; see 'phial expect' and 'phial alerts'");
+              + " is not expected, a job or DEAD; see 'phial expect' and 'phial alerts'");
     }
     output.print(
         answer,
         terminal ->
             (answer.is("removed") ? name + " is no longer expected\n" : "")
-                + (answer.is("retired") ? name + " was DEAD and is now LEFT\n" : "")
+                + (answer.is("retired") ? name + " is retired and now LEFT\n" : "")
                 + (answer.is("alerted") ? "no alert waits for " + name + " to come back\n" : ""));
     return Main.OK;
   }

@@ -1,5 +1,7 @@
 package io.phial.node.cli;
 
+import io.phial.Endpoint;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.client.JobRun;
 import io.phial.client.Phial;
 import io.phial.core.Secret;
@@ -11,7 +13,6 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -21,23 +22,23 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Runs a command as a client. The command runs even if it cannot be watched. */
+/** Runs a command as one run of a job. The command runs even if it cannot be watched. */
 @Command(
     name = "run",
     description = {
       "Run a command, and report how it ends. Exits with the command's exit code.",
-      "With --every, --cron or --max-run it is a job: a failed run makes it DEAD until a run succeeds. Otherwise heartbeats go out while it runs, and exit code 0 is LEFT."
+      "NAME is a job: a failed run makes it DEAD until a run succeeds. Without --every or --cron, it keeps the schedule that it has."
     })
 final class RunCommand implements Callable<Integer> {
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private static final int NOT_STARTED = 127;
   private static final int SIGTERM = 15;
 
   private final StopSignals signals;
   private @Nullable Process process;
+  private volatile String refusal = "";
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "The client's name.")
+  @Parameters(index = "0", paramLabel = "NAME", description = "The job's name.")
   private String id = "";
 
   @Parameters(
@@ -86,8 +87,7 @@ final class RunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try {
-      boolean isJob = every != null || cron != null || timeZone != null || runMax != null;
-      return isJob ? runJob() : runBeating();
+      return runJob();
     } catch (ParameterException e) {
       // Nothing has started yet. A mistyped schedule must not cost a backup.
       spec.commandLine().getErr().println("phial: NOT WATCHED: " + Secret.quote(e.getMessage()));
@@ -100,31 +100,11 @@ final class RunCommand implements Callable<Integer> {
     }
   }
 
-  private int runBeating() throws InterruptedException {
-    if (Terminal.isAttached()) {
-      // Somebody who repeats a failed job by hand does not mean to retire it.
-      String note =
-          "phial: without --every or --cron, no further run is due unless the job is expected";
-      spec.commandLine().getErr().println(note);
-    }
-    Phial client = options.connect(Phial.builder().id(id).manual(), INTERVAL, false);
-    try {
-      Process started = start();
-      do {
-        client.beat();
-      } while (!started.waitFor(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
-      int exitCode = started.exitValue();
-      return finish(
-          exitCode == 0 ? client.left("") : client.gone("exit code " + exitCode), exitCode);
-    } catch (IOException e) {
-      return finish(client.gone(notStarted(e)), NOT_STARTED);
-    } finally {
-      client.abandon();
-    }
-  }
-
   private int runJob() throws InterruptedException {
-    JobRun run = options.start(Phial.builder().id(id), builder -> scheduled(builder).startRun());
+    JobRun run =
+        options.start(
+            Phial.builder().id(id),
+            builder -> scheduled(builder).listener(new Refusals()).startRun());
     try {
       int exitCode = start().waitFor();
       // Only Windows has other exit codes.
@@ -190,8 +170,18 @@ final class RunCommand implements Callable<Integer> {
     if (!isConfirmed) {
       spec.commandLine()
           .getErr()
-          .println("phial: NOT WATCHED: no node has confirmed this run of " + id);
+          .println(
+              "phial: NOT WATCHED: no node has confirmed this run of "
+                  + id
+                  + (refusal.isEmpty() ? "" : ": " + Terminal.escape(refusal)));
     }
     return exitCode;
+  }
+
+  private final class Refusals implements ConnectionStatusListener {
+    @Override
+    public void onRefused(Endpoint node, String reason, Duration retryAfter) {
+      refusal = reason;
+    }
   }
 }

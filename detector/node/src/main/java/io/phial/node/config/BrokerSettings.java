@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * @param ignoredTopics topics that say nothing about a client
  * @param prefix put before each id from the broker; empty only on an open node
  * @param published prefixes of the ids whose verdicts go to the broker
- * @param discovery whether to announce clients to Home Assistant
  */
 public record BrokerSettings(
     String url,
@@ -30,8 +29,7 @@ public record BrokerSettings(
     List<TopicPattern> willTopics,
     List<TopicPattern> ignoredTopics,
     String prefix,
-    List<String> published,
-    boolean discovery) {
+    List<String> published) {
   private static final String TLS = "mqtts://";
 
   /** Whether the connection uses TLS. */
@@ -56,14 +54,13 @@ public record BrokerSettings(
     String url = rules.of(Settings.BROKER_URL);
     List<TopicPattern> topics = rules.of(Settings.BROKER_TOPICS);
     List<TopicPattern> wills = rules.of(Settings.BROKER_WILL_TOPICS);
-    boolean discovery = rules.of(Settings.BROKER_DISCOVERY);
+
     if (topics.isEmpty() && !wills.isEmpty()) {
       rules.violated(Settings.BROKER_TOPICS, "set when mqtt.broker.will-topics is given");
     }
     if (url.isEmpty()) {
-      if (!topics.isEmpty() || discovery) {
-        rules.violated(
-            Settings.BROKER_URL, "set to use mqtt.broker.topics or mqtt.broker.discovery");
+      if (!topics.isEmpty()) {
+        rules.violated(Settings.BROKER_URL, "set to use mqtt.broker.topics");
       }
       return null;
     }
@@ -90,8 +87,7 @@ public record BrokerSettings(
         wills,
         rules.of(Settings.BROKER_IGNORE_TOPICS),
         prefix,
-        published.isEmpty() ? List.of(prefix + "*") : published,
-        discovery);
+        published.isEmpty() ? List.of(prefix + "*") : published);
   }
 
   private static Secret readPassword(ConfigRules rules) {

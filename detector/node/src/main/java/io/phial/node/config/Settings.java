@@ -205,9 +205,6 @@ public final class Settings {
       option("mqtt.broker.publish", ValueTypes.prefixes(64), "")
           .help(
               "Prefixes of the ids whose verdicts go to the broker. Empty: `mqtt.broker.prefix`.");
-  static final Setting<Boolean> BROKER_DISCOVERY =
-      option("mqtt.broker.discovery", ValueTypes.truth(), "false")
-          .help("Announce each published client to Home Assistant as a connectivity sensor.");
 
   static final Setting<String> TLS_CERT =
       option("tls.cert", ValueTypes.path(), "")

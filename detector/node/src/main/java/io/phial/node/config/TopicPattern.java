@@ -29,7 +29,7 @@ public record TopicPattern(
   /** What the messages on a pattern's topics mean. */
   enum Kind {
     BEATS(
-        "one {id} or {id...}, each with [interval=10s [grace=1h]] of 100ms to 24h (31d with a grace)"),
+        "one {id} or {id...}, each with [interval=10s [grace=1h]] of 100ms to 7d (a grace up to 31d)"),
     WILLS("one {id} or {id...}, each with [payload=offline] [online=online]"),
     IGNORED("no {id} and at most one level ...");
 
@@ -60,8 +60,8 @@ public record TopicPattern(
       }
     }
     ValueTypes.require(online.isEmpty() || !online.equalsIgnoreCase(payload));
-    ValueTypes.require(
-        grace.isZero() ? interval.compareTo(Duration.ofDays(1)) <= 0 : !interval.isZero());
+    ValueTypes.require(interval.compareTo(Duration.ofDays(7)) <= 0);
+    ValueTypes.require(grace.isZero() || !interval.isZero());
     // Messages of a shared subscription arrive without this prefix and would never match.
     ValueTypes.require(text.length() <= 1024 && !text.startsWith("$share/"));
     Pattern topics = compile(List.of(words[0].split("/", -1)));

@@ -50,11 +50,6 @@ public abstract class ClientConnection extends NettyConnection
     return client != null;
   }
 
-  /** Returns whether each beat of the client is a statement. */
-  protected final boolean isJob() {
-    return client != null && client.isJob();
-  }
-
   /**
    * Registers the client or changes what it declared, which counts as a beat.
    *
@@ -70,10 +65,7 @@ public abstract class ClientConnection extends NettyConnection
       client = sink.connection(this);
     }
     beatNanos = System.nanoTime();
-    Future<Reply> reply = client.declare(spec);
-    if (spec.isJob()) {
-      HeldOutput.await(this, reply, /* isGoodbye= */ false);
-    }
+    var unused = client.declare(spec);
     return true;
   }
 
@@ -82,10 +74,7 @@ public abstract class ClientConnection extends NettyConnection
     if (client == null) {
       return;
     }
-    if (client.isJob()) {
-      Future<Reply> reply = client.request(from -> new Report.Beat(from, payload));
-      HeldOutput.await(this, reply, /* isGoodbye= */ false);
-    } else if (payload.length > 0) {
+    if (payload.length > 0) {
       client.send(from -> new Report.Beat(from, payload));
     } else if (nowNanos - beatNanos < gapNanosMin) {
       counters().coalesced.increment();
@@ -167,12 +156,17 @@ public abstract class ClientConnection extends NettyConnection
       return;
     }
     counters().refused.increment();
+    if (refusal.cause() == Refused.Cause.KIND && client != null) {
+      // MQTT 3.1.1 cannot tell the client why, and many scripts read no replies.
+      counters().logRefused(client.id(), address(), refusal.reason());
+    }
     onRefused(refusal);
   }
 
   /** Returns a refusal in the words that all protocols use. */
   public static String text(Refused refusal) {
-    return refusal.reason() + ", retry after " + refusal.retryAfterMillis() + " ms";
+    int millis = refusal.retryAfterMillis();
+    return refusal.reason() + (millis == 0 ? "" : ", retry after " + millis + " ms");
   }
 
   @Override

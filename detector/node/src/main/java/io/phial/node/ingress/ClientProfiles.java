@@ -5,6 +5,7 @@ import static io.phial.core.Nanos.MILLI;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.DurationText;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
@@ -57,8 +58,6 @@ public final class ClientProfiles {
     spec = usage.machine().isEmpty() ? spec : spec.withMachine(usage.machine());
     if (usage.graceMillis() > 0) {
       spec = spec.withGrace(usage.graceMillis() * MILLI);
-    } else if (!spec.isJob() && spec.intervalNanos() / MILLI > ClientIds.INTERVAL_MILLIS_MAX) {
-      spec = spec.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
     }
     if (spec.anonymous() && usage.profile().isEmpty()) {
       return spec;
@@ -69,7 +68,8 @@ public final class ClientProfiles {
       unknownProfiles.increment();
     }
     int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
-    if (!mayChoose || spec.isJob() || !profile.isAdaptive()) {
+    boolean isSlow = spec.intervalNanos() / MILLI > ClientIds.INTERVAL_MILLIS_MAX;
+    if (!mayChoose || isSlow || spec.graceNanos() > 0 || !profile.isAdaptive()) {
       // Keep the NAT timeout: it explains the client's interval to operators.
       return spec.withProfile(name, spec.intervalNanos())
           .withTerms(
@@ -122,23 +122,24 @@ public final class ClientProfiles {
     };
   }
 
-  /** Returns why the client's profile forbids its interval or grace, or null. */
+  /** Returns why the client's kind or profile forbids its interval or grace, or null. */
   public @Nullable String scheduleProblem(ClientSpec spec) {
-    // Without a grace, a client must be able to lose one beat.
-    long lateNanos = spec.isJob() ? spec.graceNanos() : spec.intervalNanos();
-    long nanos = spec.intervalNanos() + lateNanos;
+    if (!spec.isJob() && spec.intervalNanos() > PhiModel.INTERVAL_NANOS_MAX) {
+      return "the interval of a service must be at most 7d; a job reports runs";
+    }
+    // Without a grace, a service must be able to lose one beat.
+    boolean isFixed = spec.isJob() || spec.hasTimeout();
+    long nanos = spec.intervalNanos() + (isFixed ? spec.graceNanos() : spec.intervalNanos());
     if (!exceeds(limitNanos(spec), Math.max(nanos, spec.runNanosMax()))) {
       return null;
     }
     String what = nanos < spec.runNanosMax() ? "max-run is " : "interval plus grace is ";
-    return (spec.isJob() || spec.runNanosMax() > 0 ? what : "twice the interval is ") + above(spec);
+    return (isFixed ? what : "twice the interval is ") + above(spec);
   }
 
   private long limitNanos(ClientSpec spec) {
     Profile profile = profiles.of(spec.profile());
-    return spec.isJob() || spec.runNanosMax() > 0
-        ? profile.jobSilenceNanosMax()
-        : profile.silenceNanosMax();
+    return profile.jobSilenceNanosMax();
   }
 
   /** Returns why the profile forbids this quiet time, or null. */

@@ -161,8 +161,8 @@ final class ShardHost implements Owner.Actions {
   public Reply.@Nullable Refused register(
       ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
     int row = loop.shard().rowOf(spec.id());
-    // A job starts anew for each run.
-    if (row != Shard.NONE && !spec.isJob() && loop.shard().verdict(row) != Verdict.LEFT) {
+
+    if (row != Shard.NONE && loop.shard().verdict(row) != Verdict.LEFT) {
       long known = loop.shard().spec(row).incarnation();
       if (known != 0 && spec.incarnation() > known) {
         crashLoops.onCrash(spec.id(), known, nowNanos);

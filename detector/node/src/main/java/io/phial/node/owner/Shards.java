@@ -131,7 +131,7 @@ public final class Shards {
       return null;
     }
     deferred.increment();
-    return new Refused("busy", retryAfterMillis);
+    return new Refused(Refused.Cause.UNDELIVERED, "busy", retryAfterMillis);
   }
 
   /** Runs a {@linkplain ShardLoop#command command} on each shard. */

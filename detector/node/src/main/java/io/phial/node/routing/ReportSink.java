@@ -57,12 +57,12 @@ public interface ReportSink {
     /**
      * Registers the client, or changes what it declared. Counts as a beat. The handle is usable at
      * once. A refusal goes to the listener, possibly before this method returns, and ends the
-     * handle. The result only says whether a job's beat is confirmed.
+     * handle. So the caller need not wait for the reply.
      */
     Future<Reply> declare(ClientSpec spec);
 
-    /** Returns whether the client is a job, whose beats must go through {@link #request}. */
-    boolean isJob();
+    /** Returns the id that was declared. */
+    String id();
 
     /** Reports a plain beat. */
     void beat();

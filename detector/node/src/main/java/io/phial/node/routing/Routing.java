@@ -469,8 +469,8 @@ public final class Routing implements ReportSink {
     }
 
     @Override
-    public boolean isJob() {
-      return spec().isJob();
+    public String id() {
+      return spec().id();
     }
 
     @Override

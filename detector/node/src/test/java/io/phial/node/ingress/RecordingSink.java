@@ -191,27 +191,26 @@ public final class RecordingSink implements ReportSink {
     }
     return new Connection() {
       private Sender from;
-      private boolean isJob;
+      private String id = "";
       private boolean hasEnded;
 
       @Override
       public Future<Reply> declare(ClientSpec spec) {
         from = new Sender.Connected(spec.id(), 0);
-        isJob = spec.isJob();
+        id = spec.id();
         listeners.add(listener);
         calls.add("connect " + name(from));
         specs.add(spec);
         if (full) {
           hasEnded = true;
           listener.refused(NO_ROOM);
-          return Future.succeededFuture(NO_ROOM);
         }
-        return isJob ? replyOr(Reply.APPLIED) : Future.succeededFuture(Reply.APPLIED);
+        return Future.succeededFuture(full ? NO_ROOM : Reply.APPLIED);
       }
 
       @Override
-      public boolean isJob() {
-        return isJob;
+      public String id() {
+        return id;
       }
 
       @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Transport;
 import io.phial.core.Nanos;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
@@ -78,7 +79,8 @@ class CrashLoopsTest {
   void shouldNotCountTheRunsOfAJob() {
     long minute = 60 * Nanos.SECOND;
     for (int i = 1; i < 6; i++) {
-      beat(new ClientSpec(ID, 0, i, Transport.UDP, minute, false).withGrace(minute));
+      ClientSpec job = run(i).withSchedule(new Schedule("", "", minute, 0, 0));
+      node.report(new Report.Run(job, Caller.UNKNOWN, Report.Run.Step.START, 0, new byte[0]));
     }
 
     assertThat(restarting()).isEmpty();
@@ -115,7 +117,7 @@ class CrashLoopsTest {
       for (String cause : List.of("timed out after 1s", "connection refused")) {
         beat(run(0));
         for (int probe = 0; probe < 5; probe++) {
-          node.report(new Report.ProbeFailed(run(0), "a:1: " + cause));
+          node.report(new Report.ProbeFailed(run(0), "a:1: " + cause, cause.endsWith("refused")));
         }
       }
     }

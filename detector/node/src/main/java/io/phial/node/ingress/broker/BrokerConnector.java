@@ -67,9 +67,6 @@ public final class BrokerConnector {
   /** A refusal stays a problem for longer than most devices pause. */
   private static final long PROBLEM_NANOS = Duration.ofHours(2).toNanos();
 
-  /** The reasons of the refusals that mean that the owner may have missed a report. */
-  private static final Set<String> MISSED = Set.of("busy", "owner not reached", "starting");
-
   /** A last will, and the number of pings that were sent before it arrived. */
   private record HeldWill(Match device, boolean isRetained, long pings) {}
 
@@ -126,9 +123,7 @@ public final class BrokerConnector {
     List.of("ignored", "unmatched", "retained", "offline").forEach(this::leftOut);
     // It needs no right to beat, because it puts its prefix before each id.
     var rights = new Rights("", List.of(), settings.published(), false, Long.MAX_VALUE);
-    this.statuses =
-        new RetainedStatuses(
-            loop, feed, rights, slots::isConfirmed, settings.discovery(), counters.unsent);
+    this.statuses = new RetainedStatuses(loop, feed, rights, slots::isConfirmed, counters.unsent);
     Gauge.builder("phial.broker.connected", () -> connected ? 1 : 0).register(meters);
   }
 
@@ -298,19 +293,29 @@ public final class BrokerConnector {
         .onComplete(
             (reply, failure) -> {
               requests.decrementAndGet();
-              String reason =
-                  reply == Reply.Status.REPLACED
-                      ? "something else watches the id (see mqtt.broker.prefix and mqtt.broker.ignore-topics)"
-                      : reply instanceof Reply.Refused refused ? refused.reason() : "";
-              if (MISSED.contains(reason)) {
-                onMissed();
-              } else if (reply == Reply.Status.OUTDATED) {
-                counters.dropped.increment();
-              } else if (!reason.isEmpty()) {
-                counters.refused.increment();
-                refuse(device, reason, reason);
-              }
+              onReply(device, reply);
             });
+  }
+
+  private void onReply(Match device, Reply reply) {
+    if (reply == Reply.Status.OUTDATED) {
+      counters.dropped.increment();
+    } else if (reply == Reply.Status.REPLACED) {
+      onRefused(
+          device,
+          "something else watches the id (see mqtt.broker.prefix and mqtt.broker.ignore-topics)");
+    } else if (reply instanceof Reply.Refused refused) {
+      if (refused.cause() == Reply.Refused.Cause.UNDELIVERED) {
+        onMissed();
+      } else {
+        onRefused(device, refused.reason());
+      }
+    }
+  }
+
+  private void onRefused(Match device, String reason) {
+    counters.refused.increment();
+    refuse(device, reason, reason);
   }
 
   private void onMissed() {

@@ -7,9 +7,7 @@ import io.phial.node.events.StatusFeed;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +31,6 @@ final class RetainedStatuses {
   static final String AVAILABILITY = "phial/connector/status";
   static final String OFFLINE = "offline";
 
-  private static final String DISCOVERY = "homeassistant/binary_sensor/phial/";
   private static final Pattern STATUS_TOPIC = Pattern.compile("phial/clients/([^/]{1,384})/status");
   private static final Pattern VERDICT = Pattern.compile("\"verdict\":\"([A-Z]{1,7})\"");
   private static final int TOPICS_MAX = 100_000;
@@ -52,7 +49,6 @@ final class RetainedStatuses {
     /** The last verdict of this node that the broker held. */
     String deliveredVerdict = "";
 
-    boolean announced;
     long seenInSweep;
     long eventInSweep = -1;
   }
@@ -61,7 +57,7 @@ final class RetainedStatuses {
   private final StatusFeed feed;
   private final Rights rights;
   private final BooleanSupplier viewConfirmed;
-  private final boolean discovery;
+
   private final Counter dropped;
 
   /** By the escaped id. */
@@ -82,13 +78,12 @@ final class RetainedStatuses {
       StatusFeed feed,
       Rights rights,
       BooleanSupplier viewConfirmed,
-      boolean discovery,
       Counter dropped) {
     this.loop = loop;
     this.feed = feed;
     this.rights = rights;
     this.viewConfirmed = viewConfirmed;
-    this.discovery = discovery;
+
     this.dropped = dropped;
   }
 
@@ -104,7 +99,6 @@ final class RetainedStatuses {
             topic -> {
               topic.retainedVerdict = "";
               topic.deliveredVerdict = "";
-              topic.announced = false;
             });
   }
 
@@ -117,14 +111,12 @@ final class RetainedStatuses {
     }
     Matcher status = STATUS_TOPIC.matcher(name);
     if (!status.matches()) {
-      return name.startsWith(DISCOVERY);
+      return false;
     }
     Topic topic = payload.length() == 0 ? topics.get(status.group(1)) : track(status.group(1));
     if (topic != null) {
       Matcher verdict = VERDICT.matcher(payload.toString());
       topic.retainedVerdict = verdict.find() ? verdict.group(1) : "";
-      // Another holder that clears a status also removes its entity.
-      topic.announced &= payload.length() > 0;
     }
     return true;
   }
@@ -176,8 +168,7 @@ final class RetainedStatuses {
     // Each side of a partition has a holder. If both insisted, the topic would flip every second.
     boolean yields =
         !viewConfirmed.getAsBoolean() && topic.deliveredVerdict.equals(status.verdict());
-    if (yields
-        || (topic.retainedVerdict.equals(status.verdict()) && topic.announced == discovery)) {
+    if (yields || topic.retainedVerdict.equals(status.verdict())) {
       topic.deliveredVerdict = status.verdict();
       unwritten.remove(key);
     } else {
@@ -216,10 +207,6 @@ final class RetainedStatuses {
 
   private void write(BiConsumer<String, String> retain, String key, StatusFeed.Status status) {
     Topic topic = Objects.requireNonNull(topics.get(key));
-    if (discovery && !topic.announced) {
-      topic.announced = true;
-      retain.accept(discoveryTopic(key), entity(key, status.id()).encode());
-    }
     topic.retainedVerdict = status.verdict();
     topic.deliveredVerdict = status.verdict();
     JsonObject json = new JsonObject().put("id", status.id()).put("verdict", status.verdict());
@@ -228,45 +215,10 @@ final class RetainedStatuses {
 
   private void clear(BiConsumer<String, String> retain, String key) {
     topics.remove(key);
-    // The status goes last: the next holder finds the entity only through it.
-    if (discovery) {
-      retain.accept(discoveryTopic(key), "");
-    }
     retain.accept(statusTopic(key), "");
-  }
-
-  private static JsonObject entity(String key, String id) {
-    return new JsonObject()
-        .put("name", id)
-        .put("unique_id", "phial_" + objectId(key))
-        .put("device_class", "connectivity")
-        .put("state_topic", statusTopic(key))
-        .put("json_attributes_topic", statusTopic(key))
-        .put("availability_topic", AVAILABILITY)
-        .put(
-            "value_template",
-            "{{ {'ALIVE': 'ON', 'SUSPECT': 'ON', 'UNKNOWN': 'None'}"
-                + ".get(value_json.verdict, 'OFF') }}");
   }
 
   private static String statusTopic(String key) {
     return FILTER.replace("+", key);
-  }
-
-  private static String discoveryTopic(String key) {
-    return DISCOVERY + objectId(key) + "/config";
-  }
-
-  /** Home Assistant allows only ASCII letters, digits, dashes and underscores. */
-  private static String objectId(String key) {
-    StringBuilder id = new StringBuilder();
-    for (byte b : key.getBytes(StandardCharsets.UTF_8)) {
-      if (b == '-' || (b > 0 && Character.isLetterOrDigit(b))) {
-        id.append((char) b);
-      } else {
-        id.append('_').append(HexFormat.of().toHexDigits(b));
-      }
-    }
-    return id.toString();
   }
 }

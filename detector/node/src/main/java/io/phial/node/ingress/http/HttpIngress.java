@@ -42,9 +42,6 @@ import java.util.function.Consumer;
  * <p>The body is the payload. Only the end of a long body is kept, and only that takes memory.
  */
 public final class HttpIngress {
-  /** A client without a profile that declares at least this interval is a job. */
-  private static final long JOB_NANOS_MIN = 60_000_000_000L;
-
   private static final int RETRY_MILLIS = 1000;
   private static final int REPEAT_MILLIS = 250;
   private static final int REPEATS_MAX = 32;
@@ -111,7 +108,7 @@ public final class HttpIngress {
     Caller caller = Caller.of(address(request), rights.holder());
     if (BeatUrlParameters.isRun(parameters)) {
       Report.Run run = BeatUrlParameters.run(declared, parameters, caller, profiles);
-      int bytesMax = Math.max(Payloads.LOG_BYTES, bytesMax(run.spec()));
+      int bytesMax = bytesMax(run.spec());
       body(request, bytesMax, payload -> report(request, id, run.with(payload), sinceNanos));
       return;
     }
@@ -259,6 +256,11 @@ public final class HttpIngress {
       send(request, 200, body.append('}').toString(), 0);
     } else if (reply == Reply.Status.UNKNOWN) {
       problem(request, 404, "no client " + id);
+    } else if (reply instanceof Reply.Refused refused
+        && refused.cause() == Reply.Refused.Cause.KIND) {
+      counters.refused.increment();
+      counters.logRefused(id, address(request), refused.reason());
+      problem(request, 409, refused.reason());
     } else {
       counters.refused.increment();
       Reply.Refused refusal =
@@ -274,11 +276,6 @@ public final class HttpIngress {
   private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
     boolean follows = !usage.profile().isEmpty();
     ClientSpec profiled = profiles.profiled(spec, usage, follows);
-    if (!profiled.isJob()
-        && profiled.profile().isEmpty()
-        && spec.intervalNanos() >= JOB_NANOS_MIN) {
-      return profiled.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
-    }
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param terms the parameters of this connection
  * @param zone the client's failure domain; may be empty
  * @param machine the host that it runs on; may be empty
- * @param graceNanos the grace of a job, otherwise 0
+ * @param graceNanos above 0 for a fixed timeout
  */
 record ConnectOutcome(
     String id,
@@ -194,11 +194,14 @@ record ConnectOutcome(
     return properties;
   }
 
-  /** Returns the CONNACK that rejects a client for lack of capacity. */
+  /** Returns the CONNACK that rejects a client for now. */
   static MqttMessage refusal(Refused refused, boolean isV5) {
     return isV5
         ? OutgoingPackets.connAck(
-            MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_BUSY, retry(refused))
+            refused.cause() == Refused.Cause.KIND
+                ? MqttConnectReturnCode.CONNECTION_REFUSED_CLIENT_IDENTIFIER_NOT_VALID
+                : MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_BUSY,
+            retry(refused))
         : OutgoingPackets.connAck(
             MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE,
             MqttProperties.NO_PROPERTIES);

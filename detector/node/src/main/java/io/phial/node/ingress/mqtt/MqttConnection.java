@@ -446,7 +446,10 @@ final class MqttConnection extends AnsweringConnection {
     // This packet replaces the output that was held back, which may include the close.
     ended = false;
     if (isAccepted) {
-      end(Disconnect.SERVER_BUSY, ConnectOutcome.retry(refused));
+      boolean isJob = refused.cause() == Refused.Cause.KIND;
+      end(
+          isJob ? Disconnect.ADMINISTRATIVE_ACTION : Disconnect.SERVER_BUSY,
+          ConnectOutcome.retry(refused));
     } else {
       send(ConnectOutcome.refusal(refused, isV5()));
       close();

@@ -10,8 +10,8 @@ import io.phial.Transport;
 import io.phial.core.DurationText;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
-import io.phial.core.wire.FailedCheck;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.ingress.ConnectionTimingWheel;
@@ -34,9 +34,13 @@ import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import java.net.UnknownHostException;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Probes targets that do not send beats. A success counts as a beat and a failure as silence. Every
@@ -49,6 +53,7 @@ public final class Prober {
   private static final long STAY_OPEN_MILLIS_MAX = 250;
   private static final int CAUSE_CHARACTERS_MAX = 100;
   private static final byte[] NOTHING = {};
+  private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
 
   private final Vertx vertx;
   private final ClientProtocolSettings.Probes config;
@@ -59,6 +64,9 @@ public final class Prober {
   private final Counter succeeded;
   private final Counter failed;
   private final Counter leftOut;
+
+  /** The targets about which the log has warned. */
+  private final Set<String> jobs = ConcurrentHashMap.newKeySet();
 
   // The fields below are confined to the event loop.
   private final ConnectionTimingWheel<Turn> rounds = new ConnectionTimingWheel<>(System.nanoTime());
@@ -139,11 +147,21 @@ public final class Prober {
     if (stopped) {
       return;
     }
-    if (failure == null) {
-      sink.send(new Report.DeclaredBeat(spec, Caller.UNKNOWN, "probe", NOTHING, 0));
-    } else {
-      String address = target.host() + ":" + target.port();
-      sink.send(new Report.ProbeFailed(spec, address + ": " + cause(target, failure)));
+    Report report =
+        failure == null
+            ? new Report.DeclaredBeat(spec, Caller.UNKNOWN, Report.DeclaredBeat.PROBE, NOTHING, 0)
+            : new Report.ProbeFailed(
+                spec,
+                target.host() + ":" + target.port() + ": " + cause(target, failure),
+                ConnectFailures.isRefused(failure));
+    sink.request(report).onSuccess(reply -> warnIfJob(target, reply));
+  }
+
+  private void warnIfJob(ProbeTarget target, Reply reply) {
+    if (reply.equals(Reply.Refused.IS_JOB) && jobs.add(target.id())) {
+      LOG.warn(
+          "the probes of {} count for nothing, because that id is a job; give the probe another id",
+          target.id());
     }
   }
 
@@ -158,7 +176,7 @@ public final class Prober {
     }
     String text = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     if (ConnectFailures.isRefused(failure)) {
-      return FailedCheck.REFUSED;
+      return "connection refused";
     }
     if (failure instanceof IllegalArgumentException) {
       // The parser quotes a malformed answer, and that may echo a secret in the request.

@@ -113,21 +113,12 @@ final class TcpConnection extends ClientConnection
     return goesOn;
   }
 
-  /** Counts a beat of the current chunk. A job's beat is reported at once, ahead of its reply. */
-  private void noteBeat() {
-    if (!beaten && isJob()) {
-      writeAnswer();
-      reportBeat(NO_PAYLOAD, heardNanos, 0);
-    }
-    beaten = true;
-  }
-
   private void passBeatOn() {
     if (!hasClient()) {
       if (mayRegister("")) {
         identify(new BeatLine("", 0, 0));
       }
-    } else if (!isJob()) {
+    } else {
       reportBeat(NO_PAYLOAD, heardNanos, ingress.options().beatGapNanosMin());
     }
   }
@@ -161,7 +152,7 @@ final class TcpConnection extends ClientConnection
   public void onBeat() {
     endSilence();
     counters().beats.increment();
-    noteBeat();
+    beaten = true;
     say("ACK");
   }
 
@@ -169,7 +160,7 @@ final class TcpConnection extends ClientConnection
   public void onShortBeat() {
     endSilence();
     counters().beats.increment();
-    noteBeat();
+    beaten = true;
     say(".");
   }
 
@@ -178,7 +169,7 @@ final class TcpConnection extends ClientConnection
     counters().beats.increment();
     // A reply to a ping sent before the quiet period does not end that period.
     if (!silent) {
-      noteBeat();
+      beaten = true;
     }
   }
 
@@ -223,7 +214,7 @@ final class TcpConnection extends ClientConnection
     if (quietMillis > 0 && tooLong == null) {
       startSilence(quietMillis);
     } else if (!registers && !acked) {
-      noteBeat();
+      beaten = true;
     }
     if (tooLong == null) {
       say(acked ? "\n" : "ACK\n");
@@ -319,8 +310,7 @@ final class TcpConnection extends ClientConnection
         && movedNanos == null
         && spec != null
         && !spec.anonymous()
-        && !isSsl()
-        && !spec.isJob()) {
+        && !isSsl()) {
       NodeInfo owner = ingress.sink().otherOwner(spec.id());
       if (owner != null && owner.tcp() != null) {
         redirect(owner.tcp().toString());
@@ -409,7 +399,8 @@ final class TcpConnection extends ClientConnection
   }
 
   private long idleNanosMax() {
-    return ingress.options().idleMillisMax() * 1_000_000L;
+    boolean isSlow = spec != null && !DeclaredParameters.hasShortInterval(spec);
+    return ingress.options().idleMillisMax() * 1_000_000L + (isSlow ? spec.intervalNanos() : 0);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.phial.node.ingress.udp;
 
-import io.phial.core.placement.Slots;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
@@ -200,7 +199,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
       datagrams.beat(session, ticket, counter);
     } else {
       datagrams.flush();
-      if (!(report instanceof Report.Beat) || Slots.isJobSession(session)) {
+      if (!(report instanceof Report.Beat)) {
         request(
             report, new Ack(key, session, counter, flags, meaning != NO_ACK_WANTED, from.sender()));
         return true;
@@ -242,7 +241,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
     } else {
       beats++;
     }
-    if (kind == BeatCodec.Kind.BEAT && meaning < 0 && !Slots.isJobSession(session)) {
+    if (kind == BeatCodec.Kind.BEAT && meaning < 0) {
       return null;
     }
     Sender from = new Sender.Datagram(session, ticket, BeatCodec.counter(data));

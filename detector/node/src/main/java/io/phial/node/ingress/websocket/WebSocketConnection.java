@@ -37,6 +37,7 @@ final class WebSocketConnection extends ClientConnection {
   // Codes from 4000 up are application-defined (RFC 6455, section 7.4.2).
   private static final int TAKEN_OVER = 4001;
   private static final int SILENT = 4002;
+  private static final int IS_JOB = 4003;
   private static final int REASON_BYTES_MAX = 123;
   private static final int SILENT_INTERVALS = 10;
   private static final long SILENT_NANOS_MIN = 30_000_000_000L;
@@ -305,7 +306,7 @@ final class WebSocketConnection extends ClientConnection {
     // After a goodbye, this frame replaces the closing frame that was held back.
     boolean wasClosing = ended;
     ended = false;
-    close(TRY_LATER, text(refusal));
+    close(refusal.cause() == Refused.Cause.KIND ? IS_JOB : TRY_LATER, text(refusal));
     if (wasClosing) {
       closeInOrder();
     }

@@ -30,7 +30,6 @@ class RetainedStatusesTest {
           feed,
           Rights.ALL,
           () -> confirmed,
-          true,
           new SimpleMeterRegistry().counter("dropped"));
 
   private List<String> topicsWrittenFor(String verdict) {
@@ -50,11 +49,10 @@ class RetainedStatusesTest {
   }
 
   @Test
-  void shouldAnnounceAClientAgainThatTheOtherSideCleared() {
+  void shouldWriteAStatusAgainThatTheOtherSideCleared() {
     topicsWrittenFor("ALIVE");
     statuses.take(STATUS, Buffer.buffer());
     confirmed = true;
-    assertThat(topicsWrittenFor("ALIVE"))
-        .containsExactly("homeassistant/binary_sensor/phial/plug/config", STATUS);
+    assertThat(topicsWrittenFor("ALIVE")).containsExactly(STATUS);
   }
 }
