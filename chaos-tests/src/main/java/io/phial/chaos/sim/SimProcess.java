@@ -4,14 +4,13 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.Verdict;
-import io.phial.core.member.Member;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 import io.phial.core.member.Membership;
-import io.phial.core.member.PartitionTracker;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.registry.ServiceCounts;
 import io.phial.core.registry.Shard;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.gossip.GossipLoop;
@@ -20,10 +19,8 @@ import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.ObjLongConsumer;
@@ -38,7 +35,6 @@ final class SimProcess {
   static final int SHARDS = 2;
 
   private static final long CHECKPOINT_NANOS = 10 * SECOND;
-  private static final long SETTLE_NANOS = 15 * SECOND;
 
   final SimCheck run;
   final SimCluster cluster;
@@ -67,7 +63,8 @@ final class SimProcess {
   private final SimConnector connector;
   private final ViewCoordinator views;
   private final Inbox.Source viewLoop;
-  private final PartitionTracker partitions = new PartitionTracker();
+  final ServiceCounts services = ServiceCounts.ofOneThread();
+  private boolean isInMinority;
   private final List<MemberEvent> memberEvents = new ArrayList<>();
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
   private long gossipNanos;
@@ -161,7 +158,7 @@ final class SimProcess {
 
   /** Gives clients time to find a cluster that restored its records this long ago. */
   void awaitClients(long agoNanos) {
-    eachOwner((owner, now) -> owner.shard().onClusterRestart(agoNanos, now));
+    eachOwner((owner, now) -> owner.shard().blind().onClusterRestart(agoNanos, now));
   }
 
   /** Some node has put the records from its disk into the store. */
@@ -245,18 +242,11 @@ final class SimProcess {
   }
 
   private void trackPartitions() {
-    Map<String, MemberState> others = new HashMap<>();
-    for (Member member : gossip.members()) {
-      others.put(member.node().id(), member.state());
-    }
-    others.remove(id);
-    PartitionTracker.Step step = partitions.onStates(others);
-    if (step.cleared()) {
-      long settleNanos = step.back() ? SETTLE_NANOS : 0;
-      eachOwner((owner, now) -> owner.shard().onMended(settleNanos, step.whole(), now));
-    }
-    if (step.cut()) {
-      eachOwner((owner, now) -> owner.shard().onCut(now));
+    boolean isMinority = !gossip.majority();
+    if (isMinority != isInMinority) {
+      isInMinority = isMinority;
+      log(isMinority ? "is in a minority" : "reaches a majority");
+      eachOwner((owner, now) -> owner.shard().blind().minority(isMinority, now));
     }
   }
 

@@ -49,6 +49,7 @@ final class SimShard implements Owner.Actions {
     owner =
         new Owner(
             process.id, OPTIONS, SharedCapacity.OWN, process.random.split(), this, horizonNanos);
+    owner.shard().blind().shareCounts(process.services);
     owner.impaired(true, horizonNanos);
     process.inbox.every(OPTIONS.tickNanos(), this::tick);
   }

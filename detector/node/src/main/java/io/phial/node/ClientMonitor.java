@@ -26,7 +26,6 @@ import io.phial.node.owner.RecordCheckpointer;
 import io.phial.node.owner.SavedNodeState;
 import io.phial.node.owner.SavedValue;
 import io.phial.node.owner.ShardLoop;
-import io.phial.node.owner.ShardPartitionNotifier;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.WarmRestart;
 import io.phial.node.query.ClusterQueries;
@@ -70,7 +69,7 @@ final class ClientMonitor {
   private final ClientSecrets secrets;
   private final Shards shards;
   private final Routing routing;
-  private final ShardPartitionNotifier partitions;
+
   private final RecordCheckpointer checkpoint;
   private final WarmRestart warm;
   private final ClusterQueries queries;
@@ -80,6 +79,7 @@ final class ClientMonitor {
   private final ExpectationCounts expectationCounts;
   private final AlertService alerts;
   private final DarkMachineService machines;
+  private volatile boolean isInMinority;
   private volatile @Nullable ArrivalRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
 
@@ -106,7 +106,7 @@ final class ClientMonitor {
     secrets = new ClientSecrets(config.clients());
     shards = new Shards(config, new ShardOutputs(), meters);
     routing = new Routing(vertx, config, shards, cluster, events::lastEvents, meters);
-    partitions = new ShardPartitionNotifier(slots.selfId(), shards);
+
     checkpoint = new RecordCheckpointer(shards, store);
     warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
     queries =
@@ -299,7 +299,11 @@ final class ClientMonitor {
 
   /** Handles a membership update of the nodes that share clients. Runs on the gossip loop. */
   void onMembers(GossipLoop.Snapshot now) {
-    partitions.onSnapshot(now);
+    boolean isMinority = !now.majority();
+    if (isMinority != isInMinority) {
+      isInMinority = isMinority;
+      shards.command((shard, atNanos) -> shard.shard().blind().minority(isMinority, atNanos));
+    }
     routing.onMembers(now.members());
   }
 
@@ -311,17 +315,6 @@ final class ClientMonitor {
   /** Drops all clients without a verdict, as if their records were lost. For tests. */
   void forgetAll() {
     shards.command((loop, now) -> loop.shard().forEachRow(loop.shard()::drop));
-  }
-
-  /** Whether any client beat within the given nanoseconds. Never fails. */
-  Future<Boolean> isAnyHeardWithin(long nanos) {
-    List<Future<Boolean>> answers =
-        shards.all().stream()
-            .map(
-                shard ->
-                    shard.ask((c, now) -> c.shard().isAnyHeardWithin(nanos, now)).otherwise(false))
-            .toList();
-    return Future.all(answers).map(done -> answers.stream().anyMatch(Future::result));
   }
 
   private final class ShardOutputs implements Shards.Outputs {
@@ -343,7 +336,7 @@ final class ClientMonitor {
     @Override
     public Future<Void> save(ClientRecord record, boolean isStatement) {
       if (isSingleNode()
-          || (record.isOver() && !expectations.isExpectedClient(record.spec().id()))) {
+          || (record.expires() && !expectations.isExpectedClient(record.spec().id()))) {
         store.retireRecords(List.of(record));
       } else {
         store.putRecords(List.of(record));

@@ -243,7 +243,7 @@ public final class PhialNode implements NodeHandle {
 
   private Future<Void> join() {
     isRestored = true;
-    gossip.join(cluster.store()::members, cluster.store()::memberIds, clients::isAnyHeardWithin);
+    gossip.join(cluster.store()::members, cluster.store()::memberIds);
     return view.start(clients::onView);
   }
 

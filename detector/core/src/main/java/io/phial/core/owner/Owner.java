@@ -36,7 +36,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.IntConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -51,11 +50,6 @@ import org.jspecify.annotations.Nullable;
  * been cut off, and then it confirms nothing until gossip has told it where it stands.
  */
 public final class Owner {
-  /** No verdict waits longer for missing reports, so a broken stream cannot hide a death. */
-  public static final long HOLD_NANOS_MAX = 15 * SECOND;
-
-  /** Streams tick every 250 ms, so a shorter lag is normal. */
-  public static final long OVERDUE_NANOS = 500 * MILLI;
 
   /**
    * A node that stalls this long may have been declared dead. It then waits as long to find out.
@@ -170,7 +164,6 @@ public final class Owner {
   /** The clients of the statements that are not yet queued for the store, by number. */
   private final Map<Long, String> unsavedStatements = new LinkedHashMap<>();
 
-  private final IntConsumer markChanged;
   private final int[] batchRows = new int[BEATS_PER_BATCH];
   private final int[] batchSessions = new int[BEATS_PER_BATCH];
   private final int[] batchSequences = new int[BEATS_PER_BATCH];
@@ -184,8 +177,6 @@ public final class Owner {
   private boolean isLoading = true;
   private boolean isImpaired;
   private boolean isViewOutdated;
-  private boolean isMissingReports;
-  private long holdNanos;
   private long tickNanos;
   private long fencedUntilNanos;
   private long dropped;
@@ -217,7 +208,7 @@ public final class Owner {
     shard.timeOfDay(actions::epochMillisAt);
     this.reports =
         new ReportHandler(shard, options.allProfiles(), random, precedence, changed, actions);
-    this.markChanged = row -> changed.add(shard.id(row));
+
     this.tickNanos = nowNanos;
     this.fencedUntilNanos = nowNanos;
     Arrays.fill(slots, SlotState.FOREIGN);
@@ -235,7 +226,7 @@ public final class Owner {
       shard.broker().onConnected(state.generation(), nowNanos);
       return;
     } else if (report instanceof Report.BrokerState) {
-      shard.broker().onAway();
+      shard.broker().onAway(nowNanos);
       return;
     }
     SlotState state = report.from().isAnonymous() ? SlotState.OWNED : slots[report.slot()];
@@ -288,7 +279,7 @@ public final class Owner {
         delivery.request() != 0 && reply instanceof Reply.Applied && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
     if (row != Shard.NONE && (isStatement(report) || hasWoken || shard.jobs().contains(row))) {
-      shard.jobs().takeUnsaved(markChanged);
+      shard.takeUnsaved(changed);
       unsavedStatements.put(confirmations.add(delivery, reply, nowNanos), shard.id(row));
       saveChanges(nowNanos);
       confirm(nowNanos);
@@ -396,29 +387,27 @@ public final class Owner {
     if (nowNanos - tickNanos > FENCE_NANOS) {
       fencedUntilNanos = nowNanos + FENCE_NANOS;
       confirmations.onStall(fencedUntilNanos);
+      if (isShared) {
+        shard.blind().onStall(nowNanos, fencedUntilNanos, nowNanos);
+      }
     }
     tickNanos = nowNanos;
-    isMissingReports = lagNanos > HOLD_NANOS_MAX;
-    holdNanos = lagNanos > OVERDUE_NANOS ? Math.min(lagNanos, HOLD_NANOS_MAX) : 0;
-    shard.holdVerdicts(holdNanos);
+    shard.blind().onLag(lagNanos, nowNanos);
     shard.onTick(nowNanos);
     saveChanges(nowNanos);
     precedence.expire(nowNanos);
     confirm(nowNanos);
   }
 
-  /**
-   * Sets whether gossip distrusts this node. It then makes no verdict worse and confirms nothing.
-   */
+  /** Sets whether gossip distrusts this node. It is then blind, and confirms nothing. */
   public void impaired(boolean value, long nowNanos) {
     isImpaired = value;
-    shard.impaired(value, nowNanos);
+    shard.blind().impaired(value, nowNanos);
   }
 
   /**
    * Sets the clients that must exist, and declares DEAD those that have not come. Call it about
-   * once a second. The wait for a client starts again when its slot moves or this node distrusts
-   * itself.
+   * once a second. Blind time lengthens the wait for a client. It starts again when the slot moves.
    *
    * @param ids valid ids that belong to this shard, whichever node owns them; immutable
    * @param schedules for those of the ids that are jobs, each with an interval or a cron
@@ -446,15 +435,9 @@ public final class Owner {
       Schedule schedule = schedules.get(id);
       if (schedule != null) {
         expectJob(id, schedule, nowNanos);
-      } else if (isImpaired
-          || slots[Slots.slotOf(id)] != SlotState.OWNED
-          || shard.rowOf(id) != Shard.NONE) {
+      } else if (slots[Slots.slotOf(id)] != SlotState.OWNED || shard.rowOf(id) != Shard.NONE) {
         missingSinceNanos.remove(id);
-      } else if (nowNanos - missingSinceNanos.computeIfAbsent(id, absent -> nowNanos)
-              >= waitNanos + holdNanos
-          && !shard.isSettling()
-          && !shard.awaitsReturn()
-          && !isFenced(nowNanos)) {
+      } else if (isMissing(id, waitNanos, nowNanos)) {
         // If a quota refuses the id, the wait starts again.
         missingSinceNanos.remove(id);
         actions.withinQuotas(
@@ -466,6 +449,15 @@ public final class Owner {
       }
     }
     saveChanges(nowNanos);
+  }
+
+  private boolean isMissing(String id, long waitNanos, long nowNanos) {
+    long sinceNanos = missingSinceNanos.computeIfAbsent(id, absent -> nowNanos);
+    // Until the next tick, a stall that has just ended is not among the blind periods.
+    return nowNanos - sinceNanos >= waitNanos
+        && nowNanos - tickNanos < FENCE_NANOS
+        && !shard.isSettling()
+        && nowNanos - sinceNanos >= waitNanos + shard.blind().nanosSince(sinceNanos);
   }
 
   /** Lists a job at once, so that its record keeps the time from which its first run is due. */
@@ -519,8 +511,9 @@ public final class Owner {
     return isFenced(nowNanos) && verdicts.size() < QUEUED_MAX;
   }
 
-  /** Gives the clients that were connected to a node time to connect elsewhere. */
+  /** Gives the clients that were using a node time to find another. */
   public void onAccessNodeLost(String node, long nowNanos) {
+    shard.blind().onNodeLost(nowNanos);
     reports.onAccessNodeLost(node, nowNanos);
     saveChanges(nowNanos);
   }
@@ -537,7 +530,9 @@ public final class Owner {
       actions.publish(
           change, row == Shard.NONE ? 0 : shard.spec(row).incarnation(), isPartial, nowNanos);
       // After a takeover, a healthy client's record already holds all that the next owner needs.
-      if (!change.isHandover()) {
+      boolean isRecordStale =
+          row != Shard.NONE && change.from() == Verdict.UNKNOWN && shard.takeSavedUnknown(row);
+      if (!change.isHandover() || isRecordStale) {
         changed.add(change.id());
       }
     }
@@ -552,7 +547,7 @@ public final class Owner {
 
   private void publishAndSave(long nowNanos) {
     publishVerdicts(nowNanos);
-    shard.jobs().takeUnsaved(markChanged);
+    shard.takeUnsaved(changed);
     if (changed.isEmpty() && unsavedStatements.isEmpty()) {
       return;
     }
@@ -599,14 +594,13 @@ public final class Owner {
       // A copy of the statement may still reach the next owner, and must not undo a later beat.
       ageNanos = Math.min(ageNanos, shard.silenceNanos(row, nowNanos));
     }
-    return record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI, 0);
+    return record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI);
   }
 
   /** Returns whether a client is SUSPECT or DEAD although its beats may only be out of reach. */
   public boolean isPartial(int row) {
     Verdict verdict = shard.verdict(row);
-    return (verdict == Verdict.SUSPECT || verdict == Verdict.DEAD)
-        && (isMissingReports || shard.isOutOfSight(row));
+    return (verdict == Verdict.SUSPECT || verdict == Verdict.DEAD) && shard.isOutOfSight(row);
   }
 
   /** Returns the connection that speaks for a client, on any node, or null. */
@@ -645,6 +639,7 @@ public final class Owner {
     isLoading =
         Arrays.stream(slots)
             .anyMatch(any -> any == SlotState.LOADING || any == SlotState.INCOMPLETE);
+    shard.blind().loading(isLoading, nowNanos);
     loadedSlots = (int) Arrays.stream(slots).filter(SlotState.OWNED::equals).count();
     for (int left = queued.size(); left > 0; left--) {
       onDelivery(queued.remove(), nowNanos);
@@ -669,13 +664,9 @@ public final class Owner {
           if (!isIn(lost, shard.id(row))) {
             return;
           }
-          long silenceMillis = isPlanned ? shard.silenceToHandOverMillis(row, nowNanos) : 0;
           // Failed checks keep a DEAD client listed for longer than its record is stored.
-          if (silenceMillis > 0 || (isPlanned && shard.isDeadAndChecked(row))) {
-            ClientRecord record = record(row, nowNanos);
-            actions.save(
-                record.with(record.verdict(), List.of(), record.statedEpochMillis(), silenceMillis),
-                0);
+          if (isPlanned && (shard.isOverdue(row, nowNanos) || shard.isDeadAndChecked(row))) {
+            actions.save(record(row, nowNanos), 0);
           }
           shard.drop(row);
         });
@@ -690,8 +681,9 @@ public final class Owner {
    * Lists a client from its record, unless it is listed already.
    *
    * @param published the client's last verdict in the event log, if the record has a newer one
+   * @param returnNanos the time that the client needs to reach this node
    */
-  void restore(ClientRecord record, @Nullable Verdict published, long spreadNanos, long nowNanos) {
+  void restore(ClientRecord record, @Nullable Verdict published, long returnNanos, long nowNanos) {
     ClientSpec spec = record.spec();
     if (record.isOfOtherSender() && reports.isViaBroker(shard.rowOf(spec.id()))) {
       // The broker took the id before the node with this record on its disk had started.
@@ -703,15 +695,14 @@ public final class Owner {
       return;
     }
     // Round down, so that no job ends early.
-    int row = shard.restore(record, spreadNanos, nowNanos, epochMillis - 1);
+    int row = shard.restore(record, returnNanos, nowNanos, epochMillis - 1);
     if (row == Shard.NONE) {
       if (spec.isJob() && record.verdict() == Verdict.DEAD) {
         actions.onJobEvicted(spec.id());
       }
       return;
     }
-    PastVerdict last =
-        record.history().isEmpty() ? null : record.history().get(record.history().size() - 1);
+    PastVerdict last = record.lastVerdict();
     if (!wasListed && published != null) {
       Evidence evidence = last == null ? Evidence.BEAT : last.evidence();
       String reason =
@@ -747,11 +738,6 @@ public final class Owner {
       if (record.isOver()) {
         // The record must expire together with the row. One from a disk has no expiry yet.
         changed.add(spec.id());
-      } else if (spec.terms().viaBroker()
-          && last != null
-          && last.verdict() == Verdict.SUSPECT
-          && last.evidence() == Evidence.CONNECTION_CLOSED) {
-        shard.broker().onWill(row, nowNanos);
       }
     }
     saveChanges(nowNanos);

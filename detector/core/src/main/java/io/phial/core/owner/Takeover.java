@@ -8,9 +8,9 @@ import io.phial.core.owner.Owner.SlotState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
-import io.phial.core.registry.Shard;
-import io.phial.core.registry.VerdictChange;
+import io.phial.core.registry.PhaseSpreader;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
@@ -46,8 +46,11 @@ public final class Takeover {
   private static final long RETRY_NANOS = 500 * MILLI;
   private static final int RECORDS_PER_TASK = 256;
 
-  /** A job that was late before its owner failed gets this long to repeat a beat. */
-  private static final long JOB_RETRY_MILLIS = 3_000;
+  /** The time that a beat needs to follow its slot to the next owner. */
+  private static final long MOVE_NANOS = SECOND;
+
+  /** Assumed if a node has failed, but gossip does not say when. */
+  private static final long USUAL_OUTAGE_NANOS = 5 * SECOND;
 
   /** Fewer records than this need only a part of the spread. */
   private static final int SPREAD_RECORDS = 1_000;
@@ -76,41 +79,27 @@ public final class Takeover {
 
   /** How the records of one load came to this node. */
   private record Source(
-      @Nullable View before,
-      Set<String> asked,
-      Set<String> running,
-      long outageNanos,
-      long spreadNanos) {
+      @Nullable View before, Set<String> running, long outageNanos, long spreadNanos) {
     /** Whether a node had the right to judge a client after this record was saved. */
     boolean wasOwner(String node, ClientRecord stored) {
       return node.equals(stored.home())
           || (before != null && before.owner(Slots.slotOf(stored.spec().id())).id().equals(node));
     }
 
-    /** Returns the part of a client's silence that the takeover does not excuse. */
-    long silenceMillis(ClientRecord stored, Verdict verdict, long epochMillis) {
-      // Without a handover, the record's silence may be from an earlier move. But the answer
-      // need not have come: it may be slower than the record, and a node that stops may be gone.
-      boolean hasStopped = outageNanos == 0 && !running.contains(stored.home());
-      boolean isHandedOver =
-          stored.silenceMillis() > 0 && (hasStopped || asked.contains(stored.home()));
-      long lastMillis = Math.max(stored.lastSeenEpochMillis(), stored.quietUntilEpochMillis());
-      long millis = Math.max(0, epochMillis - lastMillis);
-      // A beat of a SUSPECT client would have changed its record. There is no outage in the views
-      // if its owner restarts at once, so a recent suspicion goes on in any cluster.
-      boolean isRecent = !asked.isEmpty() && millis < Router.AGE_NANOS_MAX / MILLI;
-      boolean wasSuspect = verdict == Verdict.SUSPECT && (outageNanos > 0 || isRecent);
+    /**
+     * Returns the time that a client needs from now to reach this node. It has been looking for
+     * another node since its owner failed, or since its record shows it silent.
+     */
+    long returnNanos(ClientRecord stored, long failoverNanos, long epochMillis) {
+      long usedNanos = outageNanos;
       if (stored.spec().isJob()) {
-        // An earlier takeover may have kept the job ALIVE. That excuses one beat, but not two.
-        long intervalNanos = stored.spec().intervalNanos();
-        long excusedMillis = (2 * intervalNanos + stored.spec().graceNanos() + outageNanos) / MILLI;
-        boolean wasLate =
-            wasSuspect || (outageNanos > 0 && intervalNanos > 0 && millis >= excusedMillis);
-        return isHandedOver ? stored.silenceMillis() : wasLate ? millis + JOB_RETRY_MILLIS : 0;
+        usedNanos = outageNanos == 0 && before != null ? failoverNanos : outageNanos;
+      } else if (stored.verdict() != Verdict.ALIVE && stored.lastSeenEpochMillis() > 0) {
+        long silenceNanos = ClientRecord.nanosSince(stored.lastSeenEpochMillis(), epochMillis);
+        usedNanos = Math.max(usedNanos, silenceNanos - stored.spec().intervalNanos());
       }
-      return isHandedOver || wasSuspect
-          ? millis
-          : Math.min(millis, Math.min(outageNanos, Shard.FAILOVER_USED_NANOS_MAX) / MILLI);
+      return Math.max(MOVE_NANOS, failoverNanos - usedNanos)
+          + PhaseSpreader.ofId(stored.spec().id(), spreadNanos);
     }
   }
 
@@ -155,7 +144,7 @@ public final class Takeover {
   /**
    * Creates the takeover of a node whose slot s belongs to shard s modulo {@code shards}.
    *
-   * @param spreadNanos staggers the ends of the grace periods over this time
+   * @param spreadNanos staggers the ends of the clients' blind periods over this time
    */
   public Takeover(String selfId, int shards, long spreadNanos, Router router, Actions actions) {
     this.selfId = selfId;
@@ -208,7 +197,7 @@ public final class Takeover {
   private long outageNanos(BitSet gained, @Nullable View before, View next) {
     if (before == null) {
       // If the view has outlasted this node's death, nobody has judged its clients since then.
-      return next.epoch() == releasedEpoch ? Shard.FAILOVER_USED_NANOS_MAX : 0;
+      return next.epoch() == releasedEpoch ? USUAL_OUTAGE_NANOS : 0;
     }
     return gained.stream()
         .mapToObj(slot -> before.owner(slot).id())
@@ -216,7 +205,7 @@ public final class Takeover {
         .mapToLong(
             node ->
                 router.isRunning(node) && !next.contains(node)
-                    ? Shard.FAILOVER_USED_NANOS_MAX // It is back, or pauses, or the news is late.
+                    ? USUAL_OUTAGE_NANOS // It is back, or pauses, or the news is late.
                     : router.silenceOfDeadNanos(node))
         .min()
         .orElse(0);
@@ -349,7 +338,6 @@ public final class Takeover {
     Source source =
         new Source(
             load.before,
-            Set.copyOf(load.asked),
             router.peers().stream()
                 .filter(node -> !load.isFirst || load.nodes.contains(node))
                 .collect(Collectors.toSet()),
@@ -383,7 +371,8 @@ public final class Takeover {
 
   /** The first verdict about an expected client may have reached the log, but not the store. */
   private void restoreMissing(Load load, String id, PastVerdict last) {
-    if (last.reason().equals(VerdictChange.NEVER_CAME) && load.slots.get(Slots.slotOf(id))) {
+    boolean isNeverCame = last.verdict() == Verdict.DEAD && last.evidence() == Evidence.REGISTERED;
+    if (isNeverCame && load.slots.get(Slots.slotOf(id))) {
       actions.run(
           Slots.slotOf(id) % shards,
           (owner, nowNanos) -> {
@@ -423,13 +412,11 @@ public final class Takeover {
             && !isEventNewer
             && published != verdict
             && (verdict == Verdict.ALIVE || verdict.isOver());
-    long silenceMillis = source.silenceMillis(stored, verdict, owner.epochMillisAt(nowNanos));
-    if (stored.silenceMillis() > 0) {
-      // It must not count again at the next move, when the client may have beaten.
-      owner.saveAgain(stored.spec().id());
-    }
-    ClientRecord record = stored.with(verdict, history, statedMillis, silenceMillis);
-    owner.restore(record, isUnpublished ? published : null, source.spreadNanos, nowNanos);
+    long returnNanos =
+        source.returnNanos(
+            stored, owner.shard().blind().failoverNanos(), owner.epochMillisAt(nowNanos));
+    ClientRecord record = stored.with(verdict, history, statedMillis);
+    owner.restore(record, isUnpublished ? published : null, returnNanos, nowNanos);
   }
 
   private BitSet withoutFirstLoads(BitSet slots) {

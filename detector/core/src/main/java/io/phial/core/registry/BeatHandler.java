@@ -1,39 +1,37 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.phi.ArrivalModel;
-import io.phial.core.phi.CalibratedModel;
+import io.phial.core.phi.PhiModel;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies beats to client records. A typical beat, from an ALIVE client with a declared interval,
- * touches only the client's record and its cohort's tables.
+ * Applies the beats of services. A typical beat, from an ALIVE client with a declared interval,
+ * touches only the client's record.
  */
 final class BeatHandler {
   /** The longest silence a client can announce, in nanoseconds. */
-  static final long QUIET_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
+  static final long QUIET_NANOS_MAX = PhiModel.INTERVAL_NANOS_MAX;
 
   /** Stored when a client's last sequence number is unknown. */
   static final int UNKNOWN = 0;
 
-  /** So short a rest of a silence is not worth a write. The spread of a takeover is shorter. */
+  /** So short a rest of a silence is not worth a write. */
   private static final long FORGETTABLE_NANOS = 1_500_000_000L;
 
   private static final int SEQUENCE_MASK = 0xFFFF;
   // Clients normally get a new session long before the sequence number wraps. A live client that
   // receives no replies wraps to 0, so a lower number counts as newer within this distance.
   private static final int NEAR = 1 << 12;
-  private static final long SEQUENCE_STEP = 1L << RowStorage.SEQUENCE_SHIFT;
   private static final long SEQUENCED = (long) RowFlags.SEQUENCED << RowStorage.FLAGS_SHIFT;
 
-  private final PauseAwareClock clock;
+  private final ShardClock clock;
   private final ClientTable clients;
   private final RowStorage records;
   private final ClientJudge judge;
-  private final TenantTable tenants;
+  private final BlindPeriods blind;
   private final IntervalAdjuster pacing;
   private final BeatCounter counter = new BeatCounter();
   private final TraceTable recorded;
@@ -41,18 +39,18 @@ final class BeatHandler {
   private @Nullable ArrivalListener arrivals;
   private long repeated;
   private final Set<String> woken = new LinkedHashSet<>();
+  private final Set<String> early = new LinkedHashSet<>();
 
   /** The age of the late beat that is being applied; -1 at all other times. */
   private long lateNanos = -1;
 
-  BeatHandler(
-      PauseAwareClock clock, ClientTable clients, ClientJudge judge, IntervalAdjuster pacing) {
+  BeatHandler(ShardClock clock, ClientTable clients, ClientJudge judge, IntervalAdjuster pacing) {
     this.pacing = pacing;
     this.clock = clock;
     this.clients = clients;
     this.records = clients.records();
     this.judge = judge;
-    this.tenants = clients.tenants();
+    this.blind = judge.blind();
     this.recorded = clients.traces();
     this.traces = judge.traces();
   }
@@ -67,7 +65,7 @@ final class BeatHandler {
    * @param endsGap false if the beat says nothing about the accuracy of phi
    */
   void observe(int row, boolean endsGap) {
-    counter.onBeat(row, records.flags(row), endsGap && !judge.isJob(row), judge.marks());
+    counter.onBeat(row, records.flags(row), endsGap && isJudgedByPhi(row), judge.marks());
     traces.onBeat(row);
   }
 
@@ -122,7 +120,7 @@ final class BeatHandler {
     records.check(row);
     int beats = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence);
     if (beats >= 0 && !judge.isJob(row) && judge.verdict(row) != Verdict.LEFT) {
-      long silenceNanos = clock.localNanos() - judge.lastArrivalNanos(row);
+      long silenceNanos = clock.nowNanos() - clients.lastArrivalNanos(row);
       listener.onArrival(clients.id(row), beats, clock.nowNanos() - silenceNanos, clock.nowNanos());
     }
   }
@@ -131,44 +129,8 @@ final class BeatHandler {
     if (recorded.contains(row) && isAccepted(row, sequence)) {
       traces.onBeat(row);
     }
-    try {
-      if (onBeatAtRest(row, sequence)) {
-        return true;
-      }
-    } catch (ArrayIndexOutOfBoundsException e) {
-      // Rely on the JVM's bounds check; an extra check would slow down every beat.
-      records.check(row);
-      throw e;
-    }
     records.check(row);
     return onAnyBeat(row, sequence);
-  }
-
-  /**
-   * Fast path for an ALIVE client at rest, which costs little more than reading its record. Returns
-   * false without changes if the beat needs {@link #onAnyBeat} or the row is not in use.
-   */
-  private boolean onBeatAtRest(int row, int sequence) {
-    long[] page = records.page(row);
-    int at = records.at(row);
-    long counters = page[at + RowStorage.COUNTERS];
-    int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
-    if (!RowFlags.isQuickBeat(flags)
-        || (sequence >= 0 && !isNext(counters, sequence))
-        || clock.isSettling()
-        || !tenants.model(row, flags).onArrivalAtRest(page, at, clock.localNanos())) {
-      return false;
-    }
-    long beat = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
-    page[at + RowStorage.COUNTERS] = counters + beat + (sequence < 0 ? 0 : SEQUENCE_STEP);
-    counter.onUsualBeat(flags);
-    return true;
-  }
-
-  /** True for the next sequence number, except at wraparound or the start of a session. */
-  private static boolean isNext(long counters, int sequence) {
-    long next = (counters >>> RowStorage.SEQUENCE_SHIFT & SEQUENCE_MASK) + 1;
-    return sequence == next && (counters & SEQUENCED) != 0;
   }
 
   /**
@@ -182,12 +144,13 @@ final class BeatHandler {
     int at = records.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
-    CalibratedModel model = tenants.model(row, flags);
-    long gap = clock.localNanos() - model.lastArrivalNanos(page, at);
-    if (RowFlags.isQuickBeat(flags) && gap >= 0 && gap < model.intervalNanos(page, at)) {
+
+    long gap = clock.nowNanos() - PhiModel.lastArrivalNanos(page, at);
+    if (RowFlags.isQuickBeat(flags) && gap >= 0 && gap < PhiModel.intervalNanos(page, at)) {
       observe(row, false);
+      noteEarlyBeat(row);
       page[at + RowStorage.COUNTERS] = counted(counters, -1);
-      model.onQueued(page, at, clock.localNanos(), 0);
+      PhiModel.onQueued(page, at, clock.nowNanos(), 0);
     } else {
       take(row, -1);
     }
@@ -203,32 +166,44 @@ final class BeatHandler {
       repeated++;
       return false;
     }
-    CalibratedModel model = tenants.model(row, flags);
-    long localNanos = clock.localNanos();
-    boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
-    if (RowFlags.isQuickBeat(flags) && !isDisturbed(row) && !quiet && lateNanos < 0) {
+
+    long lastNanos = PhiModel.lastArrivalNanos(page, at);
+    boolean quiet = lastNanos - clock.nowNanos() > 0;
+    if (RowFlags.isQuickBeat(flags)
+        && !quiet
+        && lateNanos < 0
+        && !clock.isSettling()
+        && !blind.isAnyAfter(lastNanos)
+        && clients.absenceIfAny(row) == null
+        && clients.timeoutGraceNanos(row) == 0) {
       page[at + RowStorage.COUNTERS] = counted(counters, sequence);
       counter.onUsualBeat(flags);
-      learn(row, model, beats, true);
+      learn(row, beats);
       return true;
     }
-    if (mayPredateGoodbye(row, sequence)) {
+    if (mayPredateGoodbye(row, sequence) || judge.isJob(row)) {
       return false;
     }
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
-    counter.onBeat(row, flags, !judge.isJob(row), judge.marks());
+    counter.onBeat(row, flags, isJudgedByPhi(row), judge.marks());
     unusual(row, beats, quiet);
     return true;
   }
 
+  private boolean isJudgedByPhi(int row) {
+    return !judge.isJob(row) && clients.timeoutGraceNanos(row) == 0;
+  }
+
   /**
-   * Whether a node's fault may have caused the client's present gap, which then teaches nothing.
+   * Whether a node's fault may have caused the client's present gap, which then teaches nothing. A
+   * client that waits for each reply pauses while reports are late.
    */
   private boolean isDisturbed(int row) {
-    long lastNanos = judge.lastArrivalNanos(row);
+    long lastNanos = clients.lastArrivalNanos(row);
     return clock.isSettling()
-        || judge.sight().isUnseen(lastNanos)
-        || (judge.wasHeldSince(lastNanos) && clients.is(row, RowFlags.DECLARED));
+        || clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD)
+        || judge.deadlines().blindTime(row).hasDisturbedBeats()
+        || (blind.wereReportsLateAfter(lastNanos) && clients.is(row, RowFlags.DECLARED));
   }
 
   private boolean isAccepted(int row, int sequence) {
@@ -249,21 +224,21 @@ final class BeatHandler {
   }
 
   /** Updates the estimate and reschedules the deadline if the interval got shorter. */
-  private void learn(int row, ArrivalModel model, int beats, boolean learn) {
+  private void learn(int row, int beats) {
     long[] page = records.page(row);
     int at = records.at(row);
-    long interval = model.intervalNanos(page, at);
-    model.onArrival(page, at, clock.localNanos(), beats, learn);
-    long found = model.intervalNanos(page, at);
+    long interval = PhiModel.intervalNanos(page, at);
+    PhiModel.onArrival(page, at, clock.nowNanos(), beats);
+    long found = PhiModel.intervalNanos(page, at);
     if (found != interval && clients.hasOwnInterval(row)) {
       long declared = clients.declaredNanos(row, interval);
       clients.overrule(row, found > declared ? declared : 0);
       if (found <= declared) {
         // A client that beats after each piece of work may return to its interval at any time.
-        CalibratedModel.revertInterval(page, at, declared);
+        PhiModel.revertInterval(page, at, declared);
       }
     }
-    if (model.intervalNanos(page, at) < interval && judge.verdict(row) == Verdict.ALIVE) {
+    if (PhiModel.intervalNanos(page, at) < interval && judge.verdict(row) == Verdict.ALIVE) {
       judge.arm(row);
     }
   }
@@ -334,31 +309,53 @@ final class BeatHandler {
   }
 
   private void unusual(int row, int beats, boolean quiet) {
-    boolean learn = judge.verdict(row) == Verdict.ALIVE && !clients.is(row, RowFlags.CLOSED);
-    ClientReasonText.Numbers before = learn ? null : judge.numbers(row, clock.localNanos());
+    boolean isAlive = judge.verdict(row) == Verdict.ALIVE && !clients.is(row, RowFlags.CLOSED);
+    ClientReasonText.Numbers before = isAlive ? null : judge.numbers(row);
+    noteEarlyBeat(row);
     if (quiet) {
       awake(row);
     } else {
-      arrive(row, beats, learn);
+      arrive(row, beats);
     }
     if (before != null) {
       heard(row, Evidence.BEAT, before);
-    } else if (judge.isJob(row)) {
-      countForJob(row);
-      judge.arm(row);
+    } else if (clients.absenceIfAny(row) != null) {
+      judge.endAbsence(row);
     }
   }
 
-  /** Restarts the schedule when a beat arrives during an announced silence or a takeover delay. */
+  /** Restarts the schedule when a beat arrives during an announced silence. */
   private void awake(int row) {
     noteEndOfSilence(row);
-    judge.expect(row, judge.intervalNanos(row));
+    judge.expect(row, clients.intervalNanos(row));
   }
 
   /** Call before a sign of life changes the row. */
   void noteEndOfSilence(int row) {
-    if (judge.lastArrivalNanos(row) - clock.localNanos() > FORGETTABLE_NANOS) {
+    if (clients.lastArrivalNanos(row) - clock.nowNanos() > FORGETTABLE_NANOS) {
       woken.add(clients.id(row));
+    }
+  }
+
+  /**
+   * Call before a beat changes the row. The next owner allows for a beat that was due, but a fixed
+   * timeout has no room for an early one that no record shows.
+   */
+  void noteEarlyBeat(int row) {
+    if (clients.timeoutGraceNanos(row) > 0) {
+      long intervalNanos = clients.intervalNanos(row);
+      long gapNanos = clock.nowNanos() - clients.lastArrivalNanos(row);
+      if (gapNanos < intervalNanos - Deadlines.slackNanos(intervalNanos)) {
+        early.add(clients.id(row));
+      }
+    }
+  }
+
+  /** Implements {@link Shard#takeUnsaved}. */
+  void takeEarly(Collection<String> ids) {
+    if (!early.isEmpty()) {
+      ids.addAll(early);
+      early.clear();
     }
   }
 
@@ -372,38 +369,35 @@ final class BeatHandler {
     return true;
   }
 
-  private void arrive(int row, int beats, boolean learn) {
+  private void arrive(int row, int beats) {
     long[] page = records.page(row);
     int at = records.at(row);
-    ArrivalModel model = judge.model(row);
-    long localNanos = clock.localNanos();
-    long gap = localNanos - model.lastArrivalNanos(page, at);
+    long nowNanos = clock.nowNanos();
+    long gap = nowNanos - PhiModel.lastArrivalNanos(page, at);
+    boolean isDeclared = clients.is(row, RowFlags.DECLARED);
     if (lateNanos >= 0) {
-      model.onQueued(page, at, localNanos - Math.min(lateNanos, gap), beats);
-    } else if (isDisturbed(row)
-        || clients.is(row, RowFlags.CLOSED)
-        || clients.jobs().intervalNanos(row) > 0) {
-      model.onQueued(page, at, localNanos, beats);
+      PhiModel.onQueued(page, at, nowNanos - Math.min(lateNanos, gap), beats);
+    } else if (isDisturbed(row) || (isDeclared && !isJudgedByPhi(row))) {
+      PhiModel.onQueued(page, at, nowNanos, beats);
     } else if (pacing.isTelling(row)) {
       pacing.onBeat(row, beats, gap);
-    } else if (clients.is(row, RowFlags.DECLARED)) {
-      learn(row, model, beats, learn);
+    } else if (isDeclared) {
+      learn(row, beats);
     } else {
-      arriveUndeclared(row, beats, learn, gap);
+      arriveUndeclared(row, beats, gap);
     }
   }
 
-  private void arriveUndeclared(int row, int beats, boolean learn, long gap) {
+  private void arriveUndeclared(int row, int beats, long gap) {
     long[] page = records.page(row);
     int at = records.at(row);
-    ArrivalModel model = judge.model(row);
-    long localNanos = clock.localNanos();
+
     int count = RowFlags.cadence(records.flags(row));
-    long interval = model.intervalNanos(page, at);
+    long interval = PhiModel.intervalNanos(page, at);
     if (count < IntervalLearner.KNOWN) {
-      model.onQueued(page, at, localNanos, 0);
+      PhiModel.onQueued(page, at, clock.nowNanos(), 0);
     } else {
-      learn(row, model, beats, learn);
+      learn(row, beats);
     }
     if (IntervalLearner.isSteady(count, gap, interval)) {
       return;
@@ -417,16 +411,6 @@ final class BeatHandler {
     }
   }
 
-  /** Restarts a job's schedule now, or at the end of the silence that it just announced. */
-  void countForJob(int row) {
-    long quietNanos = Math.max(0, judge.lastArrivalNanos(row) - clock.localNanos());
-    Job job = clients.jobs().of(row);
-    // A late beat neither moves the deadline by its delay nor moves it back.
-    long sinceNanos = job == null ? 0 : clock.nowNanos() - job.lastNanos;
-    long ageNanos = Math.max(0, Math.min(lateNanos, sinceNanos));
-    clients.jobs().beat(row, clock.nowNanos() + quietNanos - ageNanos);
-  }
-
   /** Marks the client ALIVE after any sign of life. */
   void heard(int row, Evidence evidence, ClientReasonText.Numbers before) {
     heard(row, evidence, before, false);
@@ -435,24 +419,21 @@ final class BeatHandler {
   /** Marks the client ALIVE. If it has a new incarnation, the reason says that it restarted. */
   void heard(int row, Evidence evidence, ClientReasonText.Numbers before, boolean restarted) {
     Verdict verdict = judge.verdict(row);
-    clients.set(row, RowFlags.CLOSED, false);
-    clients.set(row, RowFlags.UNHEARD, false);
-    countForJob(row);
+    judge.endAbsence(row);
     if (verdict == Verdict.ALIVE) {
       judge.arm(row);
       return;
     }
     if (judge.isUnproven(row)) {
-      String first = ClientReasonText.registered(judge.numbers(row, clock.localNanos()));
-      judge.change(
-          row, Verdict.ALIVE, Evidence.REGISTERED, first, clock.localNanos(), clock.nowNanos());
+      String first = ClientReasonText.registered(judge.numbers(row));
+      judge.change(row, Verdict.ALIVE, Evidence.REGISTERED, first);
       return;
     }
     String reason =
         verdict == Verdict.UNKNOWN && RowFlags.evidence(records.flags(row)) != Evidence.BROKER_AWAY
-            ? ClientReasonText.heardAfterTakeover(before)
+            ? ClientReasonText.heardAgain(before)
             : ClientReasonText.back(before, verdict, restarted);
-    judge.change(row, Verdict.ALIVE, evidence, reason, clock.localNanos(), clock.nowNanos());
+    judge.change(row, Verdict.ALIVE, evidence, reason);
   }
 
   /**
@@ -467,24 +448,27 @@ final class BeatHandler {
     int at = records.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     boolean left = judge.verdict(row) == Verdict.LEFT;
-    if (isRepeat(row, sequence) || (left && (sequence < 0 || !isOrdered(row)))) {
+    if (judge.isJob(row)
+        || isRepeat(row, sequence)
+        || (left && (sequence < 0 || !isOrdered(row)))) {
       return false;
     }
     observe(row, true);
-    ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
+    ClientReasonText.Numbers before = judge.numbers(row);
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
-    Job job = clients.jobs().of(row);
-    if (intervalNanos > 0 && job != null) {
-      job.intervalNanos = intervalNanos;
-    } else if (intervalNanos > 0) {
+    if (intervalNanos > 0) {
       clients.set(row, RowFlags.DECLARED, true);
       clients.overrule(row, 0);
       records.flags(row, RowFlags.withCadence(records.flags(row), 0));
     }
     long interval = intervalNanos > 0 ? intervalNanos : before.intervalNanos();
     long quiet = Math.max(0, Math.min(QUIET_NANOS_MAX, quietNanos));
-    judge.model(row).changeInterval(page, at, interval, clock.localNanos() + quiet);
+    PhiModel.changeInterval(page, at, interval, clock.nowNanos() + quiet);
     heard(row, Evidence.BEAT, before);
+    if (quiet > 0) {
+      clients.absence(row).isQuiet = true;
+      clients.absence(row).announcedNanos = clock.nowNanos();
+    }
     return true;
   }
 }

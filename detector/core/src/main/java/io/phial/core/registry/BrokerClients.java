@@ -3,7 +3,7 @@ package io.phial.core.registry;
 import static io.phial.core.Nanos.MILLI;
 
 import io.phial.Verdict;
-import java.util.function.IntConsumer;
+import io.phial.core.phi.PhiModel;
 
 /**
  * Applies what the MQTT broker reports to the clients of one shard. Use it only on the shard's
@@ -24,7 +24,8 @@ public final class BrokerClients {
   /** How long the next message may take if the interval is unknown or was learned wrongly. */
   static final long AWAITED_NANOS = LEARNED_NANOS_MAX + 3_600_000_000_000L;
 
-  private static final long RECHECK_NANOS = 100 * MILLI;
+  /** Confirmations come four times a second. A longer gap than this means that something hung. */
+  private static final long GAP_NANOS_MAX = 1_000 * MILLI;
 
   /** A pause within this share of the interval is regular. */
   static final double TOLERANCE = 0.1;
@@ -37,27 +38,34 @@ public final class BrokerClients {
   /** The learner's state for a client that recently came back from DEAD. */
   private static final int REVIVED = IntervalLearner.KNOWN + 1;
 
-  private final PauseAwareClock clock;
+  private final ShardClock clock;
   private final ClientTable clients;
   private final RowStorage records;
   private final ClientJudge judge;
   private final BeatHandler beats;
-  private final BrokerVisibility link;
+  private final BlindPeriods blind;
+  private boolean isEnabled;
+  private long confirmedNanos;
+  private long confirmedBeforeNanos;
+  private long missedUntilNanos;
   private long stream;
 
-  BrokerClients(PauseAwareClock clock, ClientTable clients, ClientJudge judge, BeatHandler beats) {
+  BrokerClients(ShardClock clock, ClientTable clients, ClientJudge judge, BeatHandler beats) {
     this.clock = clock;
     this.clients = clients;
     this.records = clients.records();
     this.judge = judge;
     this.beats = beats;
-    this.link = judge.broker();
+    this.blind = judge.blind();
   }
 
   /** From now on, silence of the broker's clients counts only while the connection works. */
   public void enable(long nowNanos) {
     clock.input(nowNanos);
-    link.enable(clock.localNanos());
+    isEnabled = true;
+    confirmedNanos = nowNanos;
+    confirmedBeforeNanos = nowNanos;
+    missedUntilNanos = nowNanos;
   }
 
   /**
@@ -67,69 +75,55 @@ public final class BrokerClients {
    */
   public void onConnected(long newStream, long nowNanos) {
     clock.input(nowNanos);
-    if (newStream != stream || link.isAway()) {
+    if (newStream != stream || blind.isBrokerAway()) {
       stream = newStream;
-      link.resume(clock.localNanos());
-      // This also postpones clients with a last will, which may have returned unseen.
-      forEachLiving(judge::arm);
+      blind.brokerAway(false, nowNanos);
+      // The last confirmation may have been on its way while the connection broke.
+      blind.onBrokerMissed(confirmedBeforeNanos, nowNanos);
+      missedUntilNanos = nowNanos;
+      confirmedNanos = nowNanos;
     }
-    link.confirm(clock.localNanos());
+    confirmedBeforeNanos = confirmedNanos;
+    confirmedNanos = nowNanos;
   }
 
-  /** Records that the broker is away. Its living clients become UNKNOWN in the next ticks. */
-  public void onAway() {
-    if (!link.isAway()) {
-      link.lose();
-      forEachLiving(row -> judge.recheck(row, 0));
+  /** Records that the broker is away. Its ALIVE clients become UNKNOWN in the next ticks. */
+  public void onAway(long nowNanos) {
+    clock.input(nowNanos);
+    if (!blind.isBrokerAway()) {
+      blind.onBrokerMissed(confirmedBeforeNanos, nowNanos);
+      blind.brokerAway(true, nowNanos);
+      for (int row = 0; row < records.rowsBound(); row++) {
+        if (records.isInUse(row) && clients.isViaBroker(row) && !judge.verdict(row).isOver()) {
+          judge.recheck(row, 0);
+        }
+      }
     }
   }
 
   void onTick() {
-    if (link.isOverdue(clock.localNanos())) {
-      onAway();
+    long unconfirmedNanos = isEnabled ? clock.nowNanos() - confirmedNanos : 0;
+    if (unconfirmedNanos > BlindPeriods.WAIT_NANOS_MAX) {
+      onAway(clock.nowNanos());
+    } else if (unconfirmedNanos > GAP_NANOS_MAX && !blind.isBrokerAway()) {
+      blind.onBrokerUnconfirmed(confirmedNanos, clock.nowNanos());
     }
   }
 
-  /** Reschedules a due row and returns true if it is too early to judge or forget it. */
-  boolean postpones(int row) {
-    if (!judge.isBehindBroker(row)) {
+  /** Handles a due row, and returns true, if it is a device that has more to show than silence. */
+  boolean onDue(int row) {
+    if (!isEnabled || !clients.isViaBroker(row)) {
       return false;
-    }
-    if (!isLiving(row)) {
-      return keepsForLearning(row);
-    }
-    Verdict verdict = judge.verdict(row);
-    long now = clock.localNanos();
-    if (link.isAway()) {
-      clients.set(row, RowFlags.CLOSED, false);
-      if (verdict != Verdict.UNKNOWN) {
-        judge.change(
-            row,
-            Verdict.UNKNOWN,
-            Evidence.BROKER_AWAY,
-            ClientReasonText.brokerAway(true),
-            now,
-            clock.nowNanos());
-      }
-      // The return of the broker reschedules the row.
-      judge.recheck(row, ASSUMED_NANOS);
+    } else if (blind.isBrokerAway() && judge.verdict(row) == Verdict.ALIVE) {
+      judge.change(row, Verdict.UNKNOWN, Evidence.BROKER_AWAY, ClientReasonText.brokerAway());
       return true;
     }
-    long due = judge.dueNanos(row, verdict);
-    if (link.isSteady(now) && (verdict == Verdict.SUSPECT || link.workedAt(due))) {
-      return false;
-    }
-    if (verdict != Verdict.SUSPECT && due - now > 0) {
-      judge.arm(row);
-    } else {
-      judge.recheck(row, RECHECK_NANOS);
-    }
-    return true;
+    return keepsForLearning(row);
   }
 
   /** A device that is forgotten between its messages could never correct its interval. */
   private boolean keepsForLearning(int row) {
-    long left = judge.lastArrivalNanos(row) + AWAITED_NANOS - clock.localNanos();
+    long left = clients.lastArrivalNanos(row) + AWAITED_NANOS - clock.nowNanos();
     boolean keeps =
         left > 0
             && !isDeclared(row)
@@ -141,28 +135,21 @@ public final class BrokerClients {
     return keeps;
   }
 
-  private void forEachLiving(IntConsumer visitor) {
-    for (int row = 0; row < records.rowsBound(); row++) {
-      if (records.isInUse(row) && isLiving(row) && judge.isBehindBroker(row)) {
-        visitor.accept(row);
-      }
-    }
-  }
-
-  private boolean isLiving(int row) {
-    return judge.verdict(row) != Verdict.DEAD && judge.verdict(row) != Verdict.LEFT;
-  }
-
   /**
    * Records a last will of unknown age. It may be stale, so it counts as a lost connection only if
    * the client also misses its next message.
    */
   public void onRetainedWill(int row) {
     records.check(row);
-    if (isLiving(row)
-        && !judge.isJob(row)
-        && link.outages().isAnyAfter(judge.lastArrivalNanos(row))) {
-      clients.set(row, RowFlags.CLOSED, true);
+    long lastNanos = clients.lastArrivalNanos(row);
+    if (!judge.verdict(row).isOver()
+        && clients.timeoutGraceNanos(row) == 0
+        && missedUntilNanos - lastNanos > 0) {
+      long intervalNanos = clients.intervalNanos(row);
+      long passed = Math.max(0, clock.nowNanos() - lastNanos) / intervalNanos;
+      long nextNanos = lastNanos + (passed + 1) * intervalNanos;
+      judge.markClosed(row, nextNanos + (long) (TOLERANCE * intervalNanos));
+      judge.arm(row);
     }
   }
 
@@ -170,31 +157,30 @@ public final class BrokerClients {
   public void onWill(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
-    judge.closed(row, clock.localNanos(), nowNanos);
+    judge.closed(row);
   }
 
   /** Returns whether the interval of a client is declared rather than learned. */
   public boolean isDeclared(int row) {
-    return clients.is(row, RowFlags.DECLARED) || judge.isJob(row);
+    return clients.is(row, RowFlags.DECLARED);
   }
 
   /** Records a message as a beat. */
   public void onMessage(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
-    long last = judge.lastArrivalNanos(row);
-    long gap = clock.localNanos() - last;
+    long last = clients.lastArrivalNanos(row);
+    long gap = clock.nowNanos() - last;
     boolean interrupted =
-        (judge.verdict(row) == Verdict.UNKNOWN && link.isAway())
+        (judge.verdict(row) == Verdict.UNKNOWN && blind.isBrokerAway())
             || clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
     ClientReasonText.Numbers before =
-        interrupted || judge.verdict(row) != Verdict.ALIVE
-            ? judge.numbers(row, clock.localNanos())
-            : null;
-    beats.observe(row, gap >= (1 - TOLERANCE) * judge.intervalNanos(row));
+        interrupted || judge.verdict(row) != Verdict.ALIVE ? judge.numbers(row) : null;
+    beats.observe(row, gap >= (1 - TOLERANCE) * clients.intervalNanos(row));
     beats.count(row);
-    if (interrupted || judge.isJob(row) || gap < 0 || isSpoiled(row, last, gap)) {
-      judge.expect(row, judge.intervalNanos(row));
+    beats.noteEarlyBeat(row);
+    if (interrupted || gap < 0 || isSpoiled(row, last, gap)) {
+      judge.expect(row, clients.intervalNanos(row));
     } else if (clients.is(row, RowFlags.DECLARED)) {
       arrive(row, gap);
     } else if (RowFlags.cadence(records.flags(row)) < IntervalLearner.KNOWN) {
@@ -202,7 +188,7 @@ public final class BrokerClients {
     } else {
       adapt(row, Math.min(gap, LEARNED_NANOS_MAX));
     }
-    beats.countForJob(row);
+
     if (before != null) {
       beats.heard(row, Evidence.BEAT, before);
     }
@@ -217,19 +203,20 @@ public final class BrokerClients {
         !isDeclared(row)
             && (RowFlags.cadence(records.flags(row)) < IntervalLearner.KNOWN
                 || judge.verdict(row) == Verdict.DEAD);
-    return link.outages().missedNanos(last) > (needed ? TOLERANCE * gap : 0);
+    long blindNanos = judge.deadlines().blindTime(row).nanosBetween(last, clock.nowNanos());
+    return blindNanos > (needed ? TOLERANCE * gap : 0);
   }
 
-  /** Only regular pauses enter the statistics, which other clients share. */
+  /** Only regular pauses teach phi. A fixed timeout learns nothing. */
   private void arrive(int row, long gap) {
-    long interval = judge.intervalNanos(row);
-    long now = clock.localNanos();
+    long interval = clients.intervalNanos(row);
+    long now = clock.nowNanos();
     if (Math.abs(gap - interval) <= TOLERANCE * interval
-        && link.isSteady(now)
+        && clients.timeoutGraceNanos(row) == 0
         && !clock.isSettling()) {
-      judge.model(row).onArrival(records.page(row), records.at(row), now, 0, true);
+      PhiModel.onArrival(records.page(row), records.at(row), now, 0);
     } else {
-      judge.expect(row, interval);
+      PhiModel.onQueued(records.page(row), records.at(row), now, 0);
     }
   }
 
@@ -246,7 +233,7 @@ public final class BrokerClients {
   }
 
   private void adapt(int row, long gap) {
-    long interval = judge.intervalNanos(row);
+    long interval = clients.intervalNanos(row);
     int state = RowFlags.cadence(records.flags(row));
     if (gap > (1 + TOLERANCE) * interval) {
       // One death is an outage. A second one soon after it shows that the interval is too short.

@@ -1,29 +1,28 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.FailedCheck;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides a shard's verdicts: their deadlines, allowed transitions and reasons. All times use the
- * shard's {@link PauseAwareClock}, except the timestamp of a published change.
+ * Gives a shard's verdicts when {@link Deadlines} says that they are due. Knows the allowed
+ * transitions and their reasons.
  */
 final class ClientJudge {
-  /** Ticks between rechecks of a due row while verdicts are suspended. */
-  private static final int HELD_TICKS = 16;
+  /** Time between checks of a postponed verdict. Blind time shrinks when late reports come. */
+  private static final long POSTPONED_NANOS = 500_000_000L;
 
-  /** Time between checks whether a DEAD or LEFT client is still expected. */
+  /** Less blind time is not worth mentioning in a reason. */
+  private static final long MENTIONED_NANOS = 1_000_000_000L;
+
+  /** Time between checks whether a DEAD or LEFT client must stay listed. */
   private static final long EXPECTED_NANOS = 60_000_000_000L;
 
   /** A full shard looks at this many DEAD and LEFT rows before it drops a job. */
   private static final int EVICTION_LOOKS = 64;
-
-  /** Multiplies the reconnect grace period when many clients disconnect together. */
-  private static final int CROWD_GRACES = 4;
 
   private final ShardOptions options;
   private final VerdictSink sink;
@@ -31,49 +30,42 @@ final class ClientJudge {
   private final RowStorage records;
   private final TimingWheel wheel;
   private final DeadRowQueue retired = new DeadRowQueue();
-  private final PauseAwareClock clock;
+  private final ShardClock clock;
   private final Profiles profiles;
-  private final TenantTable tenants;
   private final ProbeFailures probes;
-  private final CommonCauseDelays commonCause;
-  private final PartitionVisibility sight = new PartitionVisibility();
-  private final BrokerVisibility broker;
+  private final BlindPeriods blind;
+  private final Deadlines deadlines;
   private final ClientTraces traces;
   private final RowMarks marks = new RowMarks();
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private Set<String> expected = Set.of();
-  private Map<String, Schedule> schedules = Map.of();
-  private boolean impaired;
-  private long holdNanos;
-
-  /** When verdicts were last held back. */
-  private long heldNanos;
-
-  /** Until this instant of the real clock, clients may be looking for a restarted cluster. */
-  private long returnDueNanos;
 
   ClientJudge(
       ShardOptions options,
       VerdictSink sink,
       ClientTable clients,
       TimingWheel wheel,
-      PauseAwareClock clock) {
+      BlindPeriods blind,
+      ShardClock clock) {
     this.options = options;
     this.sink = sink;
     this.clients = clients;
     this.records = clients.records();
     this.wheel = wheel;
+    this.blind = blind;
     this.clock = clock;
-    this.heldNanos = clock.localNanos() - Long.MAX_VALUE / 4;
-    this.returnDueNanos = heldNanos;
     this.profiles = options.allProfiles();
-    this.tenants = clients.tenants();
-    this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
-    this.commonCause =
-        new CommonCauseDelays(
-            profiles, clients, marks, CROWD_GRACES * options.reconnectGraceNanos(), heldNanos);
-    this.broker = new BrokerVisibility(CROWD_GRACES * options.reconnectGraceNanos());
-    this.traces = new ClientTraces(clock, clients, this);
+    this.probes = new ProbeFailures(clients, clients::lastArrivalNanos);
+    this.deadlines = new Deadlines(clients, blind, clock, options.reconnectGraceNanos());
+    this.traces = new ClientTraces(clock, clients, deadlines);
+  }
+
+  Deadlines deadlines() {
+    return deadlines;
+  }
+
+  BlindPeriods blind() {
+    return blind;
   }
 
   ClientTraces traces() {
@@ -84,10 +76,6 @@ final class ClientJudge {
     return profiles;
   }
 
-  Profile profile(int row) {
-    return profiles.of(RowFlags.profile(records.flags(row)));
-  }
-
   ProbeFailures probes() {
     return probes;
   }
@@ -96,44 +84,14 @@ final class ClientJudge {
     return marks;
   }
 
-  CommonCauseDelays commonCause() {
-    return commonCause;
-  }
-
-  PartitionVisibility sight() {
-    return sight;
-  }
-
-  BrokerVisibility broker() {
-    return broker;
-  }
-
-  boolean isBehindBroker(int row) {
-    return broker.isEnabled() && clients.isViaBroker(row);
-  }
-
   void recheck(int row, long inNanos) {
-    records.deadline(row, clock.localNanos() + inNanos);
+    records.deadline(row, clock.nowNanos() + inNanos);
     wheel.schedule(row);
-  }
-
-  ArrivalModel model(int row) {
-    return tenants.model(row, records.flags(row));
-  }
-
-  long lastArrivalNanos(int row) {
-    return model(row).lastArrivalNanos(records.page(row), records.at(row));
-  }
-
-  long intervalNanos(int row) {
-    long ofJob = clients.jobs().intervalNanos(row);
-    return ofJob > 0 ? ofJob : model(row).intervalNanos(records.page(row), records.at(row));
   }
 
   /** Expects beats at this interval from now on, and moves the deadline of an ALIVE client. */
   void expect(int row, long intervalNanos) {
-    model(row)
-        .changeInterval(records.page(row), records.at(row), intervalNanos, clock.localNanos());
+    PhiModel.changeInterval(records.page(row), records.at(row), intervalNanos, clock.nowNanos());
     if (verdict(row) == Verdict.ALIVE) {
       arm(row);
     }
@@ -151,63 +109,43 @@ final class ClientJudge {
     return counts[EnumCodes.of(verdict)];
   }
 
-  void impaired(boolean value) {
-    impaired = value;
-  }
-
-  void hold(long nanos) {
-    holdNanos = nanos;
-    heldNanos = nanos > 0 ? clock.localNanos() : heldNanos;
-  }
-
-  /** Whether reports were missing after this time. Clients that await a reply then pause too. */
-  boolean wasHeldSince(long localNanos) {
-    return heldNanos - localNanos > 0;
-  }
-
-  /** Returns the time up to which all beats have arrived. Later deadlines must wait. */
-  long horizonNanos() {
-    return clock.localNanos() - holdNanos;
-  }
-
-  void awaitReturn(long untilNanos) {
-    returnDueNanos = later(returnDueNanos, untilNanos);
-  }
-
-  boolean awaitsReturn() {
-    return returnDueNanos - clock.nowNanos() > 0;
-  }
-
-  /** Whether neither the client nor its agent has reached this owner. A job has its own grace. */
-  private boolean mayBeSearching(int row) {
-    return clients.is(row, RowFlags.UNHEARD) && !isJob(row) && !probes.isReported(row);
-  }
-
-  /** Records a failed check. It ends the wait after a restart, and the usual grace starts. */
+  /** Records a failed check. Its agent has found this node, so a restart explains nothing more. */
   void onFailedCheck(int row, FailedCheck check, boolean isNew) {
-    boolean neverAnswered = isNew || probes.neverAnswered(row);
-    boolean endsWait = awaitsReturn() && verdict(row) == Verdict.UNKNOWN && mayBeSearching(row);
-    if (endsWait) {
-      long silenceNanos = Math.max(0, clock.localNanos() - lastArrivalNanos(row));
-      model(row).shift(records.page(row), records.at(row), silenceNanos);
-    }
-    probes.put(row, check, neverAnswered);
-    if (endsWait) {
+    probes.put(row, check, isNew || probes.neverAnswered(row));
+    Absence absence = clients.absenceIfAny(row);
+    if (absence != null && deadlines.isReturning(row) && !verdict(row).isOver()) {
+      if (deadlines.blindTime(row).has(BlindCause.RESTART)) {
+        long fromNanos = clock.nowNanos() - deadlines.blindNanosUntil(row, clock.nowNanos());
+        absence.period = BlindPeriod.ofOne(BlindCause.RESTART, fromNanos, clock.nowNanos(), 0);
+      }
+      absence.isReturning = false;
       arm(row);
+    }
+  }
+
+  /** Forgets what was known about a client's silence, because it has been heard. */
+  void endAbsence(int row) {
+    Absence before = clients.absenceIfAny(row);
+    boolean wasUnheard = clients.is(row, RowFlags.UNHEARD);
+    clients.set(row, RowFlags.CLOSED | RowFlags.UNHEARD, false);
+    clients.endAbsence(row);
+    if (before != null && before.isReturning && blind.isAnyAfter(clock.nowNanos())) {
+      // It may not have got this node's answer, and go on looking for the restarted cluster.
+      clients.absence(row).isReturning = true;
+      clients.absence(row).backNanos = wasUnheard ? clock.nowNanos() : before.backNanos;
     }
   }
 
   /** Implements {@link Shard#onAccessNodeLost}. */
   void accessNodeLost(int row, String node) {
-    long silenceNanos = clock.localNanos() - lastArrivalNanos(row);
-    if (verdict(row) == Verdict.ALIVE && !isJob(row) && silenceNanos >= 0) {
-      // A client that has missed beats has been looking for another node since then.
-      long usedNanos =
-          Math.max(0, Math.min(silenceNanos - intervalNanos(row), Shard.FAILOVER_USED_NANOS_MAX));
-      model(row).shift(records.page(row), records.at(row), silenceNanos - usedNanos);
+    long nowNanos = clock.nowNanos();
+    if (verdict(row) == Verdict.ALIVE
+        && !isJob(row)
+        && nowNanos - clients.lastArrivalNanos(row) >= 0) {
+      clients.absence(row).period =
+          BlindPeriod.ofOne(BlindCause.NODE_LOST, nowNanos, nowNanos, blind.failoverNanos());
       clients.set(row, RowFlags.UNHEARD, true);
-      String reason = ClientReasonText.accessNodeLost(node);
-      change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, reason, clock.localNanos(), clock.nowNanos());
+      change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, ClientReasonText.accessNodeLost(node));
     }
   }
 
@@ -222,8 +160,12 @@ final class ClientJudge {
   }
 
   private void count(int row, int change) {
-    counts[EnumCodes.of(verdict(row))] += change;
-    commonCause.count(row, change);
+    Verdict verdict = verdict(row);
+    counts[EnumCodes.of(verdict)] += change;
+    // Anonymous clients need no token, so they must not be able to delay the others.
+    if (!verdict.isOver() && !isJob(row) && !clients.is(row, RowFlags.ANONYMOUS)) {
+      blind.services().add(change, verdict == Verdict.SUSPECT ? change : 0);
+    }
   }
 
   private void become(int row, Verdict verdict, Evidence evidence) {
@@ -235,6 +177,7 @@ final class ClientJudge {
     if (verdict != Verdict.SUSPECT && verdict != Verdict.DEAD) {
       marks.suspectAtCeiling.clear(row);
       marks.deadAtCeiling.clear(row);
+      marks.outOfSight.clear(row);
     }
     if (before) {
       retired.remove(row);
@@ -291,24 +234,6 @@ final class ClientJudge {
     expected = ids;
   }
 
-  void schedules(Map<String, Schedule> value) {
-    schedules = value;
-  }
-
-  boolean hasExpectedSchedule(int row) {
-    return !schedules.isEmpty() && isJob(row) && hasExpectedSchedule(clients.id(row));
-  }
-
-  boolean hasExpectedSchedule(String id) {
-    return schedules.containsKey(id);
-  }
-
-  /** An operator's schedule replaces the one that a client declares. */
-  ClientSpec scheduled(ClientSpec spec) {
-    Schedule schedule = schedules.get(spec.id());
-    return schedule == null || schedule.isOf(spec) ? spec : spec.withSchedule(schedule);
-  }
-
   private boolean isExpected(int row) {
     return !expected.isEmpty() && expected.contains(clients.id(row));
   }
@@ -325,11 +250,10 @@ final class ClientJudge {
   }
 
   /** Gives a row its previous verdict after a takeover. */
-  void restored(int row, Verdict verdict, Evidence evidence, long localNanos) {
+  void restored(int row, Verdict verdict, Evidence evidence) {
     become(row, verdict, evidence);
-    clients.set(row, RowFlags.UNHEARD, true);
     if (verdict.isOver()) {
-      retire(row, localNanos);
+      retire(row, clock.nowNanos());
     } else {
       arm(row);
     }
@@ -342,93 +266,76 @@ final class ClientJudge {
   }
 
   /** Keeps a DEAD or LEFT row for the retention time, counted from the given time. */
-  void retire(int row, long localNanos) {
+  void retire(int row, long fromNanos) {
     if (awaitsEndOfRun(row)) {
-      schedule(row, Verdict.DEAD, dueNanos(row, Verdict.SUSPECT));
+      arm(row);
       return;
     }
-    long nanos = options.deadRetentionNanos();
-    if (isJob(row)) {
-      nanos = clients.spec(row, intervalNanos(row)).retentionNanos(verdict(row), nanos);
-    }
-    records.deadline(row, localNanos + nanos);
+    marks.postponed(row, null);
+    records.deadline(row, fromNanos + options.deadRetentionNanos());
     wheel.schedule(row);
   }
 
-  /** Handles an expired deadline. Returns true if the caller should free the row. */
-  boolean onDue(int row, long localNanos, long nowNanos) {
+  /** Looks at a row whose time has come. Returns true if the caller should free the row. */
+  boolean onDue(int row) {
     Verdict verdict = verdict(row);
-    if (awaitsEndOfRun(row)) {
-      onRunDue(row, localNanos, nowNanos);
-      return false;
-    } else if (verdict.isOver() && isExpected(row)) {
-      recheck(row, EXPECTED_NANOS);
-      return false;
-    } else if (verdict.isOver()) {
-      return true;
-    }
-    boolean closed = clients.is(row, RowFlags.CLOSED);
-    if (!(closed && verdict == Verdict.SUSPECT)) {
-      long due = closed ? horizonNanos() : dueNanos(row, verdict);
-      if (due - horizonNanos() > 0) {
-        schedule(row, verdict, due);
-        return false;
+    if (verdict.isOver() && !awaitsEndOfRun(row)) {
+      boolean stays = isExpected(row) || (verdict == Verdict.DEAD && isJob(row));
+      if (stays) {
+        recheck(row, EXPECTED_NANOS);
       }
+      return !stays;
     }
-    long held = impaired || awaitsRejoin(row, localNanos) ? HELD_TICKS * options.tickNanos() : 0;
-    if (held <= 0 && verdict == Verdict.SUSPECT) {
-      held =
-          commonCause.delayNanos(
-              row, intervalNanos(row), lastArrivalNanos(row), heldNanos, localNanos);
-    }
-    if (held > 0) {
-      records.deadline(row, localNanos + held);
-      wheel.schedule(row);
-    } else if (closed && verdict != Verdict.SUSPECT) {
-      closed(row, localNanos, nowNanos);
+    long nowNanos = clock.nowNanos();
+    Verdict next = next(verdict);
+    boolean isLate = deadlines.deadlineNanos(row, next) - nowNanos <= 0;
+    if (isLate && deadlines.dueNanos(row, next) - nowNanos <= 0) {
+      if (verdict == Verdict.DEAD) {
+        onRunTooLong(row);
+      } else {
+        worsen(row, next);
+      }
+    } else if (isLate
+        && verdict == Verdict.ALIVE
+        && !isJob(row)
+        && deadlines.deadlineNanos(row, Verdict.DEAD) - nowNanos <= 0) {
+      change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, ClientReasonText.overdue());
     } else {
-      worsen(row, verdict, closed, localNanos, nowNanos);
+      arm(row);
     }
     return false;
   }
 
-  /** Whether a DEAD verdict was delayed until a partition healed, so that a beat may be near. */
-  private boolean awaitsRejoin(int row, long localNanos) {
-    return sight.isSettling(localNanos)
-        && verdict(row) == Verdict.SUSPECT
-        && !isJob(row)
-        && isOutOfSight(row)
-        && (commonCause.isDelaying(row) || dueNanos(row, Verdict.SUSPECT) - sight.mendedNanos() < 0)
-        && localNanos - lastArrivalNanos(row) < silenceNanosMax(row);
+  /** Returns the verdict that follows if a client stays silent. */
+  private static Verdict next(Verdict verdict) {
+    return verdict == Verdict.SUSPECT || verdict == Verdict.DEAD ? Verdict.DEAD : Verdict.SUSPECT;
   }
 
   /** Reports the run of a DEAD job that has taken too long. */
-  private void onRunDue(int row, long localNanos, long nowNanos) {
-    if (impaired) {
-      recheck(row, HELD_TICKS * options.tickNanos());
-    } else if (dueNanos(row, Verdict.SUSPECT) - horizonNanos() > 0) {
-      retire(row, localNanos);
-    } else {
-      Job job = Objects.requireNonNull(clients.jobs().of(row));
-      String missed =
-          job.missedBeforeRun == 0 ? "" : "; runs missed before it: " + job.missedBeforeRun;
-      job.missedBeforeRun = -1;
-      String reason = "still failing: " + jobReason(row, true) + missed + sightReason(row);
-      change(row, Verdict.DEAD, Evidence.SILENCE, reason, localNanos, nowNanos);
-    }
+  private void onRunTooLong(int row) {
+    Job job = Objects.requireNonNull(clients.jobs().of(row));
+    String missed =
+        job.missedBeforeRun == 0 ? "" : "; runs missed before it: " + job.missedBeforeRun;
+    String reason = "still failing: " + jobReason(row, true) + missed + blindReason(row);
+    job.missedBeforeRun = -1;
+    change(row, Verdict.DEAD, Evidence.SILENCE, reason + sightReason(row));
   }
 
-  /** True if a partition or takeover could explain the client's silence. */
+  /** True if the client may be alive beyond this node's reach. */
   boolean isOutOfSight(int row) {
     if (isReported(row)) {
       return false;
+    } else if (isJob(row)) {
+      return blind.isInMinority();
+    } else if (clients.is(row, RowFlags.UNHEARD)) {
+      return true;
     }
-    Job job = clients.jobs().of(row);
-    if (job != null) {
-      return sight.isOutOfSight(job.lastNanos - clock.stalledNanos(), clock.localNanos());
-    }
-    return clients.is(row, RowFlags.UNHEARD)
-        || sight.isOutOfSight(lastArrivalNanos(row), clock.localNanos());
+    return verdict(row) == Verdict.DEAD ? marks.outOfSight.get(row) : mayBeCutOff(row);
+  }
+
+  private boolean mayBeCutOff(int row) {
+    BlindTime time = deadlines.blindTime(row);
+    return time.has(BlindCause.NODE_LOST) || time.has(BlindCause.PARTITION);
   }
 
   private boolean isReported(int row) {
@@ -436,7 +343,21 @@ final class ClientJudge {
   }
 
   private String sightReason(int row) {
-    return isOutOfSight(row) ? ClientReasonText.outOfSight(clients.is(row, RowFlags.UNHEARD)) : "";
+    if (!isOutOfSight(row)) {
+      return "";
+    }
+    return isJob(row)
+        ? ClientReasonText.mayBeElsewhere()
+        : ClientReasonText.outOfSight(clients.is(row, RowFlags.UNHEARD));
+  }
+
+  private String blindReason(int row) {
+    long nanos = deadlines.dueNanos(row, Verdict.DEAD) - deadlines.deadlineNanos(row, Verdict.DEAD);
+    return nanos < MENTIONED_NANOS ? "" : ClientReasonText.blind(nanos, mainCause(row));
+  }
+
+  private BlindCause mainCause(int row) {
+    return deadlines.causes(row).get(0);
   }
 
   private static boolean mayChange(Verdict from, Verdict to) {
@@ -452,162 +373,98 @@ final class ClientJudge {
   }
 
   private String ceilingReason(int row, Verdict verdict) {
-    long nanos = Math.min(ceilingNanos(row), silenceNanosMax(row));
-    return isAtCeiling(row, verdict) ? ClientReasonText.ceiling(nanos) : "";
+    return isAtCeiling(row, verdict) ? ClientReasonText.ceiling(deadlines.ceilingNanos(row)) : "";
   }
 
-  private void worsen(int row, Verdict verdict, boolean closed, long localNanos, long nowNanos) {
-    ClientReasonText.Numbers numbers = numbers(row, localNanos);
-    Evidence evidence = closed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
-    String reason = closed ? ClientReasonText.notBack(numbers) : silence(row, numbers);
-    if (!closed && !isJob(row)) {
-      double threshold =
-          verdict == Verdict.SUSPECT ? profile(row).deadPhi() : profile(row).suspectPhi();
-      long phiNanos = model(row).deadlineNanos(records.page(row), records.at(row), threshold);
-      (verdict == Verdict.SUSPECT ? marks.deadAtCeiling : marks.suspectAtCeiling)
-          .set(row, phiNanos - localNanos > 0);
+  private void worsen(int row, Verdict to) {
+    ClientReasonText.Numbers numbers = numbers(row);
+    boolean isClosed =
+        clients.is(row, RowFlags.CLOSED)
+            && clients.absence(row).closedNanos - clock.nowNanos() <= 0;
+    String reason;
+    if (isClosed) {
+      reason =
+          to == Verdict.DEAD ? ClientReasonText.notBack(numbers) : ClientReasonText.closed(numbers);
+    } else {
+      reason = silence(row, numbers);
+      boolean isAtCeiling =
+          numbers.graceNanos() == 0 && deadlines.phiNanos(row, to) > deadlines.ceilingNanos(row);
+      (to == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).set(row, isAtCeiling);
     }
-    Verdict to = verdict == Verdict.SUSPECT ? Verdict.DEAD : Verdict.SUSPECT;
-    reason = probes.explain(row, reason) + ceilingReason(row, to) + sightReason(row);
-    if (verdict == Verdict.SUSPECT) {
-      reason += commonCause.reason(row);
-    }
+    marks.outOfSight.set(row, isOutOfSight(row));
+    reason = probes.explain(row, reason) + ceilingReason(row, to) + blindReason(row);
     traces.onWorseVerdict(row);
-    change(row, to, evidence, reason, localNanos, nowNanos);
+    Evidence evidence = isClosed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
+    change(row, to, evidence, reason + sightReason(row));
   }
 
   /** The connection ended without a goodbye. */
-  void closed(int row, long localNanos, long nowNanos) {
+  void closed(int row) {
     Verdict verdict = verdict(row);
+    long nowNanos = clock.nowNanos();
     if (verdict.isOver()) {
       return;
-    }
-    boolean anonymous = clients.is(row, RowFlags.ANONYMOUS);
-    long last = lastArrivalNanos(row);
-    if (!anonymous && (isJob(row) || (verdict == Verdict.ALIVE && last - localNanos > 0))) {
-      // A client may disconnect during a silence that it announced, and a job at any time.
+    } else if (clients.is(row, RowFlags.ANONYMOUS)) {
+      // Nothing could tell its next connection from another client's, so there is no wait.
+      change(row, Verdict.DEAD, Evidence.CONNECTION_CLOSED, ClientReasonText.closed(numbers(row)));
       return;
     }
-    clients.set(row, RowFlags.CLOSED, true);
-    boolean waits = verdict == Verdict.SUSPECT && !anonymous;
-    if (impaired && !waits) {
-      records.deadline(row, localNanos);
-      wheel.schedule(row);
+    boolean isQuiet = verdict == Verdict.ALIVE && clients.lastArrivalNanos(row) - nowNanos > 0;
+    if (isQuiet || isJob(row) || clients.timeoutGraceNanos(row) > 0) {
+      // These clients have said when they will be back.
       return;
     }
-    String reason = ClientReasonText.closed(numbers(row, localNanos));
-    if (!waits) {
-      Verdict to = anonymous ? Verdict.DEAD : Verdict.SUSPECT;
-      change(row, to, Evidence.CONNECTION_CLOSED, reason, localNanos, nowNanos);
-
-    } else {
-      // The client is already SUSPECT, so use the earlier of the two deadlines.
-      long grace = localNanos + options.reconnectGraceNanos();
-      long silence = dueNanos(row, Verdict.SUSPECT);
-      records.deadline(row, grace - silence < 0 ? grace : silence);
-      wheel.schedule(row);
-    }
-  }
-
-  /** When the next verdict of a silent client is due. */
-  long dueNanos(int row, Verdict verdict) {
-    long usual = usualDueNanos(row, verdict);
-    if (!isBehindBroker(row)) {
-      return awaitsReturn() && mayBeSearching(row)
-          ? later(usual, returnDueNanos - clock.stalledNanos())
-          : usual;
-    }
-    Job job = clients.jobs().of(row);
-    long last = job == null ? lastArrivalNanos(row) : job.lastNanos - clock.stalledNanos();
-    boolean learning = job == null && origin(row) == ClientReasonText.Origin.ASSUMED;
-    boolean daily = learning && verdict == Verdict.SUSPECT;
-    return broker.dueNanos(usual, last, intervalNanos(row), clients.jobs().graceNanos(row), daily);
-  }
-
-  private long usualDueNanos(int row, Verdict verdict) {
-    Job job = clients.jobs().of(row);
-    if (job != null) {
-      return job.dueNanos(verdict, job.waitNanos(intervalNanos(row), clock), silenceNanosMax(row))
-          - clock.stalledNanos();
-    }
-    long[] page = records.page(row);
-    int at = records.at(row);
-    ArrivalModel model = model(row);
-    long interval = model.intervalNanos(page, at);
-    long lost = lostNanos(model.lastArrivalNanos(page, at), interval);
-    long last = model.lastArrivalNanos(page, at) + lost;
-    Profile profile = profile(row);
-    long grace = profile.floorNanos(interval);
-    long ceiling = ceilingNanos(row);
-    boolean unheard = clients.is(row, RowFlags.UNHEARD);
-    boolean unseen = unheard || sight.isUnseen(model.lastArrivalNanos(page, at));
-    if (unseen) {
-      // The node that judged the client or forwarded its beats is gone. Allow time to notice the
-      // failure and to reconnect.
-      grace += options.reconnectGraceNanos();
-      ceiling += 2 * options.reconnectGraceNanos();
-      last = unheard ? last : sight.countsFrom(last, interval);
-    }
-    long due;
+    markClosed(row, nowNanos);
     if (verdict == Verdict.SUSPECT) {
-      long extra = unseen ? options.reconnectGraceNanos() : 0;
-      due = later(model.deadlineNanos(page, at, profile.deadPhi()) + lost, last + grace + extra);
+      arm(row);
     } else {
-      long suspect = model.deadlineNanos(page, at, profile.suspectPhi()) + lost;
-      due = unheard ? later(suspect, last + grace) : suspect;
+      String reason = ClientReasonText.closed(numbers(row));
+      change(row, Verdict.SUSPECT, Evidence.CONNECTION_CLOSED, reason);
     }
-    return last + Math.min(due - last, Math.min(ceiling, silenceNanosMax(row)));
   }
 
-  private long ceilingNanos(int row) {
-    long interval = intervalNanos(row);
-    long ceiling = profile(row).ceilingNanos(interval);
-    return silenceNanosMax(row) == Long.MAX_VALUE
-        ? Math.max(ceiling, profile(row).derivedCeilingNanos(interval))
-        : ceiling;
-  }
-
-  /** The operator's schedules, such as those of the broker's topics, may exceed silence-max. */
-  private long silenceNanosMax(int row) {
-    if (isJob(row)) {
-      boolean exempt = isBehindBroker(row) || hasExpectedSchedule(row);
-      return exempt ? Long.MAX_VALUE : profile(row).jobSilenceNanosMax();
-    }
-    boolean exempt = isBehindBroker(row) && clients.is(row, RowFlags.DECLARED);
-    return exempt ? Long.MAX_VALUE : profile(row).silenceNanosMax();
+  /** Counts a client's connection as closed from this instant, unless it closed before. */
+  void markClosed(int row, long atNanos) {
+    Absence absence = clients.absence(row);
+    boolean wasClosed = clients.is(row, RowFlags.CLOSED);
+    absence.closedNanos = wasClosed ? Deadlines.earlier(absence.closedNanos, atNanos) : atNanos;
+    clients.set(row, RowFlags.CLOSED, true);
   }
 
   /**
-   * Allows for a beat dropped by a full socket buffer while this shard stalled. The next beat then
-   * arrives up to one interval later than the shard's clock expects.
+   * Schedules the next look at a row, and notes whether its verdict has waited for too long. An
+   * ALIVE service gets a look once per interval, because later beats can move its deadline earlier.
    */
-  private long lostNanos(long lastNanos, long intervalNanos) {
-    return Math.max(0, Math.min(clock.resumedNanos() - lastNanos, intervalNanos));
-  }
-
-  private static long later(long a, long b) {
-    return a - b > 0 ? a : b;
-  }
-
-  /** Arms a row for the next verdict. */
   void arm(int row) {
+    long nowNanos = clock.nowNanos();
     Verdict verdict = verdict(row);
-    schedule(row, verdict, dueNanos(row, verdict));
+    long lookNanos = deadlines.deadlineNanos(row, next(verdict));
+    BlindCause cause = null;
+    if (lookNanos - nowNanos <= 0) {
+      lookNanos =
+          Deadlines.earlier(deadlines.dueNanos(row, next(verdict)), nowNanos + POSTPONED_NANOS);
+      boolean isOverdue =
+          deadlines.postponedNanos(row) >= Shard.PATIENCE_NANOS
+              && deadlines.dueNanos(row, Verdict.DEAD) - nowNanos > 0;
+      cause = isOverdue ? mainCause(row) : null;
+    } else if (verdict == Verdict.ALIVE && !isJob(row)) {
+      long lastNanos = Deadlines.later(clients.lastArrivalNanos(row), nowNanos);
+      lookNanos = Deadlines.earlier(lookNanos, lastNanos + clients.intervalNanos(row));
+      forgetSettled(row);
+    }
+    marks.postponed(row, cause);
+    records.deadline(row, lookNanos);
+    wheel.schedule(row);
   }
 
-  /**
-   * Schedules a row in the timing wheel. An ALIVE client is checked at least once per interval,
-   * because later beats can move its deadline earlier. No deadline comes sooner than one interval
-   * after a beat.
-   */
-  private void schedule(int row, Verdict verdict, long dueNanos) {
-    long deadline = dueNanos;
-    if (verdict == Verdict.ALIVE) {
-      long look = later(lastArrivalNanos(row), clock.localNanos()) + intervalNanos(row);
-      deadline = look - dueNanos < 0 ? look : dueNanos;
+  private void forgetSettled(int row) {
+    Absence absence = clients.absenceIfAny(row);
+    if (absence != null && absence.isReturning && !deadlines.isReturning(row)) {
+      absence.isReturning = false;
+      if (!absence.isQuiet && !clients.is(row, RowFlags.CLOSED)) {
+        clients.endAbsence(row);
+      }
     }
-    records.deadline(row, deadline);
-    wheel.schedule(row);
   }
 
   /**
@@ -615,8 +472,8 @@ final class ClientJudge {
    *
    * @throws IllegalStateException if the transition is not allowed; the verdict is unchanged
    */
-  void change(
-      int row, Verdict to, Evidence evidence, String reason, long localNanos, long nowNanos) {
+  void change(int row, Verdict to, Evidence evidence, String reason) {
+    long nowNanos = clock.nowNanos();
     Verdict from = verdict(row);
     Evidence before = RowFlags.evidence(records.flags(row));
     boolean isNextRun =
@@ -624,21 +481,10 @@ final class ClientJudge {
     if (!mayChange(from, to) && !isNextRun) {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
-    ArrivalModel model = model(row);
-    double phi =
-        isJob(row)
-            ? numbers(row, localNanos).phi()
-            : model.phi(records.page(row), records.at(row), localNanos);
-    commonCause.onChange(row, from, to, localNanos);
+    double phi = deadlines.phi(row, nowNanos);
     become(row, to, evidence);
-    if (to == Verdict.SUSPECT) {
-      commonCause.onSuspected(row, intervalNanos(row), localNanos);
-    }
     if (to.isOver()) {
-      retire(row, localNanos);
-    } else if (to == Verdict.SUSPECT && evidence == Evidence.CONNECTION_CLOSED) {
-      records.deadline(row, localNanos + options.reconnectGraceNanos());
-      wheel.schedule(row);
+      retire(row, nowNanos);
     } else {
       arm(row);
     }
@@ -646,30 +492,24 @@ final class ClientJudge {
         row, new VerdictChange(clients.id(row), from, to, evidence, before, phi, reason, nowNanos));
   }
 
-  ClientReasonText.Numbers numbers(int row, long localNanos) {
+  ClientReasonText.Numbers numbers(int row) {
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return job.numbers(intervalNanos(row), origin(row), profile(row).deadPhi(), clock);
+      return job.numbers(clients.profile(row).deadPhi(), clock);
     }
     long[] page = records.page(row);
     int at = records.at(row);
-    ArrivalModel model = model(row);
-    long silence = localNanos - model.lastArrivalNanos(page, at);
-    double crossed =
-        isAtCeiling(row, verdict(row)) ? 0 : RowFlags.crossedPhi(records.flags(row), profile(row));
+    long nowNanos = clock.nowNanos();
+    long silence = nowNanos - clients.lastArrivalNanos(row);
     return new ClientReasonText.Numbers(
         Math.max(0, silence),
         Math.max(0, -silence),
-        model.intervalNanos(page, at),
-        origin(row),
-        (long) model.beatsMissed(page, at, localNanos),
-        model.lossRate(page, at),
-        Math.max(model.phi(page, at, localNanos), crossed),
-        0);
-  }
-
-  private ClientReasonText.Origin origin(int row) {
-    return RowFlags.origin(records.flags(row));
+        clients.intervalNanos(row),
+        RowFlags.origin(records.flags(row)),
+        (long) PhiModel.beatsMissed(page, at, nowNanos),
+        PhiModel.lossRate(page, at),
+        deadlines.phi(row, nowNanos),
+        clients.timeoutGraceNanos(row));
   }
 
   /** Returns the reason for the current verdict. */
@@ -679,27 +519,26 @@ final class ClientJudge {
     }
     int flags = records.flags(row);
     String ofJob = jobReason(row, false);
-    if (isJob(row) && verdict(row) == Verdict.UNKNOWN && !isBehindBroker(row)) {
-      return "has not run yet" + (ofJob == null ? "" : "; " + ofJob);
+    if (isJob(row) && verdict(row) == Verdict.UNKNOWN) {
+      return "has not run yet" + (ofJob == null ? "" : "; " + ofJob) + blindReason(row);
     } else if (ofJob != null && verdict(row) == Verdict.ALIVE) {
-      return ofJob;
+      return ofJob + blindReason(row);
     }
     return switch (RowFlags.verdict(flags)) {
       case UNKNOWN ->
-          RowFlags.evidence(flags) == Evidence.BROKER_AWAY
-                  || (broker.isAway() && isBehindBroker(row))
-              ? ClientReasonText.brokerAway(broker.isAway())
-              : probes.explain(row, ClientReasonText.unheard(numbers));
+          RowFlags.evidence(flags) == Evidence.BROKER_AWAY && blind.isBrokerAway()
+              ? ClientReasonText.brokerAway()
+              : probes.explain(row, ClientReasonText.unheard(numbers)) + blindReason(row);
       case ALIVE ->
           numbers.quietNanos() > 0
               ? ClientReasonText.quiet(numbers)
-              : ClientReasonText.alive(numbers);
+              : ClientReasonText.alive(numbers) + blindReason(row);
       case LEFT -> ClientReasonText.goodbye();
       case SUSPECT ->
           probes.explain(row, sinceSuspected(row, numbers))
               + ceilingReason(row, Verdict.SUSPECT)
-              + sightReason(row)
-              + commonCause.reason(row);
+              + blindReason(row)
+              + sightReason(row);
       case DEAD ->
           isReported(row)
               ? probes.explain(row, ClientReasonText.gone(""))

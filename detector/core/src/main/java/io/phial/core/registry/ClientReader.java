@@ -1,20 +1,18 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.phi.ArrivalModel;
-import io.phial.core.phi.CalibratedModel;
+import io.phial.core.phi.PhiModel;
 import java.util.List;
 
-/** Answers the queries of a {@link Shard} that depend on the time. Changes no client. */
+/** Answers the queries of a {@link Shard} that depend on the time. Changes no verdict. */
 final class ClientReader {
-  private final PauseAwareClock clock;
+  private final ShardClock clock;
   private final ClientTable clients;
   private final RowStorage records;
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
 
-  ClientReader(
-      PauseAwareClock clock, ClientTable clients, ClientJudge judge, IntervalAdjuster pacing) {
+  ClientReader(ShardClock clock, ClientTable clients, ClientJudge judge, IntervalAdjuster pacing) {
     this.clock = clock;
     this.clients = clients;
     this.records = clients.records();
@@ -25,26 +23,22 @@ final class ClientReader {
   double phi(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
-    long[] page = records.page(row);
-    int at = records.at(row);
-    long localNanos = clock.localNanos();
-    return CalibratedModel.isEarly(page, at, localNanos)
-        ? 0
-        : judge.model(row).phi(page, at, localNanos);
+    return judge.deadlines().phi(row, nowNanos);
   }
 
   ClientSnapshot snapshot(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
-    ClientReasonText.Numbers numbers = judge.numbers(row, clock.localNanos());
+    Deadlines deadlines = judge.deadlines();
+    ClientReasonText.Numbers numbers = judge.numbers(row);
     Verdict verdict = judge.verdict(row);
-    boolean isFinal = verdict == Verdict.DEAD || verdict == Verdict.LEFT;
-    long suspectIn = judge.dueNanos(row, Verdict.ALIVE) - clock.localNanos();
-    long deadIn = judge.dueNanos(row, Verdict.SUSPECT) - clock.localNanos();
-    if (verdict == Verdict.SUSPECT && clients.is(row, RowFlags.CLOSED)) {
-      deadIn = records.deadline(row) - clock.localNanos();
-    }
-    boolean suspected = verdict == Verdict.SUSPECT || isFinal;
+    Job job = clients.jobs().of(row);
+    boolean hasDeadline = job == null || job.hasDeadline();
+    long deadlineNanos = deadlines.deadlineNanos(row, Verdict.DEAD);
+    long deadNanos = verdict.isOver() ? deadlineNanos : deadlines.dueNanos(row, Verdict.DEAD);
+    long suspectIn =
+        hasDeadline ? deadlines.dueNanos(row, Verdict.SUSPECT) - nowNanos : Long.MAX_VALUE;
+    long deadIn = hasDeadline ? deadNanos - nowNanos : Long.MAX_VALUE;
     ClientSpec spec = clients.spec(row, numbers.intervalNanos());
     return new ClientSnapshot(
         spec,
@@ -53,8 +47,11 @@ final class ClientReader {
         numbers.silenceNanos(),
         records.beats(row),
         numbers.lossRate(),
-        suspected ? Math.min(suspectIn, -1) : suspectIn,
-        isFinal ? Math.min(deadIn, -1) : deadIn,
+        verdict == Verdict.SUSPECT || verdict.isOver() ? Math.min(suspectIn, -1) : suspectIn,
+        verdict.isOver() ? Math.min(deadIn, -1) : deadIn,
+        hasDeadline ? deadlineNanos - clients.lastReportNanos(row) : -1,
+        deadNanos - deadlineNanos,
+        verdict.isOver() ? List.of() : deadlines.causes(row),
         judge.explain(row, numbers),
         spec.cron() != null ? spec.cron().toString() : pacing.explain(row, numbers.lossRate()),
         judge.runsMissedWhileDead(row));
@@ -65,30 +62,30 @@ final class ClientReader {
     clock.input(nowNanos);
     long[] page = records.page(row);
     int at = records.at(row);
-    ArrivalModel model = judge.model(row);
     boolean declared = clients.is(row, RowFlags.DECLARED);
     boolean known = declared || RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN;
     Job job = clients.jobs().of(row);
-    long quiet =
-        job != null
-            ? job.lastNanos - nowNanos
-            : model.lastArrivalNanos(page, at) - clock.localNanos();
+    long quiet = clients.lastReportNanos(row) - nowNanos;
     long silence = Math.max(0, -quiet);
+    boolean isAwaited = job == null && !judge.verdict(row).isOver();
+    Deadlines deadlines = judge.deadlines();
+    if (isAwaited && judge.verdict(row) == Verdict.UNKNOWN) {
+      judge.marks().savedUnknown.set(row);
+    }
     return new ClientRecord(
         clients.spec(
             row,
-            declared
-                ? clients.declaredNanos(row, model.intervalNanos(page, at))
-                : clients.jobs().intervalNanos(row)),
+            declared || job != null ? clients.declaredNanos(row, clients.intervalNanos(row)) : 0),
         home,
         judge.verdict(row),
         judge.hasNeverCome(row) ? 0 : nowEpochMillis - silence / 1_000_000,
-        known ? model.exported(page, at) : new byte[0],
+        known ? PhiModel.exported(page, at) : new byte[0],
         quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0,
         records.sequence(row),
         List.of(),
         0,
-        0,
+        isAwaited ? (silence - deadlines.blindNanosUntil(row, nowNanos)) / 1_000_000 : 0,
+        isAwaited && deadlines.isExcused(row),
         !judge.verdict(row).isOver() && judge.probes().neverAnswered(row),
         job != null && job.isRunning
             ? nowEpochMillis - (nowNanos - job.startedNanos) / 1_000_000
@@ -97,33 +94,14 @@ final class ClientReader {
         ClientRecord.NO_LOG);
   }
 
-  long silenceToHandOverMillis(int row, long nowNanos) {
+  /** Implements {@link Shard#isOverdue}. */
+  boolean isOverdue(int row, long nowNanos) {
     records.check(row);
-    clock.input(nowNanos);
-    Verdict verdict = judge.verdict(row);
-    long interval = judge.intervalNanos(row);
-    Job job = clients.jobs().of(row);
-    if (verdict.isOver()) {
-      return 0;
-    } else if (job != null) {
-      return job.isHeldByTakeover(interval, clock) ? 1 + job.heldNanos() / 1_000_000 : 0;
-    }
-    long silence = clock.localNanos() - judge.lastArrivalNanos(row);
-    boolean isOverdue = verdict != Verdict.ALIVE || silence > 2 * interval;
-    return isOverdue ? Math.max(0, silence / 1_000_000) : 0;
-  }
-
-  boolean isAnyHeardWithin(long nanos, long nowNanos) {
-    clock.input(nowNanos);
-    for (int row = 0; row < records.rowsBound(); row++) {
-      if (records.isInUse(row) && !clients.is(row, RowFlags.UNHEARD)) {
-        long last = judge.lastArrivalNanos(row);
-        long silence = clock.localNanos() - last;
-        if (silence >= 0 && silence < nanos && !judge.probes().neverAnswered(row)) {
-          return true;
-        }
-      }
-    }
-    return false;
+    long intervalNanos = clients.intervalNanos(row);
+    return !judge.verdict(row).isOver()
+        && !judge.isJob(row)
+        && (judge.verdict(row) != Verdict.ALIVE
+            || nowNanos - clients.lastArrivalNanos(row)
+                > intervalNanos + Deadlines.slackNanos(intervalNanos));
   }
 }

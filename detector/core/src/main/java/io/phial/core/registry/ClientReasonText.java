@@ -16,7 +16,7 @@ final class ClientReasonText {
    * @param beatsMissed beats that were due but did not arrive
    * @param lossRate share of lost beats
    * @param phi suspicion
-   * @param graceNanos the grace of a job, otherwise 0
+   * @param graceNanos the grace of a job or of a fixed timeout, otherwise 0
    */
   record Numbers(
       long silenceNanos,
@@ -51,9 +51,7 @@ final class ClientReasonText {
   }
 
   static String ceiling(long nanos) {
-    return "; decided by the ceiling of "
-        + DurationText.rounded(nanos)
-        + " (silence-max), not by phi";
+    return "; decided by the ceiling of " + DurationText.rounded(nanos) + ", not by phi";
   }
 
   static String alive(Numbers n) {
@@ -84,12 +82,25 @@ final class ClientReasonText {
         + " interval";
   }
 
-  static String heardAfterTakeover(Numbers n) {
-    return "first beat received after the takeover, at " + article(n) + " interval";
+  static String heardAgain(Numbers n) {
+    return "heard again after a blind period, at " + article(n) + " interval";
   }
 
   static String unheard(Numbers n) {
-    return "no beat received since the takeover; expected at " + article(n) + " interval";
+    return "last known beat "
+        + DurationText.rounded(n.silenceNanos)
+        + " ago; expected at "
+        + article(n)
+        + " interval";
+  }
+
+  /** Returns the suffix for a verdict that blind time has moved. */
+  static String blind(long nanos, BlindCause cause) {
+    return "; its deadline moved by " + DurationText.rounded(nanos) + " because " + cause.text();
+  }
+
+  static String overdue() {
+    return "its deadline has passed, but this node may not have heard it";
   }
 
   static String closedSince(Numbers n) {
@@ -113,10 +124,12 @@ final class ClientReasonText {
         + tail(n);
   }
 
-  static String brokerAway(boolean still) {
-    return still
-        ? "the MQTT broker is away, so the client cannot be heard"
-        : "no message since the MQTT broker was away";
+  static String brokerAway() {
+    return "the MQTT broker is away, so the client cannot be heard";
+  }
+
+  static String mayBeElsewhere() {
+    return "; this node cannot reach most nodes, and another node may have that run";
   }
 
   static String neverCame() {
@@ -137,15 +150,11 @@ final class ClientReasonText {
   }
 
   static String accessNodeLost(String node) {
-    return "was connected to node " + node + ", which is gone; the grace period starts now";
+    return "was connected to node " + node + ", which is gone";
   }
 
-  static String takeover(String home, Verdict verdict) {
-    return "taken over from node "
-        + home
-        + ", where it was "
-        + verdict
-        + "; the grace period starts now";
+  static String takeover(String home) {
+    return "taken over from node " + home + ", where it was ALIVE";
   }
 
   private static String tail(Numbers n) {

@@ -5,10 +5,11 @@ import static io.phial.core.Nanos.SECOND;
 
 import io.phial.Verdict;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The stored state that lets another node take over a client. Written on state changes, and per
- * beat only for jobs.
+ * The stored state that lets another node take over a client. Written when its verdict changes, at
+ * a handover, at checkpoints, and for each step of a run.
  *
  * @param spec what the client declared
  * @param home the id of the node that judged it
@@ -20,8 +21,9 @@ import java.util.List;
  * @param sequence the last sequence number in the client's session, 1 to 65535; 0 if unknown
  * @param history the last published verdicts, oldest first; may be empty
  * @param statedEpochMillis time of a recent statement, which older reports must not undo; or 0
- * @param silenceMillis the silence that the next owner goes on counting, or 0. For a job, the
- *     silence before which the next owner gives no verdict.
+ * @param silenceMillis the part of a service's silence that its owners have observed. The next
+ *     owner goes on counting it, and the rest of the time since the last beat is blind.
+ * @param isExcused whether one interval of that silence is excused, because a beat may be lost
  * @param neverAnswered true if only failed checks have listed the client so far
  * @param startedEpochMillis the start of a job's run that has not ended, or 0
  * @param missedBeforeRun for a DEAD job whose run may yet take too long, the runs that it had
@@ -39,6 +41,7 @@ public record ClientRecord(
     List<PastVerdict> history,
     long statedEpochMillis,
     long silenceMillis,
+    boolean isExcused,
     boolean neverAnswered,
     long startedEpochMillis,
     long missedBeforeRun,
@@ -65,6 +68,7 @@ public record ClientRecord(
         0,
         0,
         false,
+        false,
         0,
         -1,
         NO_LOG);
@@ -72,21 +76,20 @@ public record ClientRecord(
 
   /** Returns a copy with the given history. */
   public ClientRecord withHistory(List<PastVerdict> value) {
-    return with(verdict, value, statedEpochMillis, silenceMillis);
+    return with(verdict, value, statedEpochMillis);
   }
 
   /** Returns a copy with the given log. */
   public ClientRecord withLog(byte[] value) {
-    return with(verdict, history, statedEpochMillis, silenceMillis, value);
+    return with(verdict, history, statedEpochMillis, value);
   }
 
   /** Returns a copy with the parts that the owner keeps beside the client's row. */
-  public ClientRecord with(Verdict to, List<PastVerdict> past, long stated, long silence) {
-    return with(to, past, stated, silence, log);
+  public ClientRecord with(Verdict to, List<PastVerdict> past, long stated) {
+    return with(to, past, stated, log);
   }
 
-  private ClientRecord with(
-      Verdict to, List<PastVerdict> past, long stated, long silence, byte[] newLog) {
+  private ClientRecord with(Verdict to, List<PastVerdict> past, long stated, byte[] newLog) {
     return new ClientRecord(
         spec,
         home,
@@ -97,11 +100,17 @@ public record ClientRecord(
         sequence,
         past,
         stated,
-        silence,
+        silenceMillis,
+        isExcused,
         neverAnswered && to != Verdict.ALIVE,
         startedEpochMillis,
         missedBeforeRun,
         newLog);
+  }
+
+  /** Returns the last entry of the history, or null. */
+  public @Nullable PastVerdict lastVerdict() {
+    return history.isEmpty() ? null : history.get(history.size() - 1);
   }
 
   /** Returns the time of the last beat, statement or verdict that this record knows of. */
@@ -143,21 +152,30 @@ public record ClientRecord(
     return verdict.isOver();
   }
 
+  /** Returns whether the client is dropped after the retention time. A DEAD job stays. */
+  public boolean expires() {
+    return isOver() && !(spec.isJob() && verdict == Verdict.DEAD);
+  }
+
   /**
-   * Returns how much longer a DEAD or LEFT client stays listed. The retention counts from the
-   * verdict, or from now if the history lacks that.
+   * Returns how much longer a client that {@link #expires} stays listed. The retention counts from
+   * the verdict, or from now if the history lacks that.
    */
-  public long retentionLeftNanos(long usualNanos, long nowEpochMillis) {
-    long wholeNanos = spec.retentionNanos(verdict, usualNanos);
-    PastVerdict last = history.isEmpty() ? null : history.get(history.size() - 1);
+  public long retentionLeftNanos(long wholeNanos, long nowEpochMillis) {
+    PastVerdict last = lastVerdict();
     if (last == null || last.verdict() != verdict) {
       return wholeNanos;
     }
-    long usedMillis = Math.max(0, nowEpochMillis - last.atEpochMillis());
-    long usedNanos = Math.min(usedMillis, wholeNanos / MILLI) * MILLI;
-    long nextCheckNanos = verdict == Verdict.DEAD && !spec.isJob() ? spec.intervalNanos() : 0;
+    long usedNanos = Math.min(nanosSince(last.atEpochMillis(), nowEpochMillis), wholeNanos);
+    long nextCheckNanos = verdict == Verdict.DEAD ? spec.intervalNanos() : 0;
     return Math.max(
         wholeNanos - usedNanos, Math.min(wholeNanos, RETENTION_LEFT_NANOS_MIN + nextCheckNanos));
+  }
+
+  /** Returns the age of a time in a record: never negative, and small enough to compute with. */
+  public static long nanosSince(long epochMillis, long nowEpochMillis) {
+    long millis = Math.max(0, nowEpochMillis - Math.max(0, epochMillis));
+    return Math.min(millis, Long.MAX_VALUE / 16 / MILLI) * MILLI;
   }
 
   /** Returns whether the last event says ALIVE. A handover makes a client UNKNOWN without one. */

@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.OptionalFields;
 import io.phial.core.wire.WirePrimitives;
@@ -19,7 +19,7 @@ public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
   private static final int LOG_BYTES_MAX = 4096;
   private static final int FIXED_BYTES_MAX =
-      96 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + ArrivalModel.EXPORT_BYTES_MAX;
+      100 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
   public static final int BYTES_MAX = FIXED_BYTES_MAX + HistoryCodec.BYTES_MAX + LOG_BYTES_MAX;
@@ -35,6 +35,7 @@ public final class ClientRecordCodec {
   private static final int STARTED = 8;
   private static final int LOG = 9;
   private static final int MISSED_BEFORE_RUN = 10;
+  private static final int EXCUSED = 11;
 
   private ClientRecordCodec() {}
 
@@ -45,7 +46,7 @@ public final class ClientRecordCodec {
    */
   public static byte[] encode(ClientRecord record) {
     HistoryCodec.atMost("home", record.home().length(), HOME_CHARS_MAX);
-    HistoryCodec.atMost("estimator", record.estimator().length, ArrivalModel.EXPORT_BYTES_MAX);
+    HistoryCodec.atMost("estimator", record.estimator().length, PhiModel.EXPORT_BYTES_MAX);
     byte[] history = HistoryCodec.encode(record.history());
     int logBytes = HistoryCodec.atMost("log", record.log().length, LOG_BYTES_MAX);
     ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES_MAX + history.length + logBytes).put(VERSION);
@@ -62,6 +63,7 @@ public final class ClientRecordCodec {
     OptionalFields.write(STARTED, record.startedEpochMillis(), out);
     OptionalFields.write(LOG, record.log(), out);
     OptionalFields.write(MISSED_BEFORE_RUN, record.missedBeforeRun() + 1, out);
+    OptionalFields.write(EXCUSED, record.isExcused() ? 1 : 0, out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -97,12 +99,13 @@ public final class ClientRecordCodec {
         home,
         EnumCodes.verdict(verdict),
         lastSeenEpochMillis,
-        bytes("estimator", fields.bytes(ESTIMATOR), ArrivalModel.EXPORT_BYTES_MAX),
+        bytes("estimator", fields.bytes(ESTIMATOR), PhiModel.EXPORT_BYTES_MAX),
         fields.number(QUIET_UNTIL, Long.MAX_VALUE),
         (int) fields.number(SEQUENCE, 0xFFFF),
         HistoryCodec.read(fields.bytes(HISTORY)),
         fields.number(STATED, Long.MAX_VALUE),
         fields.number(SILENCE, 2 * Schedule.INTERVAL_NANOS_MAX / 1_000_000),
+        fields.number(EXCUSED, 1) == 1,
         fields.number(NEVER_ANSWERED, 1) == 1,
         fields.number(STARTED, Long.MAX_VALUE),
         fields.number(MISSED_BEFORE_RUN, Long.MAX_VALUE) - 1,

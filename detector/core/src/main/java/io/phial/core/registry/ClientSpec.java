@@ -1,7 +1,6 @@
 package io.phial.core.registry;
 
 import io.phial.Transport;
-import io.phial.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param transport the transport of its beats
  * @param intervalNanos the agreed time between beats, or 0 when it is to be learned from its beats
  * @param anonymous true if only its connection identifies it, so no other node can take it over
- * @param profile the profile's name, empty for the default; clients with the same profile and
- *     transport share arrival statistics
+ * @param profile the profile's name, empty for the default
  * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without
  *     spaces; empty for none
  * @param machine the host that it runs on, a name that {@code ClientTraits} allows; empty for none
@@ -45,8 +43,6 @@ public record ClientSpec(
 
   /** Limits a run of a job that has no schedule and declares nothing else. */
   private static final long UNSCHEDULED_GRACE_NANOS = 86_400_000_000_000L;
-
-  private static final long DEAD_JOB_NANOS_MIN = 30 * 86_400_000_000_000L;
 
   /** Returns the spec of a client of which only the id is known. */
   public static ClientSpec of(String id) {
@@ -197,12 +193,5 @@ public record ClientSpec(
   /** Returns the grace of a job that declares none: half its interval, and at least a second. */
   public static long defaultGraceNanos(long intervalNanos) {
     return Math.max(1_000_000_000L, intervalNanos / 2);
-  }
-
-  /** Returns how long this client stays listed. A DEAD job stays for 30 days, or two more runs. */
-  public long retentionNanos(Verdict verdict, long usualNanos) {
-    boolean stays = isJob() && !anonymous && verdict == Verdict.DEAD;
-    long nanos = Math.max(DEAD_JOB_NANOS_MIN, 2 * (intervalNanos + graceNanos()));
-    return stays ? Math.max(usualNanos, nanos) : usualNanos;
   }
 }

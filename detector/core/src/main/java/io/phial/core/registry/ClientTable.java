@@ -1,12 +1,13 @@
 package io.phial.core.registry;
 
 import io.phial.Transport;
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.ClientTraitsText;
 import io.phial.core.wire.SessionMasterSecret;
-import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Stores a shard's clients and indexes them by id and by session. */
@@ -20,7 +21,6 @@ final class ClientTable {
   private final Profiles profiles;
   private final RowStorage records;
   private final ColdFieldArena ids = new ColdFieldArena();
-  private final TenantTable tenants;
   private final JobTable jobs = new JobTable();
   private final TraceTable traces = new TraceTable();
   private final int seed;
@@ -29,14 +29,21 @@ final class ClientTable {
   private final ColdFieldArena.Moved idMoved = this::idMoved;
   private int compacted;
 
-  /** Grows only when a row gets an attachment. */
-  private @Nullable Object[] attachments = new Object[0];
+  private final RowValues<Object> attachments = new RowValues<>();
+  private final RowValues<Absence> absences = new RowValues<>();
 
-  /** Grows only when a client names its machine. The clients of a machine share one string. */
-  private @Nullable String[] machines = new String[0];
+  // The clients of one machine or zone share its name.
+  private final RowValues<String> machines = new RowValues<>();
+  private final RowValues<String> zones = new RowValues<>();
 
-  /** What clients have declared who are judged by a longer interval. Grows only for those. */
-  private long[] overruledNanos = new long[0];
+  /** What clients have declared who are judged by a longer interval. */
+  private final RowValues<Long> overruledNanos = new RowValues<>();
+
+  /** The grace of each service that has a fixed timeout. */
+  private final RowValues<Long> timeoutGraceNanos = new RowValues<>();
+
+  private final List<RowValues<?>> optionalValues =
+      List.of(attachments, absences, machines, zones, overruledNanos, timeoutGraceNanos);
 
   // Never read. Stops the JIT from eliminating the prefetching reads.
   @SuppressWarnings("UnusedVariable")
@@ -46,7 +53,7 @@ final class ClientTable {
   ClientTable(int clientsMax, SharedCapacity capacity, Profiles profiles, int seed) {
     this.profiles = profiles;
     this.capacity = capacity;
-    this.tenants = new TenantTable(profiles, capacity);
+
     this.records = new RowStorage(capacity.rowsMax(clientsMax));
     this.seed = RowIndex.mix(seed);
     this.byId = new RowIndex(new ById());
@@ -77,10 +84,6 @@ final class ClientTable {
     }
   }
 
-  TenantTable tenants() {
-    return tenants;
-  }
-
   JobTable jobs() {
     return jobs;
   }
@@ -90,29 +93,79 @@ final class ClientTable {
   }
 
   @Nullable Object attachment(int row) {
-    return row < attachments.length ? attachments[row] : null;
+    return attachments.get(row);
   }
 
   void attach(int row, @Nullable Object value) {
-    if (row >= attachments.length && value != null) {
-      attachments = Arrays.copyOf(attachments, row + row / 8 + 64);
+    attachments.set(row, value);
+  }
+
+  @Nullable Absence absenceIfAny(int row) {
+    return absences.get(row);
+  }
+
+  /** Returns what is known about a client's present silence, for reading or writing. */
+  Absence absence(int row) {
+    Absence absence = absences.get(row);
+    if (absence == null) {
+      absence = new Absence();
+      absences.set(row, absence);
     }
-    if (row < attachments.length) {
-      attachments[row] = value;
-    }
+    return absence;
+  }
+
+  void endAbsence(int row) {
+    absences.set(row, null);
   }
 
   /** Returns a client's machine; empty if it has named none. */
   String machine(int row) {
-    String name = row < machines.length ? machines[row] : null;
-    return name == null ? "" : name;
+    return Objects.requireNonNullElse(machines.get(row), "");
   }
 
-  private void machine(int row, String name) {
-    if (!name.equals(machine(row))) {
-      machines = row < machines.length ? machines : Arrays.copyOf(machines, row + row / 8 + 64);
-      machines[row] = name.intern();
+  Profile profile(int row) {
+    return profiles.of(RowFlags.profile(records.flags(row)));
+  }
+
+  /** Returns the time of a service's last beat, or the end of the silence that it announced. */
+  long lastArrivalNanos(int row) {
+    return PhiModel.lastArrivalNanos(records.page(row), records.at(row));
+  }
+
+  /** As {@link #lastArrivalNanos}, or the time from which a job's schedule counts. */
+  long lastReportNanos(int row) {
+    Job job = jobs.of(row);
+    return job == null ? lastArrivalNanos(row) : job.lastNanos;
+  }
+
+  /** Returns the interval by which a client is judged; 0 for a job without a schedule. */
+  long intervalNanos(int row) {
+    Job job = jobs.of(row);
+    return job == null
+        ? PhiModel.intervalNanos(records.page(row), records.at(row))
+        : job.intervalNanos;
+  }
+
+  /** Returns the grace of a service with a fixed timeout, or else 0. */
+  long timeoutGraceNanos(int row) {
+    Long nanos = timeoutGraceNanos.get(row);
+    return nanos == null ? 0 : nanos;
+  }
+
+  /** Returns the longest silence. What an operator has declared is exempt from the setting. */
+  long silenceNanosMax(int row) {
+    if (jobs.contains(row)) {
+      return hasExpectedSchedule(row) ? Long.MAX_VALUE : profile(row).jobSilenceNanosMax();
+    } else if (is(row, RowFlags.DECLARED) && isViaBroker(row)) {
+      return Long.MAX_VALUE;
     }
+    return timeoutGraceNanos(row) > 0
+        ? profile(row).jobSilenceNanosMax()
+        : profile(row).silenceNanosMax();
+  }
+
+  boolean hasExpectedSchedule(int row) {
+    return jobs.contains(row) && jobs.isAnyExpected() && jobs.expectedSchedule(id(row)) != null;
   }
 
   /** Whether the client itself has declared its interval, and no profile has chosen it. */
@@ -122,18 +175,13 @@ final class ClientTable {
 
   /** Returns the interval that a client has declared, given the one by which it is judged. */
   long declaredNanos(int row, long judgedNanos) {
-    long nanos = row < overruledNanos.length ? overruledNanos[row] : 0;
-    return nanos == 0 ? judgedNanos : nanos;
+    Long nanos = overruledNanos.get(row);
+    return nanos == null ? judgedNanos : nanos;
   }
 
   /** Remembers the declared interval of a client that is slower; 0 when it is in force again. */
   void overrule(int row, long declaredNanos) {
-    if (row >= overruledNanos.length && declaredNanos != 0) {
-      overruledNanos = Arrays.copyOf(overruledNanos, row + row / 8 + 64);
-    }
-    if (row < overruledNanos.length) {
-      overruledNanos[row] = declaredNanos;
-    }
+    overruledNanos.set(row, declaredNanos == 0 ? null : declaredNanos);
   }
 
   RowStorage records() {
@@ -181,7 +229,7 @@ final class ClientTable {
       records.identity(row, 0, ids.add(spec.id(), spec.incarnation()));
       byId.add(hash(spec.id()), row);
       capacity.onAdded(row, spec.id());
-      tenants.add(row, spec.id());
+
       declare(row, spec);
     }
     return row;
@@ -195,15 +243,15 @@ final class ClientTable {
     flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0 && !spec.isJob());
     jobs.declare(row, spec);
     overrule(row, 0);
-    machine(row, spec.machine());
+    timeoutGraceNanos.set(row, spec.hasTimeout() ? spec.graceNanos() : null);
+    machines.set(row, spec.machine().isEmpty() ? null : spec.machine().intern());
+    zones.set(row, spec.zone().isEmpty() ? null : spec.zone().intern());
     records.flags(row, flags);
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
-    int before = ids.zone(reference);
-    ids.zone(reference, tenants.enterZone(row, spec.zone()));
+
     ids.terms(reference, spec.terms());
-    tenants.leaveZone(row, before);
-    tenants.join(row, RowFlags.cohort(flags));
+
     changeSession(row, spec.session());
   }
 
@@ -243,14 +291,12 @@ final class ClientTable {
   void remove(int row) {
     capacity.onRemoved(row, id(row));
     changeSession(row, 0);
-    attach(row, null);
-    machine(row, "");
+    optionalValues.forEach(values -> values.set(row, null));
     jobs.remove(row);
     traces.remove(row);
     int reference = records.idReference(row);
     byId.remove(ids.hash(reference, seed), row);
-    tenants.leaveZone(row, ids.zone(reference));
-    tenants.remove(row);
+
     ids.release(reference);
     records.release(row);
     capacity.giveBack();
@@ -260,13 +306,10 @@ final class ClientTable {
   private int move(int from) {
     int to = records.allocate();
     records.copy(from, to);
-    attach(to, attachment(from));
-    attach(from, null);
-    machine(to, machine(from));
-    machine(from, "");
+    optionalValues.forEach(values -> values.moved(from, to));
     jobs.moved(from, to);
     traces.moved(from, to);
-    tenants.moved(from, to);
+
     capacity.onMoved(from, to);
     byId.moved(ids.hash(records.idReference(from), seed), from, to);
     int session = records.session(from);
@@ -332,10 +375,6 @@ final class ClientTable {
     return ids.incarnation(records.idReference(row));
   }
 
-  TenantTable.@Nullable Zone zone(int row) {
-    return tenants.zone(row, ids.zone(records.idReference(row)));
-  }
-
   IntervalPreferences terms(int row) {
     return ids.terms(records.idReference(row));
   }
@@ -362,8 +401,7 @@ final class ClientTable {
 
   /** What the client declared, with the given interval. */
   ClientSpec spec(int row, long intervalNanos) {
-    Job job = jobs.of(row);
-    TenantTable.Zone zone = zone(row);
+
     return new ClientSpec(
         id(row),
         records.session(row),
@@ -372,10 +410,18 @@ final class ClientTable {
         intervalNanos,
         is(row, RowFlags.ANONYMOUS),
         profiles.name(RowFlags.profile(records.flags(row))),
-        zone == null ? "" : zone.name,
+        Objects.requireNonNullElse(zones.get(row), ""),
         machine(row),
         terms(row),
-        job == null ? Watch.PHI : new Watch.Job(job.graceNanos, job.cron, job.runNanosMax));
+        watch(row));
+  }
+
+  private Watch watch(int row) {
+    Job job = jobs.of(row);
+    if (job != null) {
+      return new Watch.Job(job.graceNanos, job.cron, job.runNanosMax);
+    }
+    return timeoutGraceNanos(row) == 0 ? Watch.PHI : new Watch.Service(timeoutGraceNanos(row));
   }
 
   static void check(ClientSpec spec) {
@@ -395,7 +441,7 @@ final class ClientTable {
     checkNanos(
         "intervalNanos",
         spec.intervalNanos(),
-        spec.isJob() ? Schedule.INTERVAL_NANOS_MAX : ArrivalModel.INTERVAL_NANOS_MAX);
+        spec.isJob() ? Schedule.INTERVAL_NANOS_MAX : PhiModel.INTERVAL_NANOS_MAX);
   }
 
   private static void checkZone(String text) {
@@ -413,7 +459,7 @@ final class ClientTable {
   }
 
   static void checkInterval(long intervalNanos) {
-    checkNanos("intervalNanos", intervalNanos, ArrivalModel.INTERVAL_NANOS_MAX);
+    checkNanos("intervalNanos", intervalNanos, PhiModel.INTERVAL_NANOS_MAX);
   }
 
   private static void checkNanos(String name, long nanos, long nanosMax) {

@@ -7,15 +7,11 @@ import io.phial.core.wire.ClientIds;
  * the shard's thread.
  *
  * <p>It needs no timer. Phi is a function of the silence, so each gap is sampled when it ends,
- * before the model learns from the beat. It is also sampled at each verdict, because the cohort
- * learns from other clients during a long gap.
+ * before the model learns from the beat, and at each verdict.
  */
 public final class ClientTraces {
   /** The most memory that the points of one trace take. */
   public static final int BYTES_MAX = TraceBuffer.POINTS_MAX * Long.BYTES;
-
-  /** Below this phi, the curve counts as flat. */
-  private static final double FLAT_PHI = 0.01;
 
   /** A part of the curve that rises by less is drawn as a straight line. */
   private static final double STRAIGHT_PHI = 1;
@@ -23,16 +19,16 @@ public final class ClientTraces {
   /** Limits a gap to 32 straight lines. */
   private static final int HALVINGS_MAX = 5;
 
-  private final PauseAwareClock clock;
+  private final ShardClock clock;
   private final ClientTable clients;
   private final RowStorage records;
-  private final ClientJudge judge;
+  private final Deadlines deadlines;
 
-  ClientTraces(PauseAwareClock clock, ClientTable clients, ClientJudge judge) {
+  ClientTraces(ShardClock clock, ClientTable clients, Deadlines deadlines) {
     this.clock = clock;
     this.clients = clients;
     this.records = clients.records();
-    this.judge = judge;
+    this.deadlines = deadlines;
   }
 
   /**
@@ -106,20 +102,11 @@ public final class ClientTraces {
   private long riseNanos(int row) {
     Job job = clients.jobs().of(row);
     return job != null
-        ? job.lastNanos + job.waitNanos(judge.intervalNanos(row), clock)
-        : judge.model(row).deadlineNanos(records.page(row), records.at(row), FLAT_PHI)
-            + clock.stalledNanos();
+        ? job.lastNanos + job.waitNanos(clock)
+        : clients.lastArrivalNanos(row) + clients.intervalNanos(row);
   }
 
   private double phi(int row, long atNanos) {
-    Job job = clients.jobs().of(row);
-    return job != null
-        ? job.phi(
-            job.waitNanos(judge.intervalNanos(row), clock), judge.profile(row).deadPhi(), atNanos)
-        : Math.max(
-            judge
-                .model(row)
-                .phi(records.page(row), records.at(row), atNanos - clock.stalledNanos()),
-            RowFlags.crossedPhi(records.flags(row), judge.profile(row)));
+    return deadlines.phi(row, atNanos);
   }
 }

@@ -7,14 +7,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores rarely read client fields: id, incarnation, zone, interval preferences and the candidate
- * for a new interval. Entries are packed into 64 KiB pages and referenced by an int. Empty pages
- * are freed immediately. {@link #compact} gradually drains pages that are less than half live, so
- * the arena stays within about twice the live data.
+ * Stores rarely read client fields: id, incarnation, interval preferences and the candidate for a
+ * new interval. Entries are packed into 64 KiB pages and referenced by an int. Empty pages are
+ * freed immediately. {@link #compact} gradually drains pages that are less than half live, so the
+ * arena stays within about twice the live data.
  *
  * <p>Entries are aligned to 2 bytes. Layout, sizes in bytes: incarnation (8), gap in units of 0.1
- * ms (4), zone (1), id length minus 1 with a deleted bit (1), declared interval in ms (4), NAT
- * timeout in s (2), preference flags (1), id in UTF-8.
+ * ms (4), id length minus 1 with a deleted bit (1), declared interval in ms (4), NAT timeout in s
+ * (2), preference flags (1), id in UTF-8.
  */
 final class ColdFieldArena {
   /** Callback for a moved entry. */
@@ -32,9 +32,8 @@ final class ColdFieldArena {
   // An int can address 8 GiB, enough for 50 million ids of maximum length.
   private static final int PAGES_MAX = 1 << (Integer.SIZE - PAGE_BITS);
   private static final int GAP = 8;
-  private static final int ZONE = 12;
-  private static final int LENGTH = 13;
-  private static final int TERMS = 14;
+  private static final int LENGTH = 12;
+  private static final int TERMS = 13;
   private static final int HEADER = TERMS + 7;
   private static final int DEAD = 0x80;
   private static final int NONE = -1;
@@ -62,7 +61,7 @@ final class ColdFieldArena {
     int reference = allocate(units(id.length()));
     ByteBuffer page = page(reference);
     int at = offset(reference);
-    page.putLong(at, incarnation).putInt(at + GAP, 0).put(at + ZONE, (byte) 0);
+    page.putLong(at, incarnation).putInt(at + GAP, 0);
     page.put(at + LENGTH, (byte) (id.length() - 1));
     for (int i = 0; i < id.length(); i++) {
       page.put(at + HEADER + i, (byte) id.charAt(i));
@@ -249,14 +248,6 @@ final class ColdFieldArena {
 
   void gap(int reference, int tenthMillis) {
     page(reference).putInt(offset(reference) + GAP, tenthMillis);
-  }
-
-  int zone(int reference) {
-    return page(reference).get(offset(reference) + ZONE) & 0xFF;
-  }
-
-  void zone(int reference, int zone) {
-    page(reference).put(offset(reference) + ZONE, (byte) zone);
   }
 
   IntervalPreferences terms(int reference) {

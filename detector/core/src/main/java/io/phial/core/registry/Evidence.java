@@ -14,7 +14,7 @@ public enum Evidence {
   GOODBYE,
   /** The client or its agent reported a failure. For ALIVE: a job reported a success. */
   REPORTED,
-  /** This node took over an ALIVE client from a dead node and gave it a full grace period. */
+  /** This node may not have heard an ALIVE client, as after a takeover. */
   TAKEOVER,
   /** The MQTT broker that carries the beats of the client is away. */
   BROKER_AWAY

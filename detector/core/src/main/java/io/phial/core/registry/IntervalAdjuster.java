@@ -3,7 +3,7 @@ package io.phial.core.registry;
 import static io.phial.core.Nanos.MILLI;
 
 import io.phial.core.DurationText;
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.IntervalCode;
 import java.time.Duration;
 
@@ -143,16 +143,16 @@ public final class IntervalAdjuster {
     }
     long[] page = records.page(row);
     int at = records.at(row);
-    ArrivalModel model = judge.model(row);
-    double lossRate = model.lossRate(page, at);
-    Profile profile = judge.profile(row);
+
+    double lossRate = PhiModel.lossRate(page, at);
+    Profile profile = clients.profile(row);
     askedSince++;
     long chosen = IntervalRule.chosenNanos(profile, terms, lossRate, loadSteps);
     concernsSome =
         concernsSome || chosen != IntervalRule.chosenNanos(profile, terms, lossRate, stepsBefore);
     int code = IntervalCode.encode((int) Math.min(Integer.MAX_VALUE, chosen / MILLI));
     long told = IntervalCode.decode(code) * MILLI;
-    long inForce = model.intervalNanos(page, at);
+    long inForce = PhiModel.intervalNanos(page, at);
     note(inForce);
     if (RowFlags.cadence(records.flags(row)) > 0 && told == toldNanos(row)) {
       return true;
@@ -179,7 +179,7 @@ public final class IntervalAdjuster {
    */
   void onBeat(int row, int beats, long gapNanos) {
     long told = toldNanos(row);
-    long inForce = judge.intervalNanos(row);
+    long inForce = clients.intervalNanos(row);
     double pace = gapNanos / (double) Math.max(1, beats);
     boolean follows =
         told < inForce ? pace * pace <= (double) told * inForce : pace >= FOLLOWED_SHARE * told;
@@ -192,7 +192,10 @@ public final class IntervalAdjuster {
   /** Returns the reason for a client's interval. */
   String explain(int row, double lossRate) {
     IntervalPreferences terms = clients.terms(row);
-    if (!clients.is(row, RowFlags.DECLARED) && clients.jobs().intervalNanos(row) == 0) {
+    if (clients.intervalNanos(row) == 0) {
+      return "it has no schedule";
+    }
+    if (!clients.is(row, RowFlags.DECLARED) && !clients.jobs().contains(row)) {
       return RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN
           ? "learned from its beats"
           : "assumed until enough beats have arrived";
@@ -204,6 +207,6 @@ public final class IntervalAdjuster {
     }
     boolean follows = terms.follows();
     return IntervalRule.explain(
-        judge.profile(row), terms, follows ? lossRate : 0, follows ? loadSteps : 0);
+        clients.profile(row), terms, follows ? lossRate : 0, follows ? loadSteps : 0);
   }
 }

@@ -1,34 +1,26 @@
 package io.phial.core.registry;
 
 import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
 
-import io.phial.Verdict;
 import io.phial.core.DurationText;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schedule of a client that declared a grace. It is SUSPECT when half of the grace has passed
- * and DEAD when all of it has, or when a run takes too long. Times use the real monotonic clock,
- * not the {@link PauseAwareClock}, because a day of short stalls would add up.
+ * The schedule of a job, and where it stands in it. A job is SUSPECT when half of its grace has
+ * passed, and DEAD when all of it has or when a run takes too long. Instants are on the monotonic
+ * clock. Only the next run of a cron expression comes from the wall clock.
  */
 final class Job {
 
-  /** A shorter interval is likely to lose beats during any takeover. */
-  private static final long FREQUENT_NANOS = 10 * SECOND;
-
-  /** The longest interval that a new owner waits for if the job is already overdue. */
-  private static final long AWAITED_NANOS_MAX = 60 * SECOND;
-
-  /** The time that a beat needs to follow its slot to the next owner. */
-  private static final long MOVE_NANOS = SECOND;
+  /** The wait of a job that has no schedule and is not running: 73 years. */
+  private static final long NEVER_NANOS = Long.MAX_VALUE / 4;
 
   /**
    * A report that is this early counts for the coming run, because the job's clock may be ahead.
    */
   private static final long EARLY_MILLIS = 5_000;
 
-  /** The declared interval, or 0 if it is learned. */
+  /** The longest time between two runs, or 0 without a schedule. */
   long intervalNanos;
 
   long graceNanos;
@@ -36,7 +28,7 @@ final class Job {
   @Nullable Cron cron;
   long runNanosMax;
 
-  /** The last beat, the end of an announced silence, or the oldest start without an end. */
+  /** The end of the last run, the oldest start without an end, or the start of the schedule. */
   long lastNanos;
 
   boolean isRunning;
@@ -55,36 +47,37 @@ final class Job {
 
   private long untilNextNanos;
 
-  /** No verdict comes before this time, because the cluster could not receive beats. */
-  private long heldUntilNanos;
-
   void declare(ClientSpec spec) {
     intervalNanos = spec.intervalNanos();
     graceNanos = spec.graceNanos();
     cron = spec.cron();
     runNanosMax = spec.runNanosMax();
-    nextEpochMillis = 0;
+    forgetNextRun();
   }
 
-  void beat(long atNanos) {
+  /** Counts the schedule from this instant, with no run going on. */
+  void restart(long atNanos) {
     isRunning = false;
     missedBeforeRun = -1;
-    nextEpochMillis = 0;
     lastNanos = atNanos;
-    heldUntilNanos = atNanos;
+    forgetNextRun();
   }
 
-  void holdUntil(long nanos) {
-    heldUntilNanos += Math.max(0, nanos - heldUntilNanos);
+  void forgetNextRun() {
+    nextEpochMillis = 0;
+  }
+
+  boolean hasDeadline() {
+    return isRunning || intervalNanos > 0;
   }
 
   /** Returns the time from {@link #lastNanos} until the next run or the end of this one is due. */
-  long waitNanos(long interval, PauseAwareClock clock) {
+  long waitNanos(ShardClock clock) {
     if (isRunning) {
       long gapNanos = cron == null ? intervalNanos : cron.gapNanosMin();
       return runNanosMax > 0 ? runNanosMax : Math.max(graceNanos, gapNanos / 2);
     } else if (cron == null) {
-      return interval;
+      return hasDeadline() ? intervalNanos : NEVER_NANOS;
     } else if (nextEpochMillis == 0) {
       long lastMillis = clock.epochMillisAt(lastNanos);
       nextEpochMillis = cron.nextMillis(lastMillis + EARLY_MILLIS);
@@ -94,10 +87,10 @@ final class Job {
   }
 
   /** Counts the runs since the last report whose grace is over. None is due while one goes on. */
-  long missedRuns(PauseAwareClock clock) {
+  long missedRuns(ShardClock clock) {
     long fromNanos = isRunning ? startedNanos : lastNanos;
     long lateNanos = clock.nowNanos() - graceNanos - fromNanos;
-    if (lateNanos <= 0 || (isRunning && lateNanos + graceNanos < waitNanos(0, clock))) {
+    if (lateNanos <= 0 || (isRunning && lateNanos + graceNanos < waitNanos(clock))) {
       return 0;
     } else if (cron == null) {
       return intervalNanos == 0 ? 0 : lateNanos / intervalNanos;
@@ -110,79 +103,49 @@ final class Job {
     return isRunning ? 0 : graceNanos;
   }
 
-  /** Continues from a record. A job that may have failed to deliver a beat gets time to retry. */
-  void restore(
-      ClientRecord record,
-      long interval,
-      long retryNanos,
-      PauseAwareClock clock,
-      long nowEpochMillis) {
-    long nowNanos = clock.nowNanos();
-    long last =
-        Math.max(
-            Math.min(record.lastSeenEpochMillis(), nowEpochMillis), record.quietUntilEpochMillis());
-    long agoMillis = nowEpochMillis - Math.max(0, last);
-    long agoNanos = Math.max(-BeatHandler.QUIET_NANOS_MAX / 1_000_000, agoMillis) * 1_000_000;
-    beat(nowNanos - agoNanos);
+  /** Continues from a record. */
+  void restore(ClientRecord record, long nowNanos, long nowEpochMillis) {
+    restart(nowNanos - ClientRecord.nanosSince(record.lastSeenEpochMillis(), nowEpochMillis));
     isRunning = record.startedEpochMillis() > 0;
     missedBeforeRun = isRunning ? record.missedBeforeRun() : -1;
-    startedNanos = nowNanos - Math.max(0, nowEpochMillis - record.startedEpochMillis()) * MILLI;
-    if (record.silenceMillis() > 0) {
-      // The last owner could receive beats until the move, so only the move itself needs time.
-      holdUntil(nowNanos + MOVE_NANOS);
-      holdUntil(lastNanos + record.silenceMillis() * 1_000_000);
-    } else if (interval < FREQUENT_NANOS
-        || agoNanos >= waitNanos(interval, clock) + lateNanosMax()) {
-      holdUntil(nowNanos + retryNanos + (interval <= AWAITED_NANOS_MAX ? interval : 0));
-    }
+    startedNanos = nowNanos - ClientRecord.nanosSince(record.startedEpochMillis(), nowEpochMillis);
   }
 
-  /** Whether a new owner would hold the job's verdicts, unless its record says otherwise. */
-  boolean isHeldByTakeover(long interval, PauseAwareClock clock) {
-    return interval < FREQUENT_NANOS || clock.nowNanos() - lastNanos >= waitNanos(interval, clock);
-  }
-
-  /** Returns the silence before which no verdict comes. */
-  long heldNanos() {
-    return heldUntilNanos - lastNanos;
-  }
-
-  /** Returns when the verdict after the given one is due. */
-  long dueNanos(Verdict verdict, long waitNanos, long silenceNanosMax) {
-    long allowed = waitNanos + lateNanosMax() / (verdict == Verdict.SUSPECT ? 1 : 2);
-    long due = lastNanos + Math.min(allowed, silenceNanosMax);
-    return due + Math.max(0, heldUntilNanos - due);
+  /** Returns when the job is DEAD, or SUSPECT, unless it reports. */
+  long deadlineNanos(boolean isDead, long silenceNanosMax, ShardClock clock) {
+    long nanos = waitNanos(clock) + lateNanosMax() / (isDead ? 1 : 2);
+    return lastNanos + (hasDeadline() ? Math.min(nanos, silenceNanosMax) : nanos);
   }
 
   /** The reported phi rises evenly during the grace, from 0 to the threshold of DEAD. */
-  double phi(long waitNanos, double deadPhi, long nowNanos) {
-    return deadPhi * Math.max(0, nowNanos - lastNanos - waitNanos) / graceNanos;
+  double phi(double deadPhi, long atNanos, ShardClock clock) {
+    return deadPhi * Math.max(0, atNanos - lastNanos - waitNanos(clock)) / graceNanos;
   }
 
-  ClientReasonText.Numbers numbers(
-      long interval, ClientReasonText.Origin origin, double deadPhi, PauseAwareClock clock) {
-    long nowNanos = clock.nowNanos();
-    long silence = Math.max(0, nowNanos - lastNanos);
+  ClientReasonText.Numbers numbers(double deadPhi, ShardClock clock) {
+    long silenceNanos = Math.max(0, clock.nowNanos() - lastNanos);
     return new ClientReasonText.Numbers(
-        silence,
-        Math.max(0, lastNanos - nowNanos),
-        interval,
-        intervalNanos > 0 ? ClientReasonText.Origin.AGREED : origin,
-        silence / interval,
+        silenceNanos,
         0,
-        phi(waitNanos(interval, clock), deadPhi, nowNanos),
+        intervalNanos,
+        ClientReasonText.Origin.AGREED,
+        intervalNanos == 0 ? 0 : silenceNanos / intervalNanos,
+        0,
+        phi(deadPhi, clock.nowNanos(), clock),
         graceNanos);
   }
 
-  /** Returns the reason of a job that is running or has a cron expression, otherwise null. */
-  @Nullable String reason(boolean isLate, PauseAwareClock clock) {
-    long waitNanos = waitNanos(0, clock);
+  /** Returns the reason of a job, or null if it waits for its next run at an interval. */
+  @Nullable String reason(boolean isLate, ShardClock clock) {
+    long waitNanos = waitNanos(clock);
     if (isRunning) {
       return "run started "
           + DurationText.rounded(clock.nowNanos() - lastNanos)
           + (isLate ? " ago and has not ended" : " ago")
           + "; its longest run time is "
           + DurationText.exact(waitNanos);
+    } else if (!hasDeadline()) {
+      return "it has no schedule, so no run is due";
     }
     return cron == null
         ? null

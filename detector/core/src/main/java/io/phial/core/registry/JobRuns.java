@@ -13,12 +13,12 @@ import java.util.Objects;
 public final class JobRuns {
   private static final long FREQUENT_NANOS = 60 * SECOND;
 
-  private final PauseAwareClock clock;
+  private final ShardClock clock;
   private final ClientTable clients;
   private final ClientJudge judge;
   private final BeatHandler beats;
 
-  JobRuns(PauseAwareClock clock, ClientTable clients, ClientJudge judge, BeatHandler beats) {
+  JobRuns(ShardClock clock, ClientTable clients, ClientJudge judge, BeatHandler beats) {
     this.clock = clock;
     this.clients = clients;
     this.judge = judge;
@@ -33,12 +33,12 @@ public final class JobRuns {
 
   /** Returns whether the client is a job whose schedule comes from an operator. */
   public boolean isExpected(int row) {
-    return judge.hasExpectedSchedule(row);
+    return clients.hasExpectedSchedule(row);
   }
 
   /** Returns whether an operator has given this id a schedule, even if it is not listed yet. */
   public boolean isExpected(String id) {
-    return judge.hasExpectedSchedule(id);
+    return clients.jobs().expectedSchedule(id) != null;
   }
 
   /**
@@ -64,13 +64,13 @@ public final class JobRuns {
     long missed = judge.runsMissedWhileDead(row);
     count(row);
     if (!keepsDeadline) {
-      job.beat(nowNanos);
+      job.restart(nowNanos);
     }
     job.isRunning = true;
     job.startedNanos = nowNanos;
     if (verdict == Verdict.DEAD) {
       job.missedBeforeRun = missed;
-      judge.retire(row, clock.localNanos());
+      judge.retire(row, clock.nowNanos());
     } else if (verdict == Verdict.ALIVE || keepsDeadline) {
       judge.arm(row);
     } else {
@@ -78,14 +78,11 @@ public final class JobRuns {
     }
   }
 
-  /** A run has succeeded. Without a schedule, the job is then LEFT. */
+  /** A run has succeeded. */
   public void onSuccess(int row, long nowNanos) {
     String reason = "run succeeded" + end(row, nowNanos);
-    if (job(row).intervalNanos > 0) {
-      change(row, Verdict.ALIVE, Evidence.REPORTED, reason);
-    } else {
-      change(row, Verdict.LEFT, Evidence.GOODBYE, reason + "; without a schedule, no run is due");
-    }
+    String rest = job(row).hasDeadline() ? "" : "; it has no schedule, so no run is due";
+    change(row, Verdict.ALIVE, Evidence.REPORTED, reason + rest);
   }
 
   /** A run has failed, for a reason that may be empty. */
@@ -105,15 +102,14 @@ public final class JobRuns {
     } else {
       count(row);
     }
-    job.beat(nowNanos);
+    clients.jobs().restart(row, nowNanos);
     return nanos < 0 ? "" : " after " + DurationText.rounded(nanos);
   }
 
   private void count(int row) {
     beats.observe(row, false);
     beats.count(row);
-    clients.set(row, RowFlags.CLOSED, false);
-    clients.set(row, RowFlags.UNHEARD, false);
+    judge.endAbsence(row);
   }
 
   private Job job(int row) {
@@ -121,6 +117,6 @@ public final class JobRuns {
   }
 
   private void change(int row, Verdict to, Evidence evidence, String reason) {
-    judge.change(row, to, evidence, reason, clock.localNanos(), clock.nowNanos());
+    judge.change(row, to, evidence, reason);
   }
 }

@@ -1,19 +1,19 @@
 package io.phial.core.registry;
 
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jobs of a shard, stored beside the rows so that other clients need no room for them. Tracks
- * which jobs have a beat that is not saved yet. Use it only on the shard's thread.
- *
- * <p>A job's row never has the flag {@code DECLARED}. That keeps it off the fast path of beats and
- * away from the {@link IntervalAdjuster}.
+ * The jobs of a shard, stored beside the rows so that services need no room for them. Tracks which
+ * jobs have a change that is not saved yet. Use it only on the shard's thread.
  */
 public final class JobTable {
   // Answers for other clients without boxing their row.
@@ -21,7 +21,28 @@ public final class JobTable {
   private final Map<Integer, Job> jobs = new HashMap<>();
   private final Set<Integer> unsaved = new LinkedHashSet<>();
 
+  private Map<String, Schedule> expected = Map.of();
+
   JobTable() {}
+
+  /** Sets the schedules that operators expect, by id. */
+  void expect(Map<String, Schedule> schedules) {
+    expected = schedules;
+  }
+
+  boolean isAnyExpected() {
+    return !expected.isEmpty();
+  }
+
+  @Nullable Schedule expectedSchedule(String id) {
+    return expected.get(id);
+  }
+
+  /** An operator's schedule replaces the one that a job declares. */
+  ClientSpec scheduled(ClientSpec spec) {
+    Schedule schedule = expected.get(spec.id());
+    return schedule == null || schedule.isOf(spec) ? spec : spec.withSchedule(schedule);
+  }
 
   /** Returns the number of jobs. */
   public int size() {
@@ -33,10 +54,10 @@ public final class JobTable {
     rows.stream().forEach(visitor);
   }
 
-  /** Visits jobs that beat since their last visit, oldest first. */
-  public void takeUnsaved(IntConsumer visitor) {
+  /** Adds the ids of the jobs that have changed since the last call, oldest first. */
+  void takeUnsaved(Collection<String> ids, IntFunction<String> idOfRow) {
     if (!unsaved.isEmpty()) {
-      unsaved.forEach(visitor::accept);
+      unsaved.forEach(row -> ids.add(idOfRow.apply(row)));
       unsaved.clear();
     }
   }
@@ -48,17 +69,6 @@ public final class JobTable {
 
   @Nullable Job of(int row) {
     return contains(row) ? jobs.get(row) : null;
-  }
-
-  /** Returns a job's declared interval; 0 if it is learned or the client is not a job. */
-  long intervalNanos(int row) {
-    Job job = of(row);
-    return job == null ? 0 : job.intervalNanos;
-  }
-
-  long graceNanos(int row) {
-    Job job = of(row);
-    return job == null ? 0 : job.graceNanos;
   }
 
   /** A job keeps its schedule when it registers again without an interval. */
@@ -81,12 +91,16 @@ public final class JobTable {
     jobs.computeIfAbsent(row, absent -> new Job()).declare(spec);
   }
 
-  void beat(int row, long atNanos) {
-    Job job = of(row);
-    if (job != null) {
-      job.beat(atNanos);
-      unsaved.add(row);
-    }
+  /** Counts a job's schedule from this instant. */
+  void restart(int row, long atNanos) {
+    Objects.requireNonNull(of(row)).restart(atNanos);
+    unsaved.add(row);
+  }
+
+  /** The wall clock has stepped, so a job's next run and the times in its record are wrong. */
+  void onClockStep(int row) {
+    Objects.requireNonNull(of(row)).forgetNextRun();
+    unsaved.add(row);
   }
 
   void moved(int from, int to) {

@@ -13,7 +13,7 @@ public final class PhaseSpreader {
   private long last;
 
   /** Hashes a client id to an offset between 0 and {@code spanNanos}. */
-  static long ofId(String id, long spanNanos) {
+  public static long ofId(String id, long spanNanos) {
     double share =
         (RowIndex.mix(ColdFieldArena.hash(id, 0x5bd1e995)) >>> 1) / (double) Integer.MAX_VALUE;
     return (long) (share * Math.max(0, spanNanos));

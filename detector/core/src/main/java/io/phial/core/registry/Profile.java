@@ -2,7 +2,7 @@ package io.phial.core.registry;
 
 import static io.phial.core.Bounds.check;
 
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.ClientTraits;
 import java.util.List;
 
@@ -59,14 +59,14 @@ public record Profile(
   private static final long CEILING_NANOS_MIN = 30_000_000_000L;
 
   private static final double PHI_MAX = 16;
-  private static final long INTERVAL_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
+  private static final long INTERVAL_NANOS_MAX = PhiModel.INTERVAL_NANOS_MAX;
 
   /** Validates the values. */
   public Profile {
     idPrefixes = List.copyOf(idPrefixes);
     check(isName(name), "name", "1 to 16 characters from a-z, 0-9 and -", name);
     check(
-        intervalNanosMin >= ArrivalModel.INTERVAL_NANOS_MIN && intervalNanosMin <= intervalNanosMax,
+        intervalNanosMin >= PhiModel.INTERVAL_NANOS_MIN && intervalNanosMin <= intervalNanosMax,
         "intervalNanosMin",
         "1e6 to intervalNanosMax",
         intervalNanosMin);

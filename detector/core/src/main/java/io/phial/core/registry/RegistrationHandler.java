@@ -1,8 +1,10 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Nanos.MILLI;
+
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.FailedCheck;
 import java.util.Objects;
 
@@ -11,7 +13,7 @@ final class RegistrationHandler {
   private static final int NONE = ClientTable.NONE;
 
   private final ShardOptions options;
-  private final PauseAwareClock clock;
+  private final ShardClock clock;
   private final ClientTable clients;
   private final RowStorage records;
   private final ClientJudge judge;
@@ -20,7 +22,7 @@ final class RegistrationHandler {
 
   RegistrationHandler(
       ShardOptions options,
-      PauseAwareClock clock,
+      ShardClock clock,
       ClientTable clients,
       ClientJudge judge,
       IntervalAdjuster pacing,
@@ -41,15 +43,15 @@ final class RegistrationHandler {
       row = add(spec);
       if (row != NONE) {
         start(row, spec);
-        beats.countForJob(row);
+
         beats.observe(row, false);
-        String reason = ClientReasonText.registered(judge.numbers(row, clock.localNanos()));
-        change(row, Verdict.ALIVE, Evidence.REGISTERED, reason);
+        String reason = ClientReasonText.registered(judge.numbers(row));
+        judge.change(row, Verdict.ALIVE, Evidence.REGISTERED, reason);
       }
     } else if (isPerhapsLate(row, spec)) {
       declareAgain(row, spec.withIncarnation(clients.incarnation(row)));
     } else if (!isOutdated(row, spec)) {
-      ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
+      ClientReasonText.Numbers before = judge.numbers(row);
       long known = clients.incarnation(row);
       beats.observe(row, known != 0 && spec.incarnation() == known);
       boolean restarted = known != 0 && spec.incarnation() != 0 && spec.incarnation() != known;
@@ -93,8 +95,7 @@ final class RegistrationHandler {
             && spec.incarnation() != clients.incarnation(row);
     if (isNextRun) {
       declareAgain(row, spec);
-      clients.set(row, RowFlags.CLOSED, false);
-      clients.set(row, RowFlags.UNHEARD, false);
+      judge.endAbsence(row);
     } else if (clients.isViaBroker(row)) {
       // From now on, only the checks count.
       declareAgain(row, spec);
@@ -105,13 +106,13 @@ final class RegistrationHandler {
     if (known == NONE || isNextRun) {
       start(row, spec);
       long waitNanos =
-          Math.min(check.waitMillis() * 1_000_000L, judge.profile(row).silenceNanosMax());
-      judge.model(row).shift(records.page(row), records.at(row), waitNanos);
+          Math.min(check.waitMillis() * 1_000_000L, clients.profile(row).silenceNanosMax());
+      PhiModel.shift(records.page(row), records.at(row), waitNanos);
       judge.arm(row);
     }
     judge.onFailedCheck(row, check, known == NONE || isNextRun || judge.hasNeverCome(row));
     if (isNextRun) {
-      change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));
+      judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, judge.probes().explain(row, ""));
     }
     conclude(row, spec, check);
   }
@@ -124,12 +125,12 @@ final class RegistrationHandler {
             && spec.incarnation() >= clients.incarnation(row);
     if (verdict == Verdict.DEAD) {
       // A forgotten client would come back with its next check and be declared DEAD again.
-      judge.retire(row, clock.localNanos() + spec.intervalNanos());
+      judge.retire(row, clock.nowNanos() + spec.intervalNanos());
     } else if (isOpen && check.state() == FailedCheck.State.FAILED) {
-      change(row, Verdict.DEAD, Evidence.REPORTED, check.cause());
+      judge.change(row, Verdict.DEAD, Evidence.REPORTED, check.cause());
     } else if (isOpen && check.state() == FailedCheck.State.CANCELLED) {
       declareAgain(row, spec);
-      change(row, Verdict.LEFT, Evidence.GOODBYE, check.cause());
+      judge.change(row, Verdict.LEFT, Evidence.GOODBYE, check.cause());
     }
   }
 
@@ -149,7 +150,8 @@ final class RegistrationHandler {
       declareAgain(row, spec);
     }
     if (!wasJob) {
-      clients.jobs().beat(row, clock.nowNanos());
+      judge.endAbsence(row);
+      clients.jobs().restart(row, clock.nowNanos());
     }
     if (!judge.verdict(row).isOver()) {
       judge.arm(row);
@@ -159,21 +161,21 @@ final class RegistrationHandler {
 
   /** Implements {@link Shard#reschedule}. */
   void reschedule(int row, Schedule schedule) {
-    ClientSpec known = clients.spec(row, clients.jobs().intervalNanos(row));
+    ClientSpec known = clients.spec(row, judge.isJob(row) ? clients.intervalNanos(row) : 0);
     boolean hasLeft = judge.verdict(row) == Verdict.LEFT;
     if (known.terms().viaBroker()) {
       known = known.withTerms(IntervalPreferences.NONE);
-    } else if (schedule.isOf(known) && !hasLeft) {
+    } else if (known.isJob() && schedule.isOf(known) && !hasLeft) {
       return;
     }
     declareJob(known.withSchedule(schedule));
     if (hasLeft) {
-      clients.jobs().beat(row, clock.nowNanos());
-      change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "its next run is expected");
+      clients.jobs().restart(row, clock.nowNanos());
+      judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "its next run is expected");
     } else if (!Objects.requireNonNull(clients.jobs().of(row)).isRunning
         && judge.verdict(row) != Verdict.DEAD) {
       // The job cannot have missed a time that nobody had asked for.
-      clients.jobs().beat(row, clock.nowNanos());
+      clients.jobs().restart(row, clock.nowNanos());
       judge.arm(row);
     }
   }
@@ -183,7 +185,7 @@ final class RegistrationHandler {
     int row = clients.rowOf(spec.id()) == NONE ? add(spec) : NONE;
     if (row != NONE) {
       start(row, spec);
-      change(row, Verdict.DEAD, Evidence.REGISTERED, ClientReasonText.neverCame());
+      judge.change(row, Verdict.DEAD, Evidence.REGISTERED, ClientReasonText.neverCame());
     }
   }
 
@@ -198,7 +200,6 @@ final class RegistrationHandler {
       oldest = row == NONE ? judge.chooseEvicted() : NONE;
     }
     if (row == NONE) {
-
       return NONE;
     }
     judge.added(row);
@@ -211,99 +212,114 @@ final class RegistrationHandler {
     long assumed =
         spec.terms().viaBroker() ? BrokerClients.ASSUMED_NANOS : options.learnIntervalNanosMax();
     long interval = declared ? spec.intervalNanos() : assumed;
-    judge.model(row).start(records.page(row), records.at(row), interval, clock.localNanos());
+    PhiModel.start(records.page(row), records.at(row), interval, clock.nowNanos());
     pacing.begins(row, interval);
     records.flags(row, RowFlags.withCadence(records.flags(row), 0));
     clients.telling(row, 0);
   }
 
   private void declareAgain(int row, ClientSpec spec) {
-    long intervalNanos = judge.intervalNanos(row);
+    long intervalNanos = PhiModel.intervalNanos(records.page(row), records.at(row));
     boolean fresh =
         (spec.incarnation() != 0 && spec.incarnation() != clients.incarnation(row))
             || clients.is(row, RowFlags.TCP) != (spec.transport() == Transport.TCP);
     boolean wasDeclared = clients.is(row, RowFlags.DECLARED);
-    boolean wasScheduled = clients.jobs().intervalNanos(row) > 0;
+    boolean wasJob = judge.isJob(row);
     judge.removed(row);
     clients.declare(
         row, judge.verdict(row) == Verdict.LEFT ? spec : clients.jobs().completed(row, spec));
     judge.added(row);
-    boolean scheduleEnded = wasScheduled && clients.jobs().intervalNanos(row) == 0;
-    if (fresh || scheduleEnded || wasDeclared != clients.is(row, RowFlags.DECLARED)) {
+    if (fresh || wasJob || wasDeclared != clients.is(row, RowFlags.DECLARED)) {
       start(row, spec);
     } else {
       long interval = spec.intervalNanos() > 0 ? spec.intervalNanos() : intervalNanos;
-      judge
-          .model(row)
-          .changeInterval(records.page(row), records.at(row), interval, clock.localNanos());
+      PhiModel.changeInterval(records.page(row), records.at(row), interval, clock.nowNanos());
       pacing.agreed(row);
     }
   }
 
   /** Implements {@link Shard#restore} for a validated spec. */
-  int restore(ClientRecord record, long spreadNanos, long nowEpochMillis) {
+  int restore(ClientRecord record, long returnNanos, long nowEpochMillis) {
     ClientSpec spec = record.spec();
     int known = clients.rowOf(spec.id());
     if (known != NONE || spec.anonymous()) {
       return known;
     }
     int row = add(spec);
-    if (row != NONE) {
-      start(row, spec);
-      long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
-      long laterNanos = PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos;
-      restoreEstimate(row, record, laterNanos - (spec.isJob() ? 0 : carriedNanos(row, record)));
-      if (record.isOver() && !spec.isJob() && record.lastSeenEpochMillis() > 0) {
-        // No verdict is due, so the client needs no grace and keeps its true silence.
-        long silenceNanos = Math.max(0, nowEpochMillis - record.lastSeenEpochMillis()) * 1_000_000;
-        long shiftNanos = clock.localNanos() - silenceNanos - judge.lastArrivalNanos(row);
-        judge.model(row).shift(records.page(row), records.at(row), shiftNanos);
-      }
-      if (record.neverAnswered()) {
-        judge.probes().put(row, ProbeFailures.RESTORED, true);
-      }
-      // The record's number stops replays, but the client may have sent higher ones since. Without
-      // a number, assume that it has used its session.
-      records.sequence(row, record.sequence());
-      clients.set(row, RowFlags.SEQUENCED, record.sequence() == BeatHandler.UNKNOWN);
-      if (spec.isJob()) {
-        restoreSchedule(row, record, nowEpochMillis);
-      }
-      if (quietNanos > 0 && record.verdict() == Verdict.ALIVE && !spec.isJob()) {
-        // The record says when its next beat is due, so its verdict still holds.
-        judge.restored(row, Verdict.ALIVE, Evidence.BEAT, clock.localNanos());
-        clients.set(row, RowFlags.UNHEARD, false);
-      } else {
-        restoreVerdict(row, record, nowEpochMillis);
-      }
+    if (row == NONE) {
+      return NONE;
     }
+    start(row, spec);
+    if (spec.isJob()) {
+      restoreSchedule(row, record, returnNanos, nowEpochMillis);
+    } else {
+      restoreEstimate(row, record);
+      restoreSilence(row, record, returnNanos, nowEpochMillis);
+    }
+    if (record.neverAnswered()) {
+      judge.probes().put(row, ProbeFailures.RESTORED, true);
+    }
+    // The record's number stops replays, but the client may have sent higher ones since. Without
+    // a number, assume that it has used its session.
+    records.sequence(row, record.sequence());
+    clients.set(row, RowFlags.SEQUENCED, record.sequence() == BeatHandler.UNKNOWN);
+    restoreVerdict(row, record, nowEpochMillis);
     return row;
   }
 
-  /**
-   * Returns the silence that still counts after a takeover. If each one restarted the grace period,
-   * a node that comes and goes would hide deaths. At least one more beat may arrive in time.
-   */
-  private long carriedNanos(int row, ClientRecord record) {
-    double intervals = Math.max(0, judge.profile(row).missedBeatsMin() - 1);
-    long nanosMax =
-        (long) (intervals * record.spec().intervalNanos()) + options.reconnectGraceNanos() * 5 / 3;
-    return Math.min(record.silenceMillis() * 1_000_000, nanosMax);
+  /** Goes on counting the silence that was observed. The time since then is blind. */
+  private void restoreSilence(int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
+    long nowNanos = clock.nowNanos();
+    long observedNanos = record.silenceMillis() * MILLI;
+    long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
+    long lastMillis = Math.max(record.lastSeenEpochMillis(), record.quietUntilEpochMillis());
+    long ageNanos = lastMillis == 0 ? 0 : ClientRecord.nanosSince(lastMillis, nowEpochMillis);
+    // A wall clock that is behind the last owner's must not undo what that one has observed.
+    long silenceNanos = quietNanos > 0 ? -quietNanos : Math.max(observedNanos, ageNanos);
+    PhiModel.shift(records.page(row), records.at(row), -silenceNanos);
+    clients.set(row, RowFlags.UNHEARD, quietNanos == 0 || record.verdict() != Verdict.ALIVE);
+    if (record.isOver()) {
+      return;
+    }
+    Absence absence = clients.absence(row);
+    long blindNanos = Math.max(0, silenceNanos - observedNanos);
+    absence.period =
+        BlindPeriod.ofOne(BlindCause.TAKEOVER, nowNanos - blindNanos, nowNanos, returnNanos);
+    absence.isExcused = record.isExcused();
+    boolean wasOverdue =
+        record.verdict() != Verdict.ALIVE && observedNanos >= clients.intervalNanos(row);
+    absence.unsavedNanos = wasOverdue ? 0 : blindNanos;
+    absence.isReturning = true;
+    absence.backNanos = clients.lastArrivalNanos(row);
+    absence.isQuiet = quietNanos > 0;
+    absence.announcedNanos = nowNanos - Long.MAX_VALUE / 4;
+    judge.marks().savedUnknown.set(row, record.verdict() == Verdict.UNKNOWN);
+    PastVerdict last = record.lastVerdict();
+    if (record.verdict() == Verdict.SUSPECT
+        && last != null
+        && last.verdict() == Verdict.SUSPECT
+        && last.evidence() == Evidence.CONNECTION_CLOSED) {
+      long closedAgoNanos = ClientRecord.nanosSince(last.atEpochMillis(), nowEpochMillis);
+      judge.markClosed(row, nowNanos - Math.min(closedAgoNanos, Math.max(0, silenceNanos)));
+    }
   }
 
-  private void restoreSchedule(int row, ClientRecord record, long nowEpochMillis) {
-    Objects.requireNonNull(clients.jobs().of(row))
-        .restore(
-            record, judge.intervalNanos(row), options.reconnectGraceNanos(), clock, nowEpochMillis);
+  /** A job's record has its last report. But no node may have taken one since. */
+  private void restoreSchedule(
+      int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
+    Job job = Objects.requireNonNull(clients.jobs().of(row));
+    job.restore(record, clock.nowNanos(), nowEpochMillis);
+    clients.absence(row).period =
+        BlindPeriod.ofOne(BlindCause.TAKEOVER, job.lastNanos, clock.nowNanos(), returnNanos);
   }
 
   /** Replaces a job's state with a newer record, and withdraws a verdict that it disproves. */
-  void catchUp(int row, ClientRecord record, long nowEpochMillis) {
+  void catchUp(int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
     declareAgain(row, record.spec());
-    restoreSchedule(row, record, nowEpochMillis);
+    restoreSchedule(row, record, returnNanos, nowEpochMillis);
     Verdict to = record.verdict();
     if (to != judge.verdict(row) && (to == Verdict.ALIVE || to == Verdict.LEFT)) {
-      change(
+      judge.change(
           row,
           to,
           to == Verdict.LEFT ? Evidence.GOODBYE : Evidence.BEAT,
@@ -313,21 +329,20 @@ final class RegistrationHandler {
     }
   }
 
-  private void restoreEstimate(int row, ClientRecord record, long laterNanos) {
+  private void restoreEstimate(int row, ClientRecord record) {
     long[] page = records.page(row);
     int at = records.at(row);
-    ArrivalModel model = judge.model(row);
-    if (model.restore(page, at, record.estimator(), clock.localNanos())) {
+
+    if (PhiModel.restore(page, at, record.estimator(), clock.nowNanos())) {
       long declaredNanos = record.spec().intervalNanos();
-      if (clients.hasOwnInterval(row) && model.intervalNanos(page, at) > declaredNanos) {
+      if (clients.hasOwnInterval(row) && PhiModel.intervalNanos(page, at) > declaredNanos) {
         clients.overrule(row, declaredNanos);
       } else if (clients.is(row, RowFlags.DECLARED)) {
-        model.changeInterval(page, at, declaredNanos, clock.localNanos());
+        PhiModel.changeInterval(page, at, declaredNanos, clock.nowNanos());
       } else {
         records.flags(row, RowFlags.withCadence(records.flags(row), IntervalLearner.KNOWN));
       }
     }
-    model.shift(page, at, laterNanos);
   }
 
   private static long quietNanos(long untilEpochMillis, long nowEpochMillis) {
@@ -337,24 +352,18 @@ final class RegistrationHandler {
 
   private void restoreVerdict(int row, ClientRecord record, long nowEpochMillis) {
     Verdict verdict = record.verdict();
-    // A published suspicion survives the takeover, so its end must be published too.
+    // A verdict that was published survives the takeover, so its end must be published too.
     Evidence evidence = record.isPublishedAlive() ? Evidence.TAKEOVER : Evidence.SILENCE;
-    for (PastVerdict past : record.history()) {
-      if (verdict == Verdict.DEAD && past.verdict() == Verdict.DEAD) {
-        evidence = past.evidence();
-      }
+    PastVerdict last = record.lastVerdict();
+    boolean isFailing = verdict == Verdict.DEAD || verdict == Verdict.SUSPECT;
+    if (isFailing && last != null && last.verdict() == verdict) {
+      evidence = last.evidence();
     }
-    judge.restored(row, verdict, evidence, clock.localNanos());
-    if (verdict.isOver() && !judge.awaitsEndOfRun(row)) {
+    judge.restored(row, verdict, evidence);
+    if (record.expires()) {
       judge.recheck(row, record.retentionLeftNanos(options.deadRetentionNanos(), nowEpochMillis));
+    } else if (verdict == Verdict.ALIVE && clients.is(row, RowFlags.UNHEARD)) {
+      judge.change(row, Verdict.UNKNOWN, evidence, ClientReasonText.takeover(record.home()));
     }
-    // The record of a job has its last beat, so its verdict still holds.
-    if (!judge.isJob(row) && (verdict == Verdict.ALIVE || verdict == Verdict.SUSPECT)) {
-      change(row, Verdict.UNKNOWN, evidence, ClientReasonText.takeover(record.home(), verdict));
-    }
-  }
-
-  private void change(int row, Verdict to, Evidence evidence, String reason) {
-    judge.change(row, to, evidence, reason, clock.localNanos(), clock.nowNanos());
   }
 }

@@ -4,7 +4,7 @@ import io.phial.Verdict;
 
 /** The 20 state bits of a client record. */
 final class RowFlags {
-  /** No beat has arrived since the takeover. */
+  /** No beat has arrived since the takeover, or since the node of its connection went away. */
   static final int UNHEARD = 1 << 6;
 
   static final int ANONYMOUS = 1 << 7;
@@ -23,16 +23,12 @@ final class RowFlags {
 
   static final int IN_USE = 1 << 14;
 
-  /** Adjacent to the profile bits, so that together they form the cohort number. */
   static final int TCP = 1 << 15;
 
   /** A client whose beat changes nothing but its estimate: see {@link #isQuickBeat}. */
   private static final int QUICK;
 
   private static final int QUICK_MASK;
-  private static final int COHORT_SHIFT = 15;
-  // Moves the ANONYMOUS bit just above the five bits of profile and transport.
-  private static final int ANONYMOUS_TO_COHORT_SHIFT = 2;
   private static final int PROFILE_SHIFT = 16;
   private static final int THREE_BITS = 7;
   private static final int EVIDENCE_SHIFT = 3;
@@ -54,18 +50,6 @@ final class RowFlags {
   static boolean isPaced(int flags) {
     int mask = THREE_BITS | DECLARED | CLOSED | UNHEARD;
     return (flags & mask) == (EnumCodes.of(Verdict.ALIVE) | DECLARED);
-  }
-
-  /**
-   * Returns the cohort number, which combines profile and transport. Anonymous clients need no
-   * token, so they have cohorts of their own and cannot skew the statistics of others.
-   */
-  static int cohort(int flags) {
-    return flags >>> COHORT_SHIFT | (flags & ANONYMOUS) >>> ANONYMOUS_TO_COHORT_SHIFT;
-  }
-
-  static int profileOfCohort(int cohort) {
-    return cohort >>> 1 & ClientSpec.PROFILE_MAX;
   }
 
   static int profile(int flags) {
@@ -112,20 +96,5 @@ final class RowFlags {
     return cadence(flags) < IntervalLearner.KNOWN
         ? ClientReasonText.Origin.ASSUMED
         : ClientReasonText.Origin.LEARNED;
-  }
-
-  /**
-   * Returns the threshold that the client's silence has crossed, or 0. The model's phi can fall
-   * below it again, because the cohort keeps learning from other clients.
-   */
-  static double crossedPhi(int flags, Profile profile) {
-    if (evidence(flags) != Evidence.SILENCE) {
-      return 0;
-    }
-    return switch (verdict(flags)) {
-      case SUSPECT -> profile.suspectPhi();
-      case DEAD -> profile.deadPhi();
-      case ALIVE, LEFT, UNKNOWN -> 0;
-    };
   }
 }

@@ -1,6 +1,10 @@
 package io.phial.core.registry;
 
 import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Flags that few clients have and that no usual beat reads, so they stay out of the records. */
 final class RowMarks {
@@ -10,22 +14,42 @@ final class RowMarks {
   /** The same for DEAD. */
   final BitSet deadAtCeiling = new BitSet();
 
-  /** The client came back from SUSPECT or DEAD, in this period or in the one before. */
-  final BitSet returned = new BitSet();
+  /** The client may have been cut off when its silence made it DEAD. */
+  final BitSet outOfSight = new BitSet();
 
-  final BitSet returnedEarlier = new BitSet();
+  /** A stored record says that the client is UNKNOWN, so its next beat must replace that. */
+  final BitSet savedUnknown = new BitSet();
 
-  /** The client is SUSPECT again after such a return. */
-  final BitSet relapsed = new BitSet();
+  /** The clients whose verdicts have waited for too long, by the main cause. */
+  private final Map<BlindCause, BitSet> postponed = new EnumMap<>(BlindCause.class);
 
-  private final BitSet[] all = {
-    suspectAtCeiling, deadAtCeiling, returned, returnedEarlier, relapsed
-  };
+  private final BitSet anyPostponed = new BitSet();
+  private final BitSet[] all = {suspectAtCeiling, deadAtCeiling, outOfSight, savedUnknown};
+
+  RowMarks() {
+    for (BlindCause cause : BlindCause.values()) {
+      postponed.put(cause, new BitSet());
+    }
+  }
+
+  /** Marks a verdict as postponed for too long, or with null ends that. */
+  void postponed(int row, @Nullable BlindCause cause) {
+    if (cause != null || anyPostponed.get(row)) {
+      anyPostponed.set(row, cause != null);
+      postponed.forEach((each, rows) -> rows.set(row, each == cause));
+    }
+  }
+
+  int countPostponed(BlindCause cause) {
+    return Objects.requireNonNull(postponed.get(cause)).cardinality();
+  }
 
   void moved(int from, int to) {
     for (BitSet marks : all) {
       marks.set(to, marks.get(from));
     }
+    anyPostponed.set(to, anyPostponed.get(from));
+    postponed.values().forEach(rows -> rows.set(to, rows.get(from)));
     freed(from);
   }
 
@@ -33,5 +57,6 @@ final class RowMarks {
     for (BitSet marks : all) {
       marks.clear(row);
     }
+    postponed(row, null);
   }
 }

@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import java.util.Arrays;
 
 /**
@@ -32,7 +32,7 @@ final class RowStorage {
   static final int PAGE_ROWS = 1 << PAGE_BITS;
 
   private static final int WORDS = 8;
-  private static final int DEADLINE = ArrivalModel.WORDS;
+  private static final int DEADLINE = PhiModel.WORDS;
   private static final int IDENTITY = 6;
   private static final int LINKS = 7;
   private static final long LOW = 0xFFFF_FFFFL;

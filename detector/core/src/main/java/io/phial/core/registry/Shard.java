@@ -1,12 +1,15 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.FailedCheck;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +18,8 @@ import org.jspecify.annotations.Nullable;
  * beat allocates nothing and takes constant time. The same holds for each due row in a tick.
  *
  * <p>Pass the same monotonic clock to every method. If a tick is overdue by more than {@link
- * ShardOptions#stallNanos}, the shard has stalled and does not count the delay as silence. It then
- * suspends learning and deadline checks for two ticks, so that beats queued in the sockets are read
- * first.
+ * ShardOptions#stallNanos}, the shard has stalled, and that time is blind. It then suspends
+ * learning and deadline checks for two ticks, so that beats queued in the sockets are read first.
  *
  * <p>{@link ShardOptions#clientsMax} and the {@link SharedCapacity} limit the number of clients. A
  * full shard silently evicts the client that has been DEAD or LEFT the longest. If there is none,
@@ -36,17 +38,15 @@ public final class Shard {
   public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
 
   /**
-   * The time that a client gets to find another node counts from the failure of its own. But no
-   * more than this has passed when the failure is declared.
+   * Blind time becomes {@link #blindness} after this long. The rest of the promised minute is for
+   * the alert to reach its receiver.
    */
-  public static final long FAILOVER_USED_NANOS_MAX = 5_000_000_000L;
-
-  /** DNS and a JVM may each keep the old addresses of a restarted cluster for 30 s. */
-  private static final long RETURN_NANOS = 60_000_000_000L;
+  public static final long PATIENCE_NANOS = 45_000_000_000L;
 
   private static final int DUE_PER_TICK = 20_000;
 
-  private final PauseAwareClock clock;
+  private final BlindPeriods blind;
+  private final ShardClock clock;
   private final ClientTable clients;
   private final RowStorage records;
   private final TimingWheel wheel;
@@ -54,12 +54,12 @@ public final class Shard {
   private final IntervalAdjuster pacing;
   private final BeatHandler beats;
   private final BrokerClients broker;
-  private final JobStallCorrection jobStalls;
   private final RegistrationHandler registrations;
   private final ClientReader reader;
   private final JobRuns runs;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
+  private final IntFunction<String> idOfRow = this::id;
 
   /** Creates an empty shard. */
   public Shard(ShardOptions options, VerdictSink sink, long nowNanos) {
@@ -68,12 +68,13 @@ public final class Shard {
 
   /** Creates an empty shard that shares its capacity with other shards. */
   public Shard(ShardOptions options, SharedCapacity capacity, VerdictSink sink, long nowNanos) {
-    this.clock = new PauseAwareClock(options.tickNanos(), options.stallNanos(), nowNanos);
+    this.blind = new BlindPeriods(options.reconnectGraceNanos(), nowNanos);
+    this.clock = new ShardClock(options.tickNanos(), options.stallNanos(), blind, nowNanos);
     int seed = (int) (nowNanos ^ nowNanos >>> 32);
     this.clients = new ClientTable(options.clientsMax(), capacity, options.allProfiles(), seed);
     this.records = clients.records();
     this.wheel = new TimingWheel(records, options.tickNanos(), nowNanos);
-    this.judge = new ClientJudge(options, sink, clients, wheel, clock);
+    this.judge = new ClientJudge(options, sink, clients, wheel, blind, clock);
     this.pacing = new IntervalAdjuster(clients, judge);
     this.beats = new BeatHandler(clock, clients, judge, pacing);
     this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
@@ -81,11 +82,10 @@ public final class Shard {
     this.reader = new ClientReader(clock, clients, judge, pacing);
     this.onMoved = judge::moved;
     this.runs = new JobRuns(clock, clients, judge, beats);
-    this.jobStalls = new JobStallCorrection(clients.jobs(), judge, clock);
   }
 
   /**
-   * Registers or re-registers a client, which counts as a beat. Returns its row, or {@link #NONE}
+   * Registers or re-registers a service, which counts as a beat. Returns its row, or {@link #NONE}
    * if the shard is full. A new session resets the sequence number, and any other client with that
    * session loses it. Another incarnation resets the estimate. A lower one in the current datagram
    * session is a delayed copy and is ignored.
@@ -94,34 +94,38 @@ public final class Shard {
    * higher or 0. The registration could be a delayed copy from before the goodbye. The client
    * becomes ALIVE when it beats in its next session.
    *
-   * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
+   * @throws IllegalArgumentException when id or interval are out of bounds, or the spec is a job's;
+   *     nothing changed
    */
   public int register(ClientSpec spec, long nowNanos) {
     ClientTable.check(spec);
+    if (spec.isJob()) {
+      throw new IllegalArgumentException("a job has runs, not beats: id=" + spec.id());
+    }
     clock.input(nowNanos);
-    return registrations.register(judge.scheduled(spec));
+    return registrations.register(spec);
   }
 
   /**
-   * Takes over a client from a dead node. The client becomes UNKNOWN and gets a full grace period.
-   * DEAD and LEFT clients keep their verdict. A client already in this shard is unchanged. A job
-   * keeps its verdict and deadline, and a newer record updates it.
+   * Takes over a client from its record. An ALIVE service is UNKNOWN until it beats, and all others
+   * keep their verdict. A client already in this shard is unchanged. Only a newer record of a job
+   * updates it.
    *
-   * @param spreadNanos staggers the ends of grace periods over this time, by a hash of the id
-   * @param nowEpochMillis wall-clock time, used to compute the remaining announced silence
+   * @param returnNanos the time that the client needs from now to reach this node, which is blind
+   * @param nowEpochMillis wall-clock time, to compute the age of the record's times
    * @return the row, or {@link #NONE} when the shard is full or the client is anonymous
    * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
    */
-  public int restore(ClientRecord record, long spreadNanos, long nowNanos, long nowEpochMillis) {
+  public int restore(ClientRecord record, long returnNanos, long nowNanos, long nowEpochMillis) {
     ClientTable.check(record.spec());
     clock.input(nowNanos);
     int row = record.spec().isJob() ? rowOf(record.spec().id()) : NONE;
     if (row != NONE
         && (judge.isJob(row) || judge.hasNeverCome(row))
         && record.supersedes(record(row, "", nowNanos, nowEpochMillis))) {
-      registrations.catchUp(row, record, nowEpochMillis);
+      registrations.catchUp(row, record, returnNanos, nowEpochMillis);
     }
-    return registrations.restore(record, spreadNanos, nowEpochMillis);
+    return registrations.restore(record, returnNanos, nowEpochMillis);
   }
 
   /**
@@ -154,7 +158,7 @@ public final class Shard {
 
   /** Sets the schedules that replace those which clients declare from now on. */
   public void schedules(Map<String, Schedule> byId) {
-    judge.schedules(byId);
+    clients.jobs().expect(byId);
   }
 
   /** Starts this schedule now, unless the client has it already and is not LEFT. */
@@ -173,7 +177,7 @@ public final class Shard {
   public int declareJob(ClientSpec spec, long nowNanos) {
     ClientTable.check(spec);
     clock.input(nowNanos);
-    return registrations.declareJob(judge.scheduled(spec));
+    return registrations.declareJob(clients.jobs().scheduled(spec));
   }
 
   /** Returns the input for the runs of jobs. */
@@ -289,7 +293,7 @@ public final class Shard {
    * rate and relative jitter.
    *
    * @param sequence as for {@link #onBeat}; earlier messages become stale
-   * @param intervalNanos above 0, at most {@link ArrivalModel#INTERVAL_NANOS_MAX}
+   * @param intervalNanos above 0, at most {@link PhiModel#INTERVAL_NANOS_MAX}
    * @return false if the announcement was ignored
    * @throws IllegalArgumentException when the interval is out of bounds; nothing changed
    */
@@ -320,12 +324,12 @@ public final class Shard {
   /**
    * Handles a connection that closed without a goodbye. An anonymous client becomes DEAD
    * immediately. A named client becomes SUSPECT, then DEAD unless it returns within {@link
-   * ShardOptions#reconnectGraceNanos}. An impaired shard defers these verdicts.
+   * ShardOptions#reconnectGraceNanos}.
    */
   public void onClosed(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
-    judge.closed(row, clock.localNanos(), nowNanos);
+    judge.closed(row);
   }
 
   /**
@@ -352,12 +356,7 @@ public final class Shard {
     clock.input(nowNanos);
     if (judge.verdict(row) != Verdict.LEFT) {
       judge.change(
-          row,
-          Verdict.LEFT,
-          Evidence.GOODBYE,
-          how.isEmpty() ? ClientReasonText.goodbye() : how,
-          clock.localNanos(),
-          nowNanos);
+          row, Verdict.LEFT, Evidence.GOODBYE, how.isEmpty() ? ClientReasonText.goodbye() : how);
     }
   }
 
@@ -371,7 +370,7 @@ public final class Shard {
 
   /**
    * Declares a client DEAD because it or its agent reported a failure. This applies even while the
-   * shard is impaired, because it is not inferred from silence.
+   * shard is blind, because it is not inferred from silence.
    *
    * @param how human-readable detail; may be empty
    */
@@ -381,10 +380,10 @@ public final class Shard {
     Verdict verdict = judge.verdict(row);
     if (verdict == Verdict.DEAD) {
       // A forgotten client would register to repeat its failure, and be ALIVE for a moment.
-      judge.retire(row, clock.localNanos());
+      judge.retire(row, clock.nowNanos());
     } else if (verdict != Verdict.LEFT) {
       String reason = ClientReasonText.gone(how);
-      judge.change(row, Verdict.DEAD, Evidence.REPORTED, reason, clock.localNanos(), nowNanos);
+      judge.change(row, Verdict.DEAD, Evidence.REPORTED, reason);
     }
   }
 
@@ -416,69 +415,64 @@ public final class Shard {
     judge.accessNodeLost(row, node);
   }
 
-  /**
-   * Makes each verdict wait this long after its deadline, because beats from that time may still be
-   * on their way. 0 ends the wait.
-   */
-  public void holdVerdicts(long nanos) {
-    judge.hold(nanos);
+  /** Returns the blind periods, for the inputs that begin them. Shard's thread only. */
+  public BlindPeriods blind() {
+    return blind;
   }
 
   /**
-   * Says that the whole cluster restarted this long ago. Restored clients get a minute from then to
-   * find it, unless a check of them fails. Jobs keep their deadlines.
+   * Returns the causes that have lasted for {@link #PATIENCE_NANOS}, or have postponed a verdict
+   * for so long. Each must become an alert.
    */
-  public void onClusterRestart(long agoNanos, long nowNanos) {
-    judge.awaitReturn(nowNanos + RETURN_NANOS - Math.max(0, agoNanos));
-  }
-
-  /** Returns whether clients may still be looking for the restarted cluster. */
-  public boolean awaitsReturn() {
-    return judge.awaitsReturn();
+  public List<Blindness> blindness(long nowNanos) {
+    List<Blindness> all = new ArrayList<>();
+    for (BlindCause cause : BlindCause.values()) {
+      int postponed = judge.marks().countPostponed(cause);
+      boolean isOngoing = blind.hasLasted(cause, PATIENCE_NANOS, nowNanos);
+      if (postponed > 0 || isOngoing) {
+        all.add(new Blindness(cause, postponed, isOngoing));
+      }
+    }
+    return all;
   }
 
   /**
    * Returns the time since this shard last heard a client, or {@link #SILENCE_UNKNOWN} during an
-   * announced silence and until the first beat after a takeover. It includes the shard's stalls, as
-   * the age of a report does.
+   * announced silence and until the first beat after a takeover.
    */
   public long silenceNanos(int row, long nowNanos) {
     records.check(row);
-    clock.input(nowNanos);
-    Job job = clients.jobs().of(row);
-    long lastNanos = judge.lastArrivalNanos(row);
-    long nanos =
-        job != null
-            ? nowNanos - job.lastNanos
-            : clock.localNanos() - lastNanos + clock.stalledSinceNanos(lastNanos);
-    return nanos < 0 || (job == null && clients.is(row, RowFlags.UNHEARD))
-        ? SILENCE_UNKNOWN
-        : nanos;
+    long nanos = nowNanos - clients.lastReportNanos(row);
+    return nanos < 0 || clients.is(row, RowFlags.UNHEARD) ? SILENCE_UNKNOWN : nanos;
   }
 
   /** Processes expired deadlines. Call every {@link ShardOptions#tickNanos}. */
   public void onTick(long nowNanos) {
     if (clock.tick(nowNanos)) {
-      jobStalls.onTick();
+      if (clock.takeStep()) {
+        clients.jobs().forEachRow(this::onClockStep);
+      }
       broker.onTick();
-      wheel.advance(judge.horizonNanos(), DUE_PER_TICK, onDue);
+      blind.onTick(nowNanos);
+      wheel.advance(nowNanos, DUE_PER_TICK, onDue);
     }
     clients.compact(onMoved);
   }
 
+  private void onClockStep(int row) {
+    clients.jobs().onClockStep(row);
+    if (!judge.verdict(row).isOver()) {
+      judge.arm(row);
+    }
+  }
+
   private void onDue(int row) {
-    if (!broker.postpones(row) && judge.onDue(row, clock.localNanos(), clock.nowNanos())) {
+    if (!broker.onDue(row) && judge.onDue(row)) {
       drop(row);
     }
   }
 
-  /** Sets whether the shard is impaired, which defers SUSPECT and DEAD verdicts. */
-  public void impaired(boolean impaired, long nowNanos) {
-    clock.input(nowNanos);
-    judge.impaired(impaired);
-  }
-
-  /** Returns the model's phi for a client, which is finite and not negative. Does not allocate. */
+  /** Returns a client's phi, which is finite and not negative. Does not allocate. */
   public double phi(int row, long nowNanos) {
     return reader.phi(row, nowNanos);
   }
@@ -500,7 +494,20 @@ public final class Shard {
     return beats.takeWoken(ids);
   }
 
-  /** Returns the clients that declared a grace. */
+  /** Adds the ids of the clients whose records are out of date, although their verdicts are not. */
+  public void takeUnsaved(Collection<String> ids) {
+    beats.takeEarly(ids);
+    clients.jobs().takeUnsaved(ids, idOfRow);
+  }
+
+  /** Returns, once, whether a record that shows this client as UNKNOWN may have been stored. */
+  public boolean takeSavedUnknown(int row) {
+    boolean wasSaved = judge.marks().savedUnknown.get(row);
+    judge.marks().savedUnknown.clear(row);
+    return wasSaved;
+  }
+
+  /** Returns the jobs. */
   public JobTable jobs() {
     return clients.jobs();
   }
@@ -535,9 +542,9 @@ public final class Shard {
     return reader.record(row, home, nowNanos, nowEpochMillis);
   }
 
-  /** Returns {@link ClientRecord#silenceMillis} for a planned move; 0 for most clients. */
-  public long silenceToHandOverMillis(int row, long nowNanos) {
-    return reader.silenceToHandOverMillis(row, nowNanos);
+  /** Returns whether a service has missed a beat, so that a new owner must know its silence. */
+  public boolean isOverdue(int row, long nowNanos) {
+    return reader.isOverdue(row, nowNanos);
   }
 
   /** Visits every row in use; the visitor may drop the row it is given. */
@@ -569,11 +576,6 @@ public final class Shard {
     return until;
   }
 
-  /** Returns whether any client's beat arrived within this time. May scan all clients. */
-  public boolean isAnyHeardWithin(long nanos, long nowNanos) {
-    return reader.isAnyHeardWithin(nanos, nowNanos);
-  }
-
   /** Returns the number of clients. */
   public int size() {
     return records.size();
@@ -587,13 +589,13 @@ public final class Shard {
   /** What a client declared, without the cost of a snapshot. */
   public ClientSpec spec(int row) {
     records.check(row);
-    return clients.spec(row, judge.intervalNanos(row));
+    return clients.spec(row, clients.intervalNanos(row));
   }
 
   /** Returns whether an observed interval has replaced the client's declared one. */
   public boolean isFoundOut(int row) {
     records.check(row);
-    return judge.model(row).isFoundOut(records.page(row), records.at(row));
+    return PhiModel.isFoundOut(records.page(row), records.at(row));
   }
 
   /** Returns the interval that a client has declared if it is judged by a longer one, or else 0. */
@@ -632,50 +634,12 @@ public final class Shard {
 
   /**
    * Returns whether the client may be alive beyond this node's reach. That is the case if no beat
-   * has arrived since a takeover or since an ongoing partition began. SUSPECT and DEAD verdicts for
-   * such a client are partial.
+   * has arrived since a takeover or since a node went away. SUSPECT and DEAD verdicts for such a
+   * client are partial.
    */
   public boolean isOutOfSight(int row) {
     records.check(row);
     return judge.isOutOfSight(row);
-  }
-
-  /** Records that a node became unreachable. Clients that beat through it may be cut off too. */
-  public void onCut(long nowNanos) {
-    clock.input(nowNanos);
-    judge.sight().cut(clock.localNanos());
-  }
-
-  /**
-   * Records that a node is reachable again. Verdicts about clients that have been silent since the
-   * latest partition stay partial for the settling time.
-   *
-   * @param settleNanos time the node may need to resume forwarding beats, 0 or more
-   * @param whole true if all nodes are now reachable
-   */
-  public void onMended(long settleNanos, boolean whole, long nowNanos) {
-    clock.input(nowNanos);
-    judge.sight().mended(settleNanos, whole, clock.localNanos());
-  }
-
-  /** Returns the total time the shard has stalled, in nanoseconds. */
-  public long stalledNanos() {
-    return clock.stalledNanos();
-  }
-
-  /** Returns how often DEAD verdicts were throttled because many clients fell silent together. */
-  public long commonCauses() {
-    return judge.commonCause().episodes();
-  }
-
-  /** Returns how often a DEAD verdict was postponed because of a likely common cause. */
-  public long deadHeldBack() {
-    return judge.commonCause().heldBack();
-  }
-
-  /** Returns how often a client's zone was ignored because the shard had too many zones. */
-  public long zonesRefused() {
-    return clients.tenants().zonesRefused();
   }
 
   /** Returns whether verdicts are still suspended after a stall. */

@@ -3,7 +3,7 @@ package io.phial.core.registry;
 import static io.phial.core.Bounds.check;
 import static io.phial.core.Nanos.SECOND;
 
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import java.util.List;
 
 /**
@@ -64,8 +64,8 @@ public record ShardOptions(
     Profile first =
         new Profile(
             Profile.DEFAULT_NAME,
-            ArrivalModel.INTERVAL_NANOS_MIN,
-            ArrivalModel.INTERVAL_NANOS_MAX,
+            PhiModel.INTERVAL_NANOS_MIN,
+            PhiModel.INTERVAL_NANOS_MAX,
             0,
             suspectPhi,
             deadPhi,

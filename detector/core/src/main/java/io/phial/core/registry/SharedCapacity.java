@@ -28,14 +28,6 @@ public interface SharedCapacity {
     return clientsMax;
   }
 
-  /** Returns how many cohorts of one shard may belong to tenants; 0 on an open node. */
-  default int tenantCohortsMax() {
-    return 0;
-  }
-
-  /** Reports a client for whose tenant no cohort was left. */
-  default void onNoTenantCohort() {}
-
   /** Reports the client that got the last permit. */
   default void onAdded(int row, String id) {}
 

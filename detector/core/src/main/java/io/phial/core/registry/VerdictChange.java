@@ -35,8 +35,8 @@ public record VerdictChange(
   }
 
   /**
-   * Returns whether this change only reflects the takeover of a healthy client: ALIVE to UNKNOWN,
-   * or back to ALIVE on its first beat. Such changes come in large bursts.
+   * Returns whether this change only reflects blind time of a healthy client: ALIVE to UNKNOWN, or
+   * back to ALIVE on its first beat. Such changes come in large bursts.
    */
   public boolean isHandover() {
     return from == Verdict.UNKNOWN

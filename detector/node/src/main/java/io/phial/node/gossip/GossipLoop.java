@@ -104,7 +104,7 @@ public final class GossipLoop extends VerticleBase {
               member.observed(),
               false,
               false,
-              "this node hears clients but no other node")
+              "this node hears no other node")
           : member;
     }
   }

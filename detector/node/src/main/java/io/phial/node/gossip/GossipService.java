@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntSupplier;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -104,16 +103,13 @@ public final class GossipService implements MembershipSource {
    * @param hazelcastMembers their ids; empty without Hazelcast
    * @param hearsClients checks whether any client was heard within the given nanoseconds
    */
-  public void join(
-      IntSupplier storeSize,
-      Supplier<Set<String>> hazelcastMembers,
-      LongFunction<Future<Boolean>> hearsClients) {
+  public void join(IntSupplier storeSize, Supplier<Set<String>> hazelcastMembers) {
     String id = config.node().id();
     opened().join();
     JoinFailureCheck check =
         new JoinFailureCheck(id, this::seeds, hazelcastMembers, problems, System.nanoTime());
     vertx.setPeriodic(JOIN_CHECK_MILLIS, timer -> check.look(heard(), System.nanoTime()));
-    SoleSurvivorCheck started = new SoleSurvivorCheck(id, hearsClients, storeSize, this::heard);
+    SoleSurvivorCheck started = new SoleSurvivorCheck(id, storeSize, this::heard);
     soleSurvivor = started;
     started.start(vertx);
   }

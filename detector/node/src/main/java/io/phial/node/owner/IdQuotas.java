@@ -58,7 +58,6 @@ final class IdQuotas {
   private final int totalMax;
   private final long seed;
   private final Counter refused;
-  private final Counter withoutCohort;
 
   IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
     this.registeredMax = ORDINARY * clientsMax;
@@ -67,7 +66,6 @@ final class IdQuotas {
     Gauge.builder("phial.clients.room.used", total, all -> all.doubleValue() / registeredMax)
         .register(meters);
     this.refused = meters.counter("phial.registrations.over.quota");
-    this.withoutCohort = meters.counter("phial.registrations.sharing.cohort");
   }
 
   private static final class Quota {
@@ -126,22 +124,20 @@ final class IdQuotas {
     takenOver.addAndGet(tag < TAKEN_OVER ? 0 : change);
   }
 
-  ShardQuotas forShard(int tenantCohortsMax) {
-    return new ShardQuotas(tenantCohortsMax);
+  ShardQuotas forShard() {
+    return new ShardQuotas();
   }
 
   /** Remembers who holds each client of one shard, and its size. Shard thread only. */
   final class ShardQuotas implements SharedCapacity {
-    private final int tenantCohortsMax;
+
     private int[] tags = new int[0];
     private short[] sizes = new short[0];
 
     /** The tag for the next client. A client that does not pass {@link #list} is taken over. */
     private int nextTag = TAKEN_OVER;
 
-    private ShardQuotas(int tenantCohortsMax) {
-      this.tenantCohortsMax = tenantCohortsMax;
-    }
+    private ShardQuotas() {}
 
     /**
      * Runs a step that adds a client if it is new, or returns why not. An id that the shard lists
@@ -216,16 +212,6 @@ final class IdQuotas {
     @Override
     public int rowsMax(int clientsMax) {
       return totalMax / ORDINARY;
-    }
-
-    @Override
-    public int tenantCohortsMax() {
-      return tenantCohortsMax;
-    }
-
-    @Override
-    public void onNoTenantCohort() {
-      withoutCohort.increment();
     }
 
     @Override

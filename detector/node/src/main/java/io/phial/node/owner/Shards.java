@@ -40,12 +40,6 @@ public final class Shards {
   /** Further clients per shard that are traced on request. */
   private static final int TRACED_ON_REQUEST_MAX = 32;
 
-  /** The size of a cohort that uses all of its tables. */
-  private static final int COHORT_BYTES_MAX = 80_000;
-
-  /** More per shard than one tenant can take with the built-in profiles. */
-  private static final int TENANT_COHORTS_MIN = 16;
-
   private final List<ShardLoop> shards = new ArrayList<>();
   private final Profiles profiles;
 
@@ -87,10 +81,7 @@ public final class Shards {
             config.get(Settings.CLIENTS_REGISTRATIONS_MAX), Nanos.SECOND, limits.tenantsMax(), now);
     this.connections =
         new TenantRateLimit(limits.connectsPerSecondMax(), Nanos.SECOND, limits.tenantsMax(), now);
-    // Under access control, tenants get their own statistics, in 1/16 of the heap.
-    long cohortsFitting = heapBytes / 16 / COHORT_BYTES_MAX / count;
-    int cohorts =
-        config.auth().isEnabled() ? (int) Math.max(TENANT_COHORTS_MIN, cohortsFitting) : 0;
+    NodeServiceCounts services = new NodeServiceCounts();
     IdQuotas quotas = new IdQuotas(options.clientsMax(), new SecureRandom().nextLong(), meters);
     int traced = (int) Math.min(TRACED_MAX, heapBytes / 16 / ClientTraces.BYTES_MAX) / count;
     for (int i = 0; i < count; i++) {
@@ -100,16 +91,12 @@ public final class Shards {
               config.clients().queueMax(),
               loop ->
                   new ShardHost(
-                      config,
-                      loop,
-                      quotas.forShard(cohorts),
-                      this::refuseDatagrams,
-                      outputs,
-                      meters),
+                      config, loop, quotas.forShard(), this::refuseDatagrams, outputs, meters),
               outputs::horizonNanos,
               meters);
       shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX);
       shard.gauges().watchLoad(config.clients().busyMax());
+      shard.shard().blind().shareCounts(services);
       shards.add(shard);
     }
     meter(meters);
@@ -260,11 +247,6 @@ public final class Shards {
     sum("phial.traces.evicted", own -> own.shard().traces().evicted()).register(meters);
     sum("phial.intervals.changed", own -> own.shard().pacing().changes()).register(meters);
     sum("phial.beats.repeated", own -> own.shard().repeated()).register(meters);
-    sum("phial.verdicts.common.cause.episodes", own -> own.shard().commonCauses()).register(meters);
-    sum("phial.verdicts.common.cause.held", own -> own.shard().deadHeldBack()).register(meters);
-    sum("phial_table_full", own -> own.shard().zonesRefused())
-        .tag("table", "zones")
-        .register(meters);
   }
 
   private FunctionCounter.Builder<Shards> sum(String name, ToLongFunction<Owner> count) {

@@ -272,7 +272,7 @@ public final class WarmRestart {
   /** Gives clients time to find a cluster that restored its records this long ago. */
   public void awaitClients(long agoMillis) {
     long agoNanos = TimeUnit.MILLISECONDS.toNanos(agoMillis);
-    clients.command((loop, now) -> loop.shard().onClusterRestart(agoNanos, now));
+    clients.command((loop, now) -> loop.shard().blind().onClusterRestart(agoNanos, now));
   }
 
   // The mark is for nodes that start later. They take over clients that have not returned yet.

@@ -14,6 +14,7 @@ import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.registry.BlindPeriods;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Message;
@@ -236,6 +237,10 @@ public final class Routing implements ReportSink {
     if (admissions.waitingNanos(nowNanos) > PATIENCE_NANOS) {
       slowAdmissionNanos = nowNanos;
     }
+    long admissionNanos = admissions.waitingNanos(nowNanos);
+    if (admissionNanos > BlindPeriods.LATE_NANOS) {
+      shards.command((own, now) -> own.shard().blind().onAdmissionBehind(admissionNanos, now));
+    }
     long backlogNanos = backlogNanos(nowNanos);
     router.flush(backlogNanos, nowNanos);
     takeover.onTick(nowNanos);
@@ -245,7 +250,9 @@ public final class Routing implements ReportSink {
 
   /** Returns for how long clients may have waited for this node to read or admit them. */
   private long backlogNanos(long nowNanos) {
-    return Math.max(inputAge.longestNanos(nowNanos), admissions.waitingNanos(nowNanos));
+    // A flood can keep the queues from ever being empty, but no client waits in them for long.
+    long admissionNanos = Math.min(admissions.waitingNanos(nowNanos), BlindPeriods.WAIT_NANOS_MAX);
+    return Math.max(inputAge.longestNanos(nowNanos), admissionNanos);
   }
 
   /** Returns the time up to which all reports for this node have been queued at its shards. */
@@ -255,7 +262,7 @@ public final class Routing implements ReportSink {
 
   private long heldNanos() {
     long nanos = System.nanoTime() - horizonNanos;
-    return nanos > Owner.OVERDUE_NANOS ? Math.min(nanos, Owner.HOLD_NANOS_MAX) : 0;
+    return nanos > BlindPeriods.LATE_NANOS ? nanos : 0;
   }
 
   /** Returns what an operator should know about the way of reports, one sentence each. */
@@ -265,18 +272,14 @@ public final class Routing implements ReportSink {
         nowNanos -> {
           for (Router.StreamState stream : router.streams(nowNanos)) {
             if (stream.lagNanos() > 3 * SECOND) {
-              problems.add(
-                  "reports from node "
-                      + stream.peer()
-                      + " are overdue, so verdicts wait up to 15 s");
+              problems.add("reports from node " + stream.peer() + " are overdue, so verdicts wait");
             } else if (stream.relay() != null) {
               problems.add(
                   "reports to node " + stream.peer() + " take a detour through " + stream.relay());
             }
           }
           if (backlogNanos(nowNanos) > 3 * SECOND) {
-            problems.add(
-                "this node is behind with its clients' input, so verdicts wait up to 15 s");
+            problems.add("this node is behind with its clients' input, so verdicts wait");
           }
           if (nowNanos - abandonedNanos < PROBLEM_NANOS) {
             problems.add(

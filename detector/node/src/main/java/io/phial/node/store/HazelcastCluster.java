@@ -233,9 +233,8 @@ public final class HazelcastCluster implements ClusterStore {
   @Override
   public void retireRecords(Collection<ClientRecord> records) {
     for (ClientRecord record : records) {
-      // The quotas of the shards limit DEAD jobs.
-      boolean stays = record.spec().retentionNanos(record.verdict(), 0) > 0;
-      if (!stays && !options.deadRetention().isZero()) {
+      boolean stays = false;
+      if (!options.deadRetention().isZero()) {
         stays = retired.retryAfterMillis(record.spec().id(), System.nanoTime()) == 0;
         meters.recordsLeftOut.increment(stays ? 0 : 1);
       }

@@ -1,7 +1,7 @@
 package io.phial.node.view;
 
+import io.phial.core.member.Footing;
 import io.phial.core.member.MemberState;
-import io.phial.core.member.PartitionTracker;
 import io.phial.core.placement.View;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
@@ -122,10 +122,10 @@ public final class SlotOwners {
   }
 
   /** Returns the conditions that decide whether this node's verdicts are partial. */
-  public PartitionTracker.Footing footing(GossipLoop.Snapshot now) {
+  public Footing footing(GossipLoop.Snapshot now) {
     View current = view();
     Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);
-    return new PartitionTracker.Footing(
+    return new Footing(
         now.majority() && !now.shutOut(),
         current == null || isConfirmed(),
         current == null || current.nodes().stream().allMatch(node -> reached.contains(node.id())));
