@@ -251,7 +251,7 @@ public final class Owner {
   private boolean mayGetLost(Report report, long nowNanos) {
     boolean isFirstBeat =
         report instanceof Report.Open open
-            ? !open.spec().isJob() && !open.from().isAnonymous()
+            ?  !open.from().isAnonymous()
             : report instanceof Report.Declaring && !report.isKept();
     if (!isFirstBeat || !isFenced(nowNanos)) {
       return false;
@@ -289,7 +289,7 @@ public final class Owner {
     saveChanges(nowNanos);
   }
 
-  /** Whether a report is a statement whoever sends it. Any beat of a job is one too. */
+  /** Whether a report is a statement whoever sends it. Any report of a job is one too. */
   static boolean isStatement(Report report) {
     return report instanceof Report.Goodbye
         || report instanceof Report.Failure

@@ -159,9 +159,7 @@ final class ClientTable {
     } else if (is(row, RowFlags.DECLARED) && isViaBroker(row)) {
       return Long.MAX_VALUE;
     }
-    return timeoutGraceNanos(row) > 0
-        ? profile(row).jobSilenceNanosMax()
-        : profile(row).silenceNanosMax();
+    return profile(row).serviceSilenceNanosMax(intervalNanos(row), timeoutGraceNanos(row));
   }
 
   boolean hasExpectedSchedule(int row) {

@@ -11,7 +11,6 @@ import java.util.Objects;
  * ALIVE. Use it only on the shard's thread.
  */
 public final class JobRuns {
-  private static final long FREQUENT_NANOS = 60 * SECOND;
 
   private final ShardClock clock;
   private final ClientTable clients;
@@ -41,18 +40,6 @@ public final class JobRuns {
     return clients.jobs().expectedSchedule(id) != null;
   }
 
-  /**
-   * Returns whether a program that connects with this spec is one run of the job. It must promise
-   * frequent beats, and the operator must have described runs. A mere interval may be a service's.
-   */
-  public boolean isOneRun(int row, ClientSpec program) {
-    return isExpected(row)
-        && (job(row).cron != null || job(row).runNanosMax > 0)
-        && !program.isJob()
-        && program.incarnation() != 0
-        && program.intervalNanos() > 0
-        && program.intervalNanos() < FREQUENT_NANOS;
-  }
 
   /** A run has started. */
   public void onStart(int row, long nowNanos) {

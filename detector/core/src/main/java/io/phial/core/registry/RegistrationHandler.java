@@ -168,7 +168,7 @@ final class RegistrationHandler {
     } else if (known.isJob() && schedule.isOf(known) && !hasLeft) {
       return;
     }
-    declareJob(known.withSchedule(schedule));
+    declareJob(known.withSession(0, 0).withSchedule(schedule));
     if (hasLeft) {
       clients.jobs().restart(row, clock.nowNanos());
       judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "its next run is expected");

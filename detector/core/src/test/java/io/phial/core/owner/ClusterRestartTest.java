@@ -26,7 +26,7 @@ class ClusterRestartTest {
     ClientRecord saved = new ClientRecord(tcp(1), "n1", ALIVE, 1, new byte[0]);
     f.records.put(ID, saved);
     f.n1.owner.restore(saved, null, 0, f.now);
-    f.n1.owner.shard().onClusterRestart(0, f.now);
+    f.n1.owner.shard().blind().onClusterRestart(0, f.now);
   }
 
   private void assertDeadBetween(int fromSeconds, int toSeconds) {
@@ -48,14 +48,14 @@ class ClusterRestartTest {
   @Test
   void shouldWaitOnlyForTheRestOfTheMinuteAtTheNextOwner() {
     f.pass(20_000);
-    f.n2.owner.shard().onClusterRestart(20 * SECOND, f.now);
+    f.n2.owner.shard().blind().onClusterRestart(20 * SECOND, f.now);
     f.kill(f.n1);
     assertDeadBetween(35, 42);
   }
 
   @Test
   void shouldNotSlowALaterTakeover() {
-    f.n2.owner.shard().onClusterRestart(61 * SECOND, f.now);
+    f.n2.owner.shard().blind().onClusterRestart(61 * SECOND, f.now);
     f.kill(f.n1);
     assertDeadBetween(3, 15);
   }

@@ -425,7 +425,7 @@ class FailureTimingTest {
       f.n3.beat(session, sequence);
     }
     f.pass(1_000);
-    f.n1.owner.shard().onCut(f.now);
+    f.n1.owner.shard().blind().onNodeLost(f.now);
     f.pass(990);
     f.n3.beat(session, 22);
     assertThat(f.n1.snapshot().lossRate()).isZero();

@@ -51,7 +51,7 @@ class BrokerClientsTest {
   private void restarts(int rounds, int roundSeconds, int atSecond) {
     for (int i = 0; i < rounds; i++) {
       connected(atSecond);
-      broker.onAway();
+      broker.onAway(f.now);
       f.pass(10 * SECOND);
       connected(roundSeconds - atSecond - 10);
     }

@@ -114,11 +114,12 @@ class CeilingTest {
   }
 
   @Test
-  void shouldLetACommonCauseHoldVerdictsBeyondTheCeiling() {
+  void shouldLetACrowdAddFifteenSecondsToTheCeilingAndNoMore() {
     for (int n = 0; n < 50; n++) {
       register("c" + n, "derived", 100 * MILLI);
     }
-    fixture.pass(35 * SECOND);
-    assertThat(shard.count(Verdict.DEAD)).isBetween(1, 10);
+    assertThat(secondsUntilDead(0)).isCloseTo(45, within(0.2));
+    fixture.pass(20 * MILLI);
+    assertThat(shard.count(Verdict.DEAD)).isEqualTo(50);
   }
 }

@@ -54,7 +54,7 @@ class ClientRecordCodecTest {
           List.of(new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x")),
           0,
           0,
-          false,
+          false, false,
           0,
           -1,
           ClientRecord.NO_LOG);
@@ -125,7 +125,7 @@ class ClientRecordCodecTest {
             List.of(),
             0,
             0,
-            neverAnswered,
+            false, neverAnswered,
             0,
             -1,
             ClientRecord.NO_LOG);

@@ -11,7 +11,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class EvictionTest implements VerdictSink {
-  private static final ClientSpec JOB = ShardFixture.udp("job", 0).withGrace(SECOND);
+  private static final ClientSpec JOB = ClientSpec.of("job");
 
   private final List<String> evicted = new ArrayList<>();
   private final Shard shard = new Shard(ShardFixture.withClientsMax(3), this, 0);
@@ -25,16 +25,19 @@ class EvictionTest implements VerdictSink {
   }
 
   @Test
-  void shouldKeepADeadJobForThirtyDays() {
-    assertThat(Duration.ofNanos(JOB.retentionNanos(Verdict.DEAD, SECOND))).hasDays(30);
-    assertThat(JOB.retentionNanos(Verdict.LEFT, SECOND)).isEqualTo(SECOND);
+  void shouldKeepADeadJobUntilItIsRetired() {
+    ShardFixture f = new ShardFixture();
+    int row = f.shard.declareJob(JOB, f.now);
+    f.shard.runs().onFailure(row, "", f.now);
+    f.pass(2 * ShardFixture.OPTIONS.deadRetentionNanos());
+    assertThat(f.shard.record(row, "n1", f.now, 1).expires()).isFalse();
   }
 
   @Test
   void shouldDropADeadJobLastAndAnExpectedClientNever() {
     shard.keepListed(Set.of("expected"));
     shard.onMissing("expected", 0);
-    shard.onGone(shard.register(JOB, 0), "", 0);
+    shard.runs().onFailure(shard.declareJob(JOB, 0), "", 0);
     shard.onGoodbye(shard.register(ShardFixture.udp("left", 0), 0), 0);
 
     shard.register(ShardFixture.udp("a", 0), 0);

@@ -7,13 +7,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Verdict;
 import org.junit.jupiter.api.Test;
 
+/** The deadlines of jobs. */
 class JobTest {
   private static final long DAY = 86_400 * SECOND;
   private static final long EPOCH = 1_800_000_000_000L;
   private final ShardFixture f = new ShardFixture();
 
+  private static ClientSpec job(String id, long intervalNanos) {
+    return ClientSpec.of(id).withSchedule(new Schedule("", "", intervalNanos, 20 * SECOND, 0));
+  }
+
   private static ClientSpec job(String id) {
-    return ShardFixture.tcp(id, false, 60 * SECOND).withGrace(20 * SECOND);
+    return job(id, 60 * SECOND);
+  }
+
+  private int succeed(ClientSpec spec) {
+    int row = f.shard.declareJob(spec, f.now);
+    f.shard.runs().onSuccess(row, f.now);
+    return row;
   }
 
   private void assertAllDieIn(long nanos) {
@@ -33,56 +44,50 @@ class JobTest {
   @Test
   void shouldKeepTheDeadlineWhenManyJobsDisconnectTogether() {
     for (int i = 0; i < 200; i++) {
-      f.shard.onClosed(f.register(job("j" + i)), f.now);
+      f.shard.onClosed(succeed(job("j" + i)), f.now);
     }
     assertAllDieIn(80 * SECOND);
     assertThat(f.last().reason()).endsWith("a 1m interval with a grace of 20s");
   }
 
-  @Test
-  void shouldNotLearnFromFrequentBeats() {
-    f.beat(f.register(job("j")), -1, 100, SECOND);
-    assertAllDieIn(80 * SECOND);
-  }
+
 
   @Test
-  void shouldAddTheGraceToALearnedInterval() {
-    f.beat(f.register(job("j").withProfile("", 0)), -1, 20, SECOND);
-    assertAllDieIn(21 * SECOND);
-  }
-
-  @Test
-  void shouldKeepTheScheduleWhenAJobRegistersWithoutOne() {
-    f.register(job("j"));
+  void shouldKeepTheScheduleWhenARunHasNone() {
+    succeed(job("j"));
     f.pass(SECOND);
-    f.register(ShardFixture.tcp("j", false, 0));
-    assertAllDieIn(80 * SECOND);
+    succeed(ClientSpec.of("j"));
+ assertAllDieIn(80 * SECOND);
   }
 
+
   @Test
-  void shouldCountFromTheEndOfAnAnnouncedSilence() {
-    f.shard.onQuiet(f.register(job("j")), -1, f.now + 100 * SECOND, f.now);
-    assertAllDieIn(180 * SECOND);
+  void shouldHaveNoDeadlineWithoutASchedule() {
+    int row = succeed(ClientSpec.of("j"));
+    f.pass(700 * SECOND);
+    ClientSnapshot job = f.shard.snapshot(row, f.now);
+    assertThat(job.verdict()).isEqualTo(Verdict.ALIVE);
+    assertThat(job.deadInNanos()).isEqualTo(Long.MAX_VALUE);
+    assertThat(job.reason()).contains("no schedule");
   }
 
   @Test
   void shouldKeepTheDeadlineAfterAStall() {
-    f.register(job("j"));
+    succeed(job("j"));
     f.stall(30 * SECOND);
     assertAllDieIn(50 * SECOND);
   }
 
   @Test
-  void shouldWaitForABeatWhenTheDeadlinePassedDuringAStall() {
-    f.register(job("j"));
+  void shouldWaitForAReportWhenTheDeadlinePassedDuringAStall() {
+    succeed(job("j"));
     f.stall(90 * SECOND);
-    f.pass(10 * SECOND);
-    assertThat(f.verdicts("j")).containsExactly(Verdict.ALIVE);
+    assertAllDieIn(3 * SECOND);
   }
 
   @Test
   void shouldKeepAMonthlyDeadlineAcrossATakeoverAndStayListed() throws Exception {
-    int row = restore(job("j").withProfile("", 31 * DAY), 31 * DAY);
+    int row = restore(job("j", 31 * DAY), 31 * DAY);
     assertThat(f.shard.verdict(row)).isEqualTo(Verdict.ALIVE);
     assertThat(f.shard.record(row, "n2", f.now, EPOCH).lastSeenEpochMillis())
         .isEqualTo(EPOCH - 31 * DAY / MILLI);
@@ -95,7 +100,7 @@ class JobTest {
   @Test
   void shouldWithdrawADeathWhenANewerRecordArrives() throws Exception {
     restore(job("j"), DAY);
-    assertAllDieIn(63 * SECOND);
+    assertAllDieIn(8 * SECOND);
     restore(job("j"), 10 * SECOND);
     restore(job("j"), DAY);
     assertThat(f.last().to()).isEqualTo(Verdict.ALIVE);
@@ -107,10 +112,11 @@ class JobTest {
     for (int i = 0; i < 20_000; i++) {
       f.register(ShardFixture.udp("c" + i, i + 1));
     }
-    int row = f.register(job("j"));
+    int row = succeed(job("j"));
     for (int i = 0; i < row; i++) {
       if (i % 4096 == 0) {
-        f.register(job("c" + i));
+ f.shard.drop(i);
+ succeed(job("c" + i));
       } else {
         f.shard.drop(i);
       }
@@ -121,7 +127,7 @@ class JobTest {
 
   @Test
   void shouldForgetTheIntervalOfARetiredJob() {
-    f.shard.onGoodbye(f.register(job("j").withProfile("", DAY)), f.now);
+    f.shard.onGoodbye(succeed(job("j", DAY)), f.now);
     int back = f.register(ShardFixture.tcp("j", false, 0));
     int fresh = f.register(ShardFixture.tcp("new", false, 0));
     assertThat(f.shard.spec(back).intervalNanos()).isEqualTo(f.shard.spec(fresh).intervalNanos());

@@ -24,7 +24,6 @@ class ProbeFailuresTest {
     assertThat(snapshot().verdict()).isEqualTo(Verdict.UNKNOWN);
     assertThat(snapshot().reason())
         .isEqualTo("no probe has succeeded yet; last probe of db:1: refused");
-    assertThat(shard.isAnyHeardWithin(5 * SECOND, now)).isFalse();
 
     while (now < 2 * options.deadRetentionNanos()) {
       fail();

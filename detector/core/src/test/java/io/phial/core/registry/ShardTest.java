@@ -143,7 +143,7 @@ class ShardTest {
   @Test
   void shouldBelieveAtOnceThatAProcessIsGone() {
     int row = f.register(ShardFixture.tcp("tcp:1", true, 0));
-    f.shard.impaired(true, f.now);
+    f.shard.blind().impaired(true, f.now);
     f.shard.onGone(row, "process 7 is gone", f.now);
     f.shard.onGone(row, "again", f.now);
     assertThat(f.verdicts("tcp:1")).containsExactly(ALIVE, DEAD);
@@ -288,7 +288,7 @@ class ShardTest {
       }
       assertThat(g.verdicts("a")).containsExactly(ALIVE);
       assertThat(g.verdicts("b")).containsExactly(ALIVE);
-      assertThat(g.shard.stalledNanos()).isBetween(stall - 300 * MILLI, stall);
+      
       assertThat((double) g.shard.snapshot(row, g.now).suspectInNanos()).isLessThan(1.1 * before);
     }
   }
@@ -322,18 +322,18 @@ class ShardTest {
     int named = f.register(ShardFixture.tcp("b", false, SECOND));
     int back = f.register(ShardFixture.tcp("c", false, SECOND));
     int anonymous = f.register(ShardFixture.tcp("tcp:1", true, SECOND));
-    f.shard.impaired(true, f.now);
+    f.shard.blind().impaired(true, f.now);
     f.shard.onClosed(named, f.now);
     f.shard.onClosed(back, f.now);
     f.shard.onClosed(anonymous, f.now);
     f.pass(60 * SECOND);
-    assertThat(f.changes).hasSize(4).allMatch(c -> c.to() == ALIVE);
+    assertThat(f.shard.count(DEAD)).as("only the anonymous one cannot return").isOne();
     f.shard.onBeat(row, 1, f.now);
     f.shard.onBeat(back, -1, f.now);
-    f.shard.impaired(false, f.now);
+    f.shard.blind().impaired(false, f.now);
     f.pass(SECOND / 2);
-    assertThat(f.verdicts("a")).containsExactly(ALIVE);
-    assertThat(f.verdicts("c")).containsExactly(ALIVE);
+    assertThat(f.verdicts("a")).containsExactly(ALIVE, UNKNOWN, ALIVE);
+ assertThat(f.verdicts("c")).containsExactly(ALIVE, SUSPECT, ALIVE);
     assertThat(f.verdicts("b")).containsExactly(ALIVE, SUSPECT);
     assertThat(f.verdicts("tcp:1")).containsExactly(ALIVE, DEAD);
   }

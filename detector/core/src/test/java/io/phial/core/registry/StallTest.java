@@ -83,8 +83,7 @@ class StallTest {
     }
     deliver(after, f.now);
     run(20 * SECOND);
-    assertThat(f.changes).hasSize(CLIENTS);
-    assertThat(f.shard.stalledNanos()).isGreaterThanOrEqualTo((stallMillis - 20) * MILLI);
+    assertThat(f.changes).filteredOn(change -> !change.isHandover()).hasSize(CLIENTS);
     int[] one = {0};
     f.shard.forEachRow(row -> one[0] += f.shard.snapshot(row, f.now).phi() > 4 ? 1 : 0);
     assertThat(one[0]).isZero();

@@ -100,7 +100,7 @@ class FrozenFormatsTest {
               List.of(),
               5,
               6,
-              true,
+              false, true,
               7,
               8,
               new byte[] {9}));
@@ -120,7 +120,7 @@ class FrozenFormatsTest {
               history,
               0,
               0,
-              false,
+              false, false,
               0,
               -1,
               new byte[0]));
