@@ -166,7 +166,7 @@ final class AlertRules {
   private void mustExplain(String id, String what, Fate.Period wait, Predicate<Notice> fits) {
     long limitMillis = limitMillis(wait.fromMillis(), PROMISE_MILLIS);
     if (limitMillis < Math.min(wait.untilMillis(), endMillis)
-        && openAt(limitMillis, fits.and(notice -> notice.kind() == Kind.PHIAL)).isEmpty()) {
+        && openAt(limitMillis, fits.and(notice -> notice.kind().isAboutPhial())).isEmpty()) {
       String when = " at " + seconds(limitMillis) + ", after a deadline at ";
       find(Rule.PROMISE, id, what + when + seconds(wait.fromMillis()) + ", and no alert says why");
     }
@@ -222,7 +222,8 @@ final class AlertRules {
             yield live < Story.GROUP_MIN ? "" : live + " members were live";
           }
           case MACHINE -> "there is no machine";
-          case PHIAL -> hasFault(notice, fromMillis, untilMillis) ? "" : "there was no such fault";
+          case PHIAL, BLIND ->
+              hasFault(notice, fromMillis, untilMillis) ? "" : "there was no such fault";
         };
     return lack.isEmpty() ? Optional.empty() : Optional.of(lack + " since " + seconds(fromMillis));
   }
@@ -253,7 +254,7 @@ final class AlertRules {
   }
 
   private static boolean isAboutBroker(Notice notice) {
-    return notice.kind() == Kind.PHIAL && notice.reason().contains("broker");
+    return notice.kind().isAboutPhial() && notice.reason().contains("broker");
   }
 
   /** Returns by when this reader must know of something. */

@@ -99,8 +99,11 @@ final class SimExpectations {
         isPartial |= each.owner.isLoading();
         Shard shard = each.owner.shard();
         shard.forEachRow(
-            row ->
-                live.merge(Story.groupOf(shard.id(row)), shard.isLive(row) ? 1 : 0, Integer::sum));
+            row -> {
+              String id = shard.id(row);
+              boolean isLive = each.health.isLiveMember(row, id, other.clock());
+              live.merge(Story.groupOf(id), isLive ? 1 : 0, Integer::sum);
+            });
       }
     }
     isPartial |= slots != Slots.COUNT;

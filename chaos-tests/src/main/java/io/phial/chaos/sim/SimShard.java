@@ -2,6 +2,7 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
+import io.phial.core.health.ClientHealth;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
@@ -35,6 +36,7 @@ final class SimShard implements Owner.Actions {
       SessionMasterSecret.of(new byte[SessionMasterSecret.BYTES]);
 
   final Owner owner;
+  final ClientHealth health;
 
   private final SimProcess process;
   private final Inbox.Source queue;
@@ -50,6 +52,12 @@ final class SimShard implements Owner.Actions {
         new Owner(
             process.id, OPTIONS, SharedCapacity.OWN, process.random.split(), this, horizonNanos);
     owner.shard().blind().shareCounts(process.services);
+    health =
+        new ClientHealth(
+            owner.shard(),
+            id -> histories.getOrDefault(id, List.of()),
+            this::payloadOf,
+            dropped -> {});
     owner.impaired(true, horizonNanos);
     process.inbox.every(OPTIONS.tickNanos(), this::tick);
   }

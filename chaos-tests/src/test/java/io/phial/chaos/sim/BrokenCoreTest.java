@@ -55,8 +55,8 @@ class BrokenCoreTest {
           ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 1 --faults freeze | '(agreement|statements)'
           holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seed 1 --faults none --loss 30 | accuracy
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s | completeness
-          counts the taken over as gone | registry/Shard | public boolean isLive(int row) { | public boolean isLive(int row) { if (verdict(row) == Verdict.UNKNOWN) return false; | --seed 1 --gap 1s --faults kill | groups
-          counts those that left | registry/Shard | public boolean isLive(int row) { | public boolean isLive(int row) { if (verdict(row) == Verdict.LEFT) return true; | --seed 1 --gap 1s --faults none | groups
+          counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --gap 1s --faults kill | groups
+          counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --gap 1s --faults none | groups
           """)
   void shouldBeCaughtByTheChecker(
       String what,

@@ -1,13 +1,16 @@
 package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.alert.Problem;
+import io.phial.core.alert.Problem.Cause;
+import io.phial.core.alert.Survey;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.alerts.AlertService;
+import io.phial.node.alerts.ClusterSurvey;
 import io.phial.node.alerts.Delivery;
-import io.phial.node.alerts.Survey;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
@@ -118,14 +121,23 @@ final class ClientMonitor {
             cluster,
             gossip,
             warm::memory,
-            this::problems);
+            this::problemTexts);
     mutes = new Mutes(vertx, config.get(Settings.NODE_DATA_DIR), cluster, warm);
     expectations = new Expectations(vertx, config, shards, cluster, warm);
     expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
     var survey =
-        new Survey(
-            vertx, config, bus, shards, queries, gossip, expectations, expectationCounts, machines);
+        new ClusterSurvey(
+            vertx,
+            config,
+            bus,
+            shards,
+            queries,
+            gossip,
+            expectations,
+            expectationCounts,
+            machines,
+            this::problems);
     var saved = new SavedValue(vertx, config, warm, "alerts");
     alerts =
         new AlertService(
@@ -158,30 +170,44 @@ final class ClientMonitor {
     ingressProblems = problems;
   }
 
-  private List<String> problems() {
-    List<String> problems = new ArrayList<>(gossip.problems());
-    problems.addAll(Reloader.problems(vertx));
-    problems.addAll(keyProblems.get());
+  /** Adds what has its own way into the alerts. */
+  private List<String> problemTexts() {
+    List<String> texts = new ArrayList<>(Survey.describe(shards.blindness()));
+    alerts.wrongClocks().forEach(problem -> texts.add(problem.text()));
+    problems().forEach(problem -> texts.add(problem.text()));
+    return texts;
+  }
+
+  private List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>(Cause.JOIN.of(gossip.problems()));
+    problems.addAll(Cause.KEY_FILES.of(Reloader.problems(vertx)));
+    problems.addAll(Cause.TOKEN_KEYS.of(keyProblems.get()));
     problems.addAll(routing.problems());
-    problems.addAll(events.problems());
+    problems.addAll(Cause.EVENT_FLOOD.of(events.problems()));
     problems.addAll(delivery.problems());
-    problems.addAll(warm.problems());
-    problems.addAll(ingressProblems.get());
-    problems.addAll(machines.problems());
-    problems.addAll(expectations.problems());
-    problems.addAll(expectationCounts.problems());
+    problems.addAll(Cause.DATA_DIR.of(warm.problems()));
+    problems.addAll(Cause.DEVICES_REFUSED.of(ingressProblems.get()));
+    problems.addAll(Cause.MACHINES.of(machines.problems()));
+    problems.addAll(Cause.DATA_DIR.of(expectations.problems()));
+    problems.addAll(Cause.EXPECTATIONS_DIFFER.of(expectationCounts.problems()));
     if (System.currentTimeMillis() - store.lossEpochMillis() < TimeUnit.DAYS.toMillis(1)) {
       problems.add(
-          "the store lost records, because too many nodes failed together; jobs and DEAD clients of those nodes may be missing");
+          new Problem(
+              Cause.RECORDS_LOST,
+              "the store lost records, because too many nodes failed together; jobs and DEAD clients of those nodes may be missing"));
     }
     if (shards.hasEvictedJob()) {
       problems.add(
-          "this node was full and dropped DEAD jobs early; its log names them, and clients.max sets the limit");
+          new Problem(
+              Cause.JOBS_DROPPED,
+              "this node was full and dropped DEAD jobs early; its log names them, and clients.max sets the limit"));
     }
     if (shards.isStoreAway()) {
       problems.add(
-          (store.members() == 1 ? "node.data-dir" : "the store")
-              + " does not take writes, so this node confirms goodbyes and other statements without it; they are lost if this node dies");
+          new Problem(
+              Cause.STORE_WRITES,
+              (store.members() == 1 ? "node.data-dir" : "the store")
+                  + " does not take writes, so this node confirms goodbyes and other statements without it; they are lost if this node dies"));
     }
     return problems;
   }

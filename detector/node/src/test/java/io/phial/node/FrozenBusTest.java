@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert;
-import io.phial.core.alert.Findings;
 import io.phial.core.alert.Notifier;
+import io.phial.core.alert.Problem;
+import io.phial.core.health.Health;
 import io.phial.core.machine.DarkMachineRules;
+import io.phial.core.registry.BlindCause;
 import io.phial.node.api.Json;
 import io.phial.testkit.Frozen;
 import io.vertx.core.buffer.Buffer;
@@ -30,7 +32,7 @@ class FrozenBusTest {
   @Test
   void shouldKeepEveryFieldAndSkipUnknownOnes() throws Exception {
     for (Map.Entry<String, String> example : JSON.entrySet()) {
-      Class<?> type = Class.forName("io.phial.node." + example.getKey());
+      Class<?> type = Class.forName("io.phial." + example.getKey());
       String longer = "{\"later\":[{}]," + example.getValue().substring(1);
       Buffer written = Buffer.buffer(Json.encode(Json.decode(longer.getBytes(UTF_8), type)));
       assertKept(
@@ -60,7 +62,11 @@ class FrozenBusTest {
   void shouldKeepTheNamesOfConstants() {
     FROZEN.check("alert-kinds", List.of(Alert.Kind.values()));
     FROZEN.check("news", List.of(Notifier.News.values()));
-    FROZEN.check("finding-states", List.of(Findings.State.values()));
+    FROZEN.check("alert-bases", List.of(Alert.Basis.values()));
+    FROZEN.check("alert-endings", List.of(Alert.Ending.values()));
+    FROZEN.check("blind-causes", List.of(BlindCause.values()));
+    FROZEN.check("healths", List.of(Health.values()));
+    FROZEN.check("problem-causes", List.of(Problem.Cause.values()));
     FROZEN.check("probes", List.of(DarkMachineRules.Probe.values()));
   }
 

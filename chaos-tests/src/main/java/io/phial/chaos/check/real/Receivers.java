@@ -29,14 +29,22 @@ final class Receivers implements AutoCloseable {
 
   private static final Map<String, Kind> KINDS =
       Map.of(
-          "PhialClientDead", Kind.CLIENT,
-          "PhialGroupBelowMinimum", Kind.GROUP,
-          "PhialManyClientsDead", Kind.MANY,
-          "PhialMachineDark", Kind.MACHINE,
-          "PhialProblem", Kind.PHIAL);
+          "PhialClientDead",
+          Kind.CLIENT,
+          "PhialGroupBelowMinimum",
+          Kind.GROUP,
+          "PhialManyClientsDead",
+          Kind.MANY,
+          "PhialMachineDark",
+          Kind.MACHINE,
+          "PhialProblem",
+          Kind.PHIAL,
+          "PhialCannotTell",
+          Kind.BLIND);
 
   private static final Pattern LINE =
-      Pattern.compile("(ALERT|STILL OPEN|OPENED AND RESOLVED|RESOLVED)[^:]*: (.*?)(?:: (.*))?");
+      Pattern.compile(
+          "(ALERT|WARNING|STILL OPEN|OPENED AND|RESOLVED|CLOSED)[^:]*: (.*?)(?:: (.*))?");
 
   private static final Pattern FOLD = Pattern.compile("([0-9]+) clients? ha(?:s|ve) failed");
 
@@ -114,8 +122,8 @@ final class Receivers implements AutoCloseable {
     }
     News news =
         switch (parts.group(1)) {
-          case "RESOLVED" -> News.RESOLVED;
-          case "OPENED AND RESOLVED" -> News.MISSED;
+          case "RESOLVED", "CLOSED" -> News.RESOLVED;
+          case "OPENED AND" -> News.MISSED;
           default -> News.OPEN;
         };
     String title = parts.group(2);

@@ -1,19 +1,27 @@
 package io.phial.core.alert;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
- * Something that is wrong, or was until it closed. Unknown texts are empty.
+ * Something that is wrong, or was until it closed. Unknown texts are empty. Times are those of the
+ * {@link AlertClock}.
  *
  * @param key stays the same while the alert is open; with {@code openedAtMillis} it names one
  *     episode
- * @param subject a client's id, the prefix of all ids that the alert stands for, or a node's id
+ * @param subject a client's id, the prefix of all ids that the alert stands for, a node's id, or a
+ *     cause of blind time
  * @param group the prefix of the group that the subject belongs to
- * @param count how many clients the alert stands for
- * @param examples a few of their ids, if the subject is a prefix
+ * @param count how many clients or problems the alert stands for
+ * @param examples a few of their ids, if it is a fold
  * @param details the client's last payload, such as the end of a job's log
  * @param machine the one that all of its clients run on
  * @param closedAtMillis 0 while the alert is open
+ * @param members a few failing members, if it is about a group's minimum
+ * @param isWarning true if its clients are members of a group with a minimum, which has an alert of
+ *     its own when it matters
+ * @param ending how it has ended, or would end if nothing else went wrong
  */
 public record Alert(
     String key,
@@ -27,33 +35,109 @@ public record Alert(
     String zone,
     String machine,
     long openedAtMillis,
-    long closedAtMillis) {
+    long closedAtMillis,
+    List<Member> members,
+    boolean isWarning,
+    Basis basis,
+    Ending ending) {
 
-  /** The reason of an alert that closed although its subject was never seen well again. */
-  public static final String GIVEN_UP = "has not come back in 7 days";
+  // The beginnings of keys.
+  static final String GROUP = "group:";
+  static final String NODE = "node:";
 
   /** What an alert is about. */
   public enum Kind {
-    /** One named client is DEAD or keeps restarting. */
+    /** One named client is failing. */
     CLIENT,
     /** A group has fewer live members than its minimum. */
     GROUP,
-    /** Many clients are DEAD or keep restarting. */
+    /** Many clients are failing. */
     MANY,
     /** A Kubernetes machine is dark. The reason says what Phial did about its pods. */
     MACHINE,
     /** Phial itself has a problem. */
-    PHIAL;
+    PHIAL,
+    /** Phial cannot tell whether some clients are alive. */
+    BLIND;
 
     /** Returns whether such an alert stands for failing clients. */
     public boolean isAboutClients() {
       return this == CLIENT || this == MANY;
     }
+
+    /** Returns whether such an alert is about Phial, so that its subject is no client's id. */
+    public boolean isAboutPhial() {
+      return this == PHIAL || this == BLIND;
+    }
   }
 
-  /** Copies the examples. */
+  /** How far an alert can be trusted. */
+  public enum Basis {
+    /** A majority has seen it, or no other node can know better. */
+    CONFIRMED,
+    /** A node in a minority has seen it, and is still cut off. */
+    CUT_OFF,
+    /** That node is back, and the whole cluster has not confirmed it. It is news for nobody. */
+    UNCONFIRMED
+  }
+
+  /** How an alert ends. If its clients end in different ways, the later of these counts. */
+  public enum Ending {
+    /** All that it stood for is well again. */
+    RECOVERED,
+    /** A client was not seen well again, but has said goodbye. */
+    LEFT,
+    /** A group has its minimum again, while some members are still failing. */
+    MINIMUM_MET,
+    /** A client has not come back, and nobody waits for it because its group has a minimum. */
+    LEFT_TO_MINIMUM,
+    /** The machine no longer exists. */
+    MACHINE_REMOVED,
+    /** The node that had the problem no longer answers. */
+    NODE_LOST,
+    /** An operator has given up on it, or has removed the expectation. */
+    FORGOTTEN,
+    /** Nothing of it has been listed for seven days. */
+    GIVEN_UP
+  }
+
+  /** A failing member of a group. */
+  public record Member(String id, String reason) {}
+
+  /** Rejects missing values, since an alert may come from another node. */
   public Alert {
     examples = List.copyOf(examples);
+    members = List.copyOf(members);
+    Objects.requireNonNull(basis, "basis");
+    Objects.requireNonNull(ending, "ending");
+  }
+
+  /** Creates a confirmed alert that says nothing but its reason. */
+  public static Alert of(
+      String key,
+      Kind kind,
+      String subject,
+      int count,
+      String reason,
+      long openedAtMillis,
+      long closedAtMillis) {
+    return new Alert(
+        key,
+        kind,
+        subject,
+        "",
+        count,
+        List.of(),
+        reason,
+        "",
+        "",
+        "",
+        openedAtMillis,
+        closedAtMillis,
+        List.of(),
+        false,
+        Basis.CONFIRMED,
+        Ending.RECOVERED);
   }
 
   /** Returns a fold as if it had only these clients. It tells nothing about the others. */
@@ -75,11 +159,41 @@ public record Alert(
         "",
         "",
         openedAtMillis,
-        closedAtMillis);
+        closedAtMillis,
+        List.of(),
+        isWarning,
+        basis,
+        ending);
+  }
+
+  /** Returns a copy that names only the members with these ids. */
+  public Alert withMembers(Predicate<String> mayRead) {
+    return new Alert(
+        key,
+        kind,
+        subject,
+        group,
+        count,
+        examples,
+        reason,
+        details,
+        zone,
+        machine,
+        openedAtMillis,
+        closedAtMillis,
+        members.stream().filter(member -> mayRead.test(member.id)).toList(),
+        isWarning,
+        basis,
+        ending);
   }
 
   /** Returns whether the alert has not closed yet. */
   public boolean isOpen() {
     return closedAtMillis == 0;
+  }
+
+  /** Returns whether it is a node's report about itself, which holds on any side of a partition. */
+  boolean isSelfReport() {
+    return kind.isAboutPhial() && !key.startsWith(NODE);
   }
 }

@@ -2,9 +2,12 @@ package io.phial.core.alert;
 
 import io.phial.core.FairShares;
 import io.phial.core.Quota;
+import io.phial.core.alert.Alert.Basis;
+import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.Findings.Explanation;
-import io.phial.core.alert.Findings.State;
+import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.health.Health;
 import io.phial.core.wire.ClientIds;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -24,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An alert remembers its failing clients until it sees each of them well, so the end of their
  * retention closes nothing. New alerts stay hidden while further failures arrive. Clients that fail
- * together thus open together, and those of one group fold into one alert.
+ * together thus open together, and those of one group fold into one alert. Times are those of the
+ * {@link AlertClock}.
  */
 public final class AlertTable {
   /** This many clients of one group that fail together get one alert. */
@@ -56,36 +61,79 @@ public final class AlertTable {
   private static final int WATCHED_PER_TENANT_MAX = 1_000;
   private static final int WATCHED_MAX = 4_000;
   static final int EXAMPLES_MAX = 3;
-  private static final String NODE = "node:";
+
+  /** Further groups below their minimum name no members, so that the alerts fit into a message. */
+  private static final int NAMING_GROUPS_MAX = 100;
+
+  /** After a partition, the nodes get this long to correct each other's verdicts. */
+  static final long CONFIRM_MILLIS = 10_000;
+
+  /** An alert waits no longer for the confirmation of a cluster that does not become whole. */
+  static final long CONFIRM_MILLIS_MAX = 60_000;
 
   /**
-   * A group below its minimum, a dark machine, or a problem of Phial. Their sources bound their
-   * number.
+   * A group below its minimum, a dark machine, a problem of Phial, or blind time. Their sources
+   * bound their number.
    *
    * @param patienceMillis how long it must last before its alert opens
    */
   public record Condition(
-      String key, Kind kind, String subject, int count, String reason, long patienceMillis) {
+      String key,
+      Kind kind,
+      String subject,
+      int count,
+      String reason,
+      List<Alert.Member> members,
+      long patienceMillis) {
+    /** Creates a condition that names no members. */
+    public Condition(
+        String key, Kind kind, String subject, int count, String reason, long patienceMillis) {
+      this(key, kind, subject, count, reason, List.of(), patienceMillis);
+    }
+
     /** Returns the condition of a lost node. Its alert stays until the node is seen well. */
     public static Condition lostNode(String id, String reason, long patienceMillis) {
-      return new Condition(NODE + id, Kind.PHIAL, id, 0, reason, patienceMillis);
+      return new Condition(Alert.NODE + id, Kind.PHIAL, id, 0, reason, patienceMillis);
     }
   }
 
   /**
    * The present state of the cluster.
    *
+   * @param metGroups the groups that have their minimum
    * @param wellNodes the nodes that are alive or have left in order
-   * @param mayVanish whether nobody waits for a client once it is no longer listed, as in a group
-   *     with a minimum
-   * @param isPartial true if something that is wrong may be missing
+   * @param hasMinimum whether a group with a minimum covers an id
+   * @param isRemoved whether an id is that of a machine that no longer exists
    */
   public record Present(
       Findings clients,
       List<Condition> conditions,
+      List<Condition> metGroups,
       Set<String> wellNodes,
-      Predicate<String> mayVanish,
-      boolean isPartial) {}
+      Predicate<String> hasMinimum,
+      Predicate<String> isRemoved,
+      Coverage coverage) {
+    /** Returns whether something that is wrong may be missing. */
+    public boolean isPartial() {
+      return coverage != Coverage.WHOLE;
+    }
+  }
+
+  /**
+   * What the next step needs to know.
+   *
+   * @param watched the clients whose health it needs
+   * @param toExplain those of them whose explanation it needs
+   * @param groups the groups whose failing members it needs
+   */
+  public record Interest(Set<String> watched, Set<String> toExplain, Set<String> groups) {
+    /** Rejects missing values, since it may come from another node. */
+    public Interest {
+      Objects.requireNonNull(watched, "watched");
+      Objects.requireNonNull(toExplain, "toExplain");
+      Objects.requireNonNull(groups, "groups");
+    }
+  }
 
   /**
    * An alert with all that another node needs to continue it. A time is 0 if it does not apply.
@@ -110,7 +158,11 @@ public final class AlertTable {
     final String share;
     final Set<String> clients = new LinkedHashSet<>();
     List<String> examples = List.of();
+    List<Alert.Member> members = List.of();
     Explanation why = new Explanation("");
+    Basis basis = Basis.CONFIRMED;
+    Ending ending = Ending.RECOVERED;
+    boolean isWarning;
 
     /** Null until the first client has joined. */
     @Nullable String machine;
@@ -121,11 +173,13 @@ public final class AlertTable {
     long steadyAtMillis;
     long unlistedAtMillis;
     boolean isRetired;
+    boolean isWitnessed;
     boolean mayFold;
     long joinedAtMillis;
 
-    // These three are about the current step.
+    // These are about the current step.
     boolean isFound;
+    boolean isFailing;
     boolean hasNews;
     int unnamed;
 
@@ -141,6 +195,10 @@ public final class AlertTable {
       this(row.alert.key(), row.alert.kind(), row.alert.subject());
       clients.addAll(row.clients);
       examples = row.alert.examples();
+      members = row.alert.members();
+      basis = row.alert.basis();
+      ending = row.alert.ending();
+      isWarning = row.alert.isWarning();
       why = new Explanation(row.alert.reason(), row.alert.details(), row.alert.zone(), "");
       machine = row.alert.machine();
       count = row.alert.count();
@@ -156,6 +214,10 @@ public final class AlertTable {
       return openedAtMillis == 0;
     }
 
+    void endsAs(Ending other) {
+      ending = other.compareTo(ending) > 0 ? other : ending;
+    }
+
     /** A fold loses its machine for good, so that a silence for one machine hides no other. */
     Entry joinedFrom(@Nullable String other) {
       if (machine == null) {
@@ -169,7 +231,7 @@ public final class AlertTable {
     Row row(long closedAtMillis) {
       String prefix =
           kind == Kind.CLIENT || kind == Kind.MACHINE ? Tenants.groupOf(subject) : subject;
-      String group = kind == Kind.PHIAL ? "" : prefix.replaceFirst("/$", "");
+      String group = kind.isAboutPhial() ? "" : prefix.replaceFirst("/$", "");
       var alert =
           new Alert(
               key,
@@ -183,7 +245,11 @@ public final class AlertTable {
               why.zone(),
               machine == null ? "" : machine,
               openedAtMillis,
-              closedAtMillis);
+              closedAtMillis,
+              members,
+              isWarning,
+              basis,
+              ending);
       List<String> own = closedAtMillis == 0 ? List.copyOf(clients) : List.of();
       return new Row(alert, own, dueAtMillis, steadyAtMillis, unlistedAtMillis, isRetired);
     }
@@ -199,6 +265,10 @@ public final class AlertTable {
   private final Map<String, Long> newsAtMillis = new HashMap<>();
 
   private List<Row> closed = new ArrayList<>();
+
+  // Since when this table has seen a majority, and the whole cluster; or 0.
+  private long majorityAtMillis;
+  private long wholeAtMillis;
 
   /**
    * Continues from saved rows.
@@ -230,18 +300,25 @@ public final class AlertTable {
     return rows().stream().map(Row::alert).filter(alert -> alert.openedAtMillis() != 0).toList();
   }
 
-  /** Returns the clients whose state the next step needs. */
-  public Set<String> watched() {
+  private Set<String> watched() {
     Set<String> ids = new HashSet<>();
     entries.values().forEach(entry -> ids.addAll(entry.clients));
     return ids;
   }
 
-  /** Returns the watched clients whose explanations the next step needs. */
-  public Set<String> toExplain() {
-    Set<String> ids = new HashSet<>();
-    entries.values().forEach(entry -> entry.clients.stream().limit(1).forEach(ids::add));
-    return ids;
+  /** Returns what the next step needs to know. */
+  public Interest interest() {
+    Set<String> toExplain = new HashSet<>();
+    entries.values().forEach(entry -> entry.clients.stream().limit(1).forEach(toExplain::add));
+    List<String> groups =
+        entries.values().stream()
+            .filter(entry -> entry.kind == Kind.GROUP)
+            .map(entry -> entry.key.substring(Alert.GROUP.length()))
+            .toList();
+    return new Interest(
+        watched(),
+        toExplain,
+        new HashSet<>(FairShares.keep(groups, Tenants::shareOf, NAMING_GROUPS_MAX)));
   }
 
   /**
@@ -251,13 +328,17 @@ public final class AlertTable {
     for (Entry entry : entries.values()) {
       if (keys.contains(entry.key) && !entry.isHidden()) {
         entry.isRetired = true;
-        if (entry.key.startsWith(NODE)) {
+        // The goodbye that retires a DEAD client may have come first.
+        entry.ending = entry.ending == Ending.LEFT ? Ending.FORGOTTEN : entry.ending;
+        if (entry.key.startsWith(Alert.NODE)) {
           // Gossip lists a dead node for a day. The hidden entry keeps its alert from reopening.
+          entry.ending = entry.steadyAtMillis == 0 ? Ending.FORGOTTEN : Ending.RECOVERED;
           closed.add(entry.row(nowMillis));
           entry.openedAtMillis = 0;
         }
       }
       if (entry.clients.remove(client)) {
+        entry.endsAs(Ending.FORGOTTEN);
         watchedUsed.add(entry.share, -1);
       }
     }
@@ -271,8 +352,11 @@ public final class AlertTable {
                 || nowMillis - row.alert.closedAtMillis() > CLOSED_MILLIS_MAX);
   }
 
-  /** Applies the present state, as found for {@link #watched}. Call about once a second. */
+  /** Applies the present state, as found for {@link #interest}. Call about once a second. */
   public void step(Present present, long nowMillis) {
+    majorityAtMillis =
+        present.coverage == Coverage.MINORITY ? 0 : orNow(majorityAtMillis, nowMillis);
+    wholeAtMillis = present.isPartial() ? 0 : orNow(wholeAtMillis, nowMillis);
     for (Entry entry : entries.values()) {
       follow(entry, present);
     }
@@ -280,14 +364,17 @@ public final class AlertTable {
     for (Condition condition : present.conditions) {
       Entry entry = entry(condition.key, condition.kind, condition.subject);
       entry.isFound = true;
+      entry.isFailing = true;
       entry.count = condition.count;
+      entry.members = condition.members;
       entry.why = new Explanation(condition.reason);
       if (entry.isHidden()) {
         entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis + condition.patienceMillis);
       }
     }
     for (Entry entry : List.copyOf(entries.values())) {
-      describe(entry, present.clients.explanations());
+      weigh(entry, present, nowMillis);
+      describe(entry, present.clients);
       if (!entry.isHidden()) {
         closeIfSteady(entry, present, nowMillis);
       } else if (entry.kind.isAboutClients()) {
@@ -298,27 +385,91 @@ public final class AlertTable {
       }
     }
     openTogether(nowMillis);
+    if (majorityAtMillis != 0) {
+      closed.replaceAll(AlertTable::unconfirmedIfCutOff);
+    }
     closed =
         new ArrayList<>(
             FairShares.keep(closed, row -> Tenants.shareOf(row.alert.subject()), CLOSED_MAX));
   }
 
+  private static long orNow(long beforeMillis, long nowMillis) {
+    return beforeMillis == 0 ? nowMillis : Math.min(beforeMillis, nowMillis);
+  }
+
   /** Lets go of the clients that are well, or that nobody waits for. */
   private void follow(Entry entry, Present present) {
     entry.isFound = false;
+    entry.isFailing = false;
     entry.unnamed = 0;
+    boolean areAllMembers = true;
     for (var ids = entry.clients.iterator(); ids.hasNext(); ) {
       String id = ids.next();
-      State state = present.clients.watched().get(id);
-      boolean isOver =
-          state == null ? entry.isRetired || present.mayVanish.test(id) : state == State.WELL;
-      if (isOver && !present.isPartial) {
+      Health health = present.clients.watched().get(id);
+      Ending ending = endingOf(id, health, entry, present);
+      if (ending != null && !present.isPartial()) {
         ids.remove();
         watchedUsed.add(entry.share, -1);
-      } else {
-        entry.isFound |= state != null;
+        entry.endsAs(ending);
+      } else if (health != null) {
+        entry.isFound = true;
+        if (health.isFailing()) {
+          entry.isFailing = true;
+          entry.isWitnessed |= health.isWitnessed();
+          areAllMembers &=
+              (health == Health.CHECKS_FAIL || (health == Health.DEAD && entry.isWarning))
+                  && present.hasMinimum.test(id);
+        }
       }
     }
+    if (entry.isFailing) {
+      // An open warning may become an alert, but not the other way round.
+      entry.isWarning = areAllMembers && (entry.isWarning || entry.isHidden());
+    }
+  }
+
+  /** Returns why nobody waits for a client any longer, or null. Its health is null if unlisted. */
+  private static @Nullable Ending endingOf(
+      String id, @Nullable Health health, Entry entry, Present present) {
+    if (health == Health.WELL) {
+      return Ending.RECOVERED;
+    } else if (health != null && health != Health.LEFT) {
+      return null;
+    } else if (entry.isRetired) {
+      return Ending.FORGOTTEN;
+    } else if (health == Health.LEFT) {
+      return Ending.LEFT;
+    } else if (present.isRemoved.test(id)) {
+      return Ending.MACHINE_REMOVED;
+    }
+    return present.hasMinimum.test(id) ? Ending.LEFT_TO_MINIMUM : null;
+  }
+
+  /** Doubts what a minority finds, until the whole cluster finds it too. */
+  private void weigh(Entry entry, Present present, long nowMillis) {
+    if (entry.isWitnessed) {
+      entry.basis = Basis.CONFIRMED;
+    } else if (majorityAtMillis == 0) {
+      boolean isDoubtful = entry.isHidden() || entry.basis != Basis.CONFIRMED;
+      entry.basis = isDoubtful && entry.isFound ? Basis.CUT_OFF : entry.basis;
+    } else if (entry.basis != Basis.CONFIRMED) {
+      boolean isChecked =
+          entry.kind == Kind.BLIND
+              || (!present.isPartial() && nowMillis - wholeAtMillis >= CONFIRM_MILLIS)
+              || nowMillis - majorityAtMillis >= CONFIRM_MILLIS_MAX;
+      // A client that no node lists any more has not come back either.
+      boolean holds = entry.isFailing || (!entry.isFound && !entry.clients.isEmpty());
+      entry.basis = isChecked && holds ? Basis.CONFIRMED : Basis.UNCONFIRMED;
+    }
+  }
+
+  private static Row unconfirmedIfCutOff(Row row) {
+    if (row.alert.basis() != Basis.CUT_OFF) {
+      return row;
+    }
+    Entry entry = new Entry(row);
+    entry.basis = Basis.UNCONFIRMED;
+    return entry.row(row.alert.closedAtMillis());
   }
 
   /** Gives each newly failing client an alert of its own or a place in a fold. */
@@ -376,6 +527,10 @@ public final class AlertTable {
   private void watch(Entry entry, String id, long nowMillis) {
     entry.joinedAtMillis = nowMillis;
     entry.isFound = true;
+    entry.isFailing = true;
+    if (entry.kind == Kind.CLIENT || entry.steadyAtMillis != 0) {
+      entry.ending = Ending.RECOVERED;
+    }
     boolean hasRoom =
         watchedUsed.of(entry.share) < WATCHED_PER_TENANT_MAX && watchedUsed.total() < WATCHED_MAX;
     if (!hasRoom && entry.clients.size() >= EXAMPLES_MAX) {
@@ -388,12 +543,18 @@ public final class AlertTable {
     }
   }
 
-  private static void describe(Entry entry, Map<String, Explanation> explanations) {
+  private static void describe(Entry entry, Findings findings) {
     if (entry.clients.isEmpty() && entry.unnamed == 0) {
       return;
     }
     String first = entry.clients.stream().findFirst().orElse("");
-    Explanation why = explanations.get(first);
+    Explanation why = findings.explanations().get(first);
+    if (why != null
+        && entry.basis == Basis.CUT_OFF
+        && findings.watched().get(first) == Health.RUN_MISSED) {
+      String reason = "another node may have this run, but this one is cut off: " + why.reason();
+      why = new Explanation(reason, why.details(), why.zone(), why.machine());
+    }
     entry.count = entry.clients.size() + entry.unnamed;
     if (entry.kind == Kind.MANY) {
       entry.examples = entry.clients.stream().limit(EXAMPLES_MAX).toList();
@@ -418,7 +579,7 @@ public final class AlertTable {
     boolean isFound = entry.isFound || entry.unnamed > 0;
     boolean isMissed =
         !entry.clients.isEmpty()
-            || (entry.key.startsWith(NODE) && !present.wellNodes.contains(entry.subject));
+            || (entry.key.startsWith(Alert.NODE) && !present.wellNodes.contains(entry.subject));
     entry.unlistedAtMillis =
         since(entry.unlistedAtMillis, !isFound && isMissed, present, nowMillis);
     entry.steadyAtMillis = since(entry.steadyAtMillis, !isFound && !isMissed, present, nowMillis);
@@ -427,21 +588,41 @@ public final class AlertTable {
             && (entry.isRetired || nowMillis - entry.steadyAtMillis >= steadyMillis);
     boolean isGivenUp =
         entry.unlistedAtMillis != 0 && nowMillis - entry.unlistedAtMillis >= UNLISTED_MILLIS_MAX;
-    if (!present.isPartial && (isSteady || isGivenUp)) {
+    if (!present.isPartial() && (isSteady || isGivenUp)) {
       if (isGivenUp) {
-        entry.why = new Explanation(Alert.GIVEN_UP, "", entry.why.zone(), "");
+        entry.ending = Ending.GIVEN_UP;
+      } else if (!entry.kind.isAboutClients()) {
+        endCondition(entry, present);
       }
       remove(entry);
       closed.add(entry.row(nowMillis));
     }
   }
 
+  /** A condition also disappears when nobody looks for it any more. That is no recovery. */
+  private static void endCondition(Entry entry, Present present) {
+    if (entry.kind == Kind.GROUP) {
+      entry.ending = Ending.FORGOTTEN;
+      for (Condition met : present.metGroups) {
+        if (met.key.equals(entry.key)) {
+          entry.ending = met.members.isEmpty() ? Ending.RECOVERED : Ending.MINIMUM_MET;
+          entry.why = new Explanation(met.reason);
+          entry.members = met.members;
+        }
+      }
+    } else if (entry.kind == Kind.MACHINE && present.isRemoved.test(entry.subject)) {
+      entry.ending = Ending.MACHINE_REMOVED;
+    } else if (entry.kind == Kind.PHIAL && !present.wellNodes.contains(entry.subject)) {
+      entry.ending = Ending.NODE_LOST;
+    }
+  }
+
   /** Returns since when something holds, or 0. A partial answer cannot begin such a time. */
   private static long since(long beforeMillis, boolean holds, Present present, long nowMillis) {
-    if (!holds || (beforeMillis == 0 && present.isPartial)) {
+    if (!holds || (beforeMillis == 0 && present.isPartial())) {
       return 0;
     }
-    return beforeMillis == 0 ? nowMillis : Math.min(beforeMillis, nowMillis);
+    return orNow(beforeMillis, nowMillis);
   }
 
   private void openTogether(long nowMillis) {
@@ -452,7 +633,11 @@ public final class AlertTable {
         newsAtMillis.put(tenant, nowMillis);
       }
       entry.hasNews = false;
-      if (entry.isHidden() && !entry.isRetired && entry.dueAtMillis <= nowMillis) {
+      boolean isDue = entry.isHidden() && !entry.isRetired && entry.dueAtMillis <= nowMillis;
+      if (isDue && entry.kind == Kind.BLIND) {
+        // It has waited for most of the promised minute already.
+        entry.openedAtMillis = nowMillis;
+      } else if (isDue) {
         due.computeIfAbsent(tenant, first -> new ArrayList<>()).add(entry);
       }
     }
@@ -472,7 +657,7 @@ public final class AlertTable {
       entry = new Entry(key, kind, subject);
       entries.put(key, entry);
       use(entry, 1);
-      entry.hasNews = true;
+      entry.hasNews = kind != Kind.BLIND;
     }
     return entry;
   }

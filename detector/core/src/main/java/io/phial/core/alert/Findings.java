@@ -1,30 +1,30 @@
 package io.phial.core.alert;
 
+import io.phial.core.health.Health;
+import io.phial.core.registry.Blindness;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
- * What one shard, one node or all nodes find among their clients. A client is <i>failing</i> if it
- * is DEAD or keeps restarting, and <i>watched</i> if an alert already stands for it.
+ * What one shard, one node or all nodes find among their clients. A client is <i>watched</i> if an
+ * alert already stands for it.
  *
- * @param failing the failing clients that are not watched
- * @param watched the state of each watched client that is listed
+ * @param failing the failing clients that are not watched, and that need an alert
+ * @param watched the health of each watched client that is listed
  * @param explanations by id, for the failing clients that were asked about
+ * @param members by group, the failing members of the groups that were asked about
+ * @param blindness why verdicts are overdue; a cause appears once for each shard that it affects
  */
 public record Findings(
-    List<Tally.Count> failing, Map<String, State> watched, Map<String, Explanation> explanations) {
-
-  /** The state of a watched client, worst first. */
-  public enum State {
-    /** It is DEAD or keeps restarting. */
-    FAILING,
-    /** It is SUSPECT or UNKNOWN. */
-    UNSURE,
-    /** It is ALIVE or has said goodbye. */
-    WELL
-  }
+    List<Tally.Count> failing,
+    Map<String, Health> watched,
+    Map<String, Explanation> explanations,
+    Map<String, Members> members,
+    List<Blindness> blindness) {
 
   /** Why a client is failing. The details are its last payload. */
   public record Explanation(String reason, String details, String zone, String machine) {
@@ -33,24 +33,59 @@ public record Findings(
     }
   }
 
+  /** A failing member of a group, with the time of its last verdict, or 0. */
+  public record Failure(String id, String reason, long atEpochMillis) {}
+
+  /** How many members of a group are failing, and the few that failed last. */
+  public record Members(int count, List<Failure> latest) {
+    static final Members NONE = new Members(0, List.of());
+
+    /** Keeps only the latest few. Pods that were replaced long ago explain nothing. */
+    public Members {
+      latest =
+          latest.stream()
+              .sorted(
+                  Comparator.comparingLong(Failure::atEpochMillis)
+                      .reversed()
+                      .thenComparing(Failure::id))
+              .limit(AlertTable.EXAMPLES_MAX)
+              .toList();
+    }
+
+    Members plus(Members other) {
+      return new Members(
+          count + other.count, Stream.concat(latest.stream(), other.latest.stream()).toList());
+    }
+
+    List<Alert.Member> named() {
+      return latest.stream().map(one -> new Alert.Member(one.id, one.reason)).toList();
+    }
+  }
+
   /** Rejects missing values, since findings may come from another node. */
   public Findings {
     failing = List.copyOf(failing);
     watched = Map.copyOf(watched);
     explanations = Map.copyOf(explanations);
+    members = Map.copyOf(members);
+    blindness = List.copyOf(blindness);
   }
 
-  /** Joins findings. Of a client that is moving between nodes, the worse state counts. */
+  /** Joins findings. Of a client that is moving between nodes, the worse health counts. */
   public static Findings sum(List<Findings> parts) {
     List<Tally.Count> failing = new ArrayList<>();
-    Map<String, State> watched = new HashMap<>();
+    Map<String, Health> watched = new HashMap<>();
     Map<String, Explanation> explanations = new HashMap<>();
+    Map<String, Members> members = new HashMap<>();
     for (Findings part : parts) {
       failing.addAll(part.failing);
       part.watched.forEach(
-          (id, state) -> watched.merge(id, state, (a, b) -> a.compareTo(b) < 0 ? a : b));
+          (id, health) ->
+              watched.merge(id, health, (a, b) -> a.level().compareTo(b.level()) < 0 ? a : b));
       explanations.putAll(part.explanations);
+      part.members.forEach((group, own) -> members.merge(group, own, Members::plus));
     }
-    return new Findings(failing, watched, explanations);
+    List<Blindness> blindness = parts.stream().flatMap(part -> part.blindness.stream()).toList();
+    return new Findings(failing, watched, explanations, members, blindness);
   }
 }

@@ -1,5 +1,6 @@
 package io.phial.core.alert;
 
+import io.phial.core.alert.Alert.Basis;
 import io.phial.core.wire.Xxh64;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides what one receiver is told, and when. It has no queue: each message is the difference
  * between the present alerts and what the receiver has accepted so far. So a failed request loses
- * nothing, and another node can continue from {@link #state}. Not thread-safe.
+ * nothing, and another node can continue from {@link #state}. Times are those of the {@link
+ * AlertClock}. Not thread-safe.
  */
 public final class Notifier {
   /** How long news waits for more news. */
   public static final long BATCH_MILLIS = 5_000;
 
-  /** The least time between two chat messages. */
+  /** The least time between two chat messages, unless Phial has gone blind. */
   public static final long CHAT_GAP_MILLIS = 30_000;
 
-  private static final long RETRY_AFTER_MILLIS_MAX = 3_600_000;
   private static final long REPEAT_MILLIS = 60_000;
   private static final long BACKOFF_MILLIS_MAX = 60_000;
   private static final int FAILURES_OF_A_PROBLEM = 5;
@@ -35,6 +36,9 @@ public final class Notifier {
   private static final long WAVE_QUIET_MILLIS = 30_000;
 
   private static final long WAVE_MILLIS_MAX = 300_000;
+
+  /** A receiver that answers again may mean that a partition is over. The nodes need this long. */
+  private static final long REJOIN_MILLIS = 30_000;
 
   /** What a message says about an alert. The most urgent comes first. */
   public enum News {
@@ -59,10 +63,16 @@ public final class Notifier {
    */
   public record Told(News news, int count, long atMillis) {}
 
-  /** What must survive a change of the sending node. The keys are hashes of episodes. */
-  public record State(Map<Long, Told> told, long notBeforeMillis) {
+  /**
+   * What must survive a change of the sending node.
+   *
+   * @param told by the hash of an episode
+   * @param notBeforeMillis the end of the pause after a failure
+   * @param acceptedAtMillis when a chat last accepted a message
+   */
+  public record State(Map<Long, Told> told, long notBeforeMillis, long acceptedAtMillis) {
     /** The state of a new receiver. */
-    public static final State EMPTY = new State(Map.of(), 0);
+    public static final State EMPTY = new State(Map.of(), 0, 0);
 
     /** Returns whether the receiver has heard of an alert. */
     public boolean hasHeard(Alert alert) {
@@ -85,7 +95,7 @@ public final class Notifier {
       told.forEach(
           (key, own) ->
               both.merge(key, own, (its, same) -> its.atMillis > own.atMillis ? its : own));
-      return new State(both, Math.max(notBeforeMillis, other.notBeforeMillis));
+      return new State(both, notBeforeMillis, Math.max(acceptedAtMillis, other.acceptedAtMillis));
     }
   }
 
@@ -111,6 +121,9 @@ public final class Notifier {
 
   private long roundMillis;
   private long notBeforeMillis;
+  private long acceptedAtMillis;
+  private boolean hasFailed;
+  private long holdUntilMillis;
   private long pendingSinceMillis = -1;
   private int failures;
   private @Nullable List<Notice> sending;
@@ -128,6 +141,7 @@ public final class Notifier {
     this.remindMillis = remindMillis;
     told = new HashMap<>(state.told());
     notBeforeMillis = state.notBeforeMillis();
+    acceptedAtMillis = state.acceptedAtMillis();
   }
 
   /**
@@ -144,15 +158,14 @@ public final class Notifier {
       roundMillis = nowMillis;
       repeated.clear();
     }
-    List<Notice> pending = pending(alerts, isMuted, nowMillis);
+    List<Notice> all = pending(alerts, isMuted, nowMillis);
+    List<Notice> pending = withoutStale(all, nowMillis);
+    boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
     Predicate<Notice> waits = isMirror ? notice -> false : restOfWave(pending, nowMillis);
-    if (pending.stream().noneMatch(notice -> isDue(notice, nowMillis) && !waits.test(notice))) {
+    if (!isProbe && pending.stream().noneMatch(n -> isDue(n, nowMillis) && !waits.test(n))) {
       pendingSinceMillis = -1;
       failures = 0;
       return List.of();
-    }
-    if (notBeforeMillis > nowMillis + RETRY_AFTER_MILLIS_MAX) {
-      notBeforeMillis = 0; // The wall clock was set back.
     }
     if (notBeforeMillis > nowMillis + BACKOFF_MILLIS_MAX) {
       // A receiver that asks for a long wait hears nothing for as long as one that keeps failing.
@@ -161,7 +174,14 @@ public final class Notifier {
     if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
       pendingSinceMillis = nowMillis;
     }
-    if (nowMillis < Math.max(notBeforeMillis, pendingSinceMillis + BATCH_MILLIS)) {
+    // An alert about blind time is promised within a minute, and there are only a few causes.
+    boolean isUrgent =
+        pending.stream()
+            .anyMatch(n -> n.news() == News.OPENED && n.alert().kind() == Alert.Kind.BLIND);
+    boolean isTime =
+        nowMillis >= pendingSinceMillis + BATCH_MILLIS
+            && Math.abs(nowMillis - acceptedAtMillis) >= CHAT_GAP_MILLIS;
+    if (nowMillis < notBeforeMillis || !(isUrgent || isTime)) {
       return List.of();
     }
     // One reminder covers all open alerts, so that they do not each get their own.
@@ -170,7 +190,7 @@ public final class Notifier {
             && pending.stream().anyMatch(n -> n.news() == News.REPEATED && isDue(n, nowMillis));
     sending =
         pending.stream()
-            .filter(notice -> isReminder || isDue(notice, nowMillis))
+            .filter(notice -> isReminder || isProbe || isDue(notice, nowMillis))
             .sorted(Comparator.comparing(Notice::news))
             .limit(isMirror ? MIRRORED_PER_REQUEST_MAX : Long.MAX_VALUE)
             .toList();
@@ -178,8 +198,28 @@ public final class Notifier {
   }
 
   /**
+   * Leaves out what a cut-off node could not send. The receiver's next answer may mean that the
+   * network is back, and then the other nodes know better. So the node first reports only on
+   * itself, and sends the rest if it is still cut off a while later.
+   */
+  private List<Notice> withoutStale(List<Notice> pending, long nowMillis) {
+    // A cut-off node has such a report within a minute.
+    boolean canProbe = pending.stream().anyMatch(notice -> notice.alert().isSelfReport());
+    if (!(hasFailed && canProbe) && nowMillis >= holdUntilMillis) {
+      return pending;
+    }
+    return pending.stream()
+        .filter(
+            notice ->
+                notice.alert().basis() != Basis.CUT_OFF
+                    || notice.alert().isSelfReport()
+                    || told.get(episode(notice.alert())).news() != News.MISSED)
+        .toList();
+  }
+
+  /**
    * Returns which deaths wait because a recent message told of many in their group or on their
-   * machine. The verdicts of a mass failure are spread over minutes.
+   * machine. The deadlines of slow clients are spread over their interval.
    */
   private Predicate<Notice> restOfWave(List<Notice> pending, long nowMillis) {
     record Heard(String cause, long atMillis) {}
@@ -257,7 +297,7 @@ public final class Notifier {
     Told before = told.computeIfAbsent(episode(alert), none -> new Told(News.MISSED, 0, 0));
     if (isSettled(alert)) {
       return null;
-    } else if (before.news() == News.MISSED && isMuted) {
+    } else if (before.news() == News.MISSED && (isMuted || alert.basis() == Basis.UNCONFIRMED)) {
       if (!alert.isOpen()) {
         remember(News.CLOSED, alert, nowMillis);
       }
@@ -279,9 +319,7 @@ public final class Notifier {
       remember(before.news(), alert, before.atMillis());
       return News.REPEATED;
     }
-    boolean hasGrown =
-        (alert.kind() == Alert.Kind.MANY || alert.kind() == Alert.Kind.GROUP)
-            && alert.count() > before.count();
+    boolean hasGrown = alert.kind() != Alert.Kind.BLIND && alert.count() > before.count();
     return hasGrown && !isMirror ? News.OPENED : News.REPEATED;
   }
 
@@ -316,9 +354,13 @@ public final class Notifier {
       }
     }
     if (!isMirror) {
-      notBeforeMillis = nowMillis + CHAT_GAP_MILLIS;
+      acceptedAtMillis = nowMillis;
       pendingSinceMillis = -1;
     }
+    if (hasFailed) {
+      holdUntilMillis = nowMillis + REJOIN_MILLIS;
+    }
+    hasFailed = false;
     sending = null;
     failures = 0;
   }
@@ -332,6 +374,10 @@ public final class Notifier {
     long backoffMillis = Math.min(BACKOFF_MILLIS_MAX, 2_000L << Math.min(failures, 10));
     notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
     failures++;
+    if (!hasFailed) {
+      holdUntilMillis = nowMillis + BACKOFF_MILLIS_MAX;
+    }
+    hasFailed = true;
     sending = null;
     // An Alertmanager forgets its alerts when it restarts.
     repeated.clear();
@@ -355,7 +401,7 @@ public final class Notifier {
 
   /** Returns a copy of what the receiver has accepted. */
   public State state() {
-    return new State(Map.copyOf(told), notBeforeMillis);
+    return new State(Map.copyOf(told), notBeforeMillis, acceptedAtMillis);
   }
 
   private void remember(News news, Alert alert, long atMillis) {

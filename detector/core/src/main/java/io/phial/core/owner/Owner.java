@@ -128,6 +128,9 @@ public final class Owner {
     /** A probed client has closed its port after this many beats. Each failed probe repeats it. */
     default void onPortClosed(String id, long beats, long nowNanos) {}
 
+    /** The agent of a listed client has reported a failed check. It repeats the report. */
+    default void onFailedCheck(String id, long nowNanos) {}
+
     /** A client has announced a silence. */
     default void onQuiet(String id) {}
 

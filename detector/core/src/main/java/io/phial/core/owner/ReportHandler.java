@@ -814,6 +814,9 @@ final class ReportHandler {
       return Reply.APPLIED;
     }
     Reply.Refused full = actions.withinQuotas(spec, probe.caller(), mayBeKnown, list, nowNanos);
+    if (full == null) {
+      actions.onFailedCheck(spec.id(), nowNanos);
+    }
     if (full == null && row == Shard.NONE) {
       // The next owner must judge the client even if its agent dies first.
       changed.add(spec.id());

@@ -620,12 +620,6 @@ public final class Shard {
     return clients.idStartsWith(row, start);
   }
 
-  /** Returns whether a client counts for its group: it has answered, and is not DEAD or LEFT. */
-  public boolean isLive(int row) {
-    Verdict verdict = verdict(row);
-    return verdict == Verdict.ALIVE || (!verdict.isOver() && !judge.probes().neverAnswered(row));
-  }
-
   /** The verdict of a client, without the cost of a snapshot. */
   public Verdict verdict(int row) {
     records.check(row);

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.alert.Findings.Explanation;
-import io.phial.core.alert.Findings.State;
+import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.health.Health;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,7 +21,7 @@ class AlertTableTest {
   private static final int STEADY_SECONDS = 300;
   private static final long DAY_MILLIS = 86_400_000;
 
-  private final Map<String, State> listed = new LinkedHashMap<>();
+  private final Map<String, Health> listed = new LinkedHashMap<>();
   private final Map<String, String> machines = new HashMap<>();
   private final List<Condition> conditions = new ArrayList<>();
   private final Set<String> wellNodes = new HashSet<>();
@@ -32,38 +33,44 @@ class AlertTableTest {
   private void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
       nowMillis += 1_000;
-      Set<String> watched = table.watched();
-      Set<String> toExplain = table.toExplain();
+      Set<String> watched = table.interest().watched();
+      Set<String> toExplain = table.interest().toExplain();
       Tally tally = new Tally(1_024);
-      Map<String, State> states = new HashMap<>();
+      Map<String, Health> states = new HashMap<>();
       Map<String, Explanation> explanations = new HashMap<>();
       listed.forEach(
           (id, state) -> {
             if (watched.contains(id)) {
               states.put(id, state);
-            } else if (state == State.FAILING) {
+            } else if (state == Health.DEAD) {
               tally.add(id, machines.getOrDefault(id, ""), id.contains("job"));
             }
-            if (state == State.FAILING && toExplain.contains(id)) {
+            if (state == Health.DEAD && toExplain.contains(id)) {
               explanations.put(
                   id,
                   new Explanation("silent", "log of " + id, "z1", machines.getOrDefault(id, "")));
             }
           });
-      var found = new Findings(tally.counts(), states, explanations);
+      var found = new Findings(tally.counts(), states, explanations, Map.of(), List.of());
       table.step(
           new AlertTable.Present(
-              found, conditions, wellNodes, id -> id.startsWith(groupWithMinimum), isPartial),
+              found,
+              conditions,
+              List.of(),
+              wellNodes,
+              id -> id.startsWith(groupWithMinimum),
+              id -> false,
+              isPartial ? Coverage.PARTIAL : Coverage.WHOLE),
           nowMillis);
     }
   }
 
-  private void set(State state, String prefix, int from, int until) {
+  private void set(Health state, String prefix, int from, int until) {
     IntStream.range(from, until).forEach(i -> listed.put(prefix + i, state));
   }
 
   private void fail(String id) {
-    listed.put(id, State.FAILING);
+    listed.put(id, Health.DEAD);
     pass(5);
   }
 
@@ -83,9 +90,9 @@ class AlertTableTest {
             List.of(alert.subject(), alert.group(), alert.reason(), alert.details(), alert.zone()))
         .containsExactly("shop/web/0", "shop/web", "silent", "log of shop/web/0", "z1");
 
-    listed.put("shop/web/0", State.UNSURE);
+    listed.put("shop/web/0", Health.UNCERTAIN);
     pass(2 * STEADY_SECONDS);
-    listed.put("shop/web/0", State.WELL);
+    listed.put("shop/web/0", Health.WELL);
     pass(STEADY_SECONDS);
     assertThat(open()).containsExactly(alert);
     pass(1);
@@ -96,10 +103,10 @@ class AlertTableTest {
   void shouldKeepTheMachineOfAClientAndNameThatOfAFoldOnlyWhileAllShareIt() {
     machines.putAll(Map.of("db/0", "m1", "db/1", "m2", "web/20", "m2"));
     IntStream.range(0, 20).forEach(i -> machines.put("web/" + i, "m1"));
-    set(State.FAILING, "db/", 0, 2);
-    set(State.FAILING, "web/", 0, 5);
+    set(Health.DEAD, "db/", 0, 2);
+    set(Health.DEAD, "web/", 0, 5);
     pass(1);
-    set(State.FAILING, "web/", 5, 20);
+    set(Health.DEAD, "web/", 5, 20);
     pass(5);
     table = new AlertTable(STEADY_SECONDS * 1_000L, false, table.rows());
     assertThat(open()).extracting(Alert::machine).containsExactly("m1", "m2", "m1");
@@ -112,7 +119,7 @@ class AlertTableTest {
   void shouldMakeOneAlertOfACrashLoopOfAnHour() {
     for (int i = 0; i < 15; i++) {
       fail("pump");
-      listed.put("pump", State.WELL);
+      listed.put("pump", Health.WELL);
       pass(235);
     }
     pass(STEADY_SECONDS);
@@ -121,9 +128,9 @@ class AlertTableTest {
 
   @Test
   void shouldOpenForAClientThatWasBackBeforeItsAlertOpened() {
-    listed.put("a", State.FAILING);
+    listed.put("a", Health.DEAD);
     pass(1);
-    listed.put("a", State.WELL);
+    listed.put("a", Health.WELL);
     pass(5);
     assertThat(keys()).containsExactly("client:a");
   }
@@ -132,10 +139,10 @@ class AlertTableTest {
   void shouldNotCloseOnAPartialAnswer() {
     fail("a");
     fail("b");
-    listed.put("a", State.WELL);
+    listed.put("a", Health.WELL);
     pass(1);
     isPartial = true;
-    listed.put("b", State.WELL);
+    listed.put("b", Health.WELL);
     pass(2 * STEADY_SECONDS);
     assertThat(open()).hasSize(2);
     isPartial = false;
@@ -154,7 +161,7 @@ class AlertTableTest {
     nowMillis += DAY_MILLIS;
     pass(1);
     assertThat(open()).isEmpty();
-    assertThat(table.alerts().get(0).reason()).contains("7 days");
+    assertThat(table.alerts().get(0).ending()).isEqualTo(Alert.Ending.GIVEN_UP);
   }
 
   @Test
@@ -170,7 +177,7 @@ class AlertTableTest {
 
   @Test
   void shouldCloseAtOnceWhatIsRetiredAndGone() {
-    set(State.FAILING, "web/", 0, 20);
+    set(Health.DEAD, "web/", 0, 20);
     fail("a");
     table.retire(List.of("many:web/"), "", nowMillis);
     pass(1);
@@ -183,9 +190,9 @@ class AlertTableTest {
 
   @Test
   void shouldFoldAGroupThatDiesOverTenSeconds() {
-    listed.put("shop/web/job", State.FAILING);
+    listed.put("shop/web/job", Health.DEAD);
     for (int second = 0; second < 10; second++) {
-      set(State.FAILING, "shop/web/", 0, Math.min(500, 1 << second));
+      set(Health.DEAD, "shop/web/", 0, Math.min(500, 1 << second));
       pass(1);
     }
     pass(10);
@@ -198,7 +205,7 @@ class AlertTableTest {
   @Test
   void shouldOpenTheAlertsOfOneMachineTogether() {
     for (int i = 0; i < 500; i++) {
-      listed.put("team" + i % 7 + "/app" + i % 100 + "/" + i, State.FAILING);
+      listed.put("team" + i % 7 + "/app" + i % 100 + "/" + i, Health.DEAD);
       pass(i % 25 == 0 ? 1 : 0);
     }
     pass(20);
@@ -208,10 +215,10 @@ class AlertTableTest {
 
   @Test
   void shouldKeepAFoldOpenForItsLastClientAfterTheRetention() {
-    set(State.FAILING, "web-", 0, 500);
+    set(Health.DEAD, "web-", 0, 500);
     pass(20);
     listed.clear();
-    set(State.WELL, "web-", 0, 499);
+    set(Health.WELL, "web-", 0, 499);
     pass(2 * STEADY_SECONDS);
     assertThat(open()).singleElement().extracting(Alert::examples).isEqualTo(List.of("web-499"));
     table.retire(List.of(), "web-499", nowMillis);
@@ -221,27 +228,27 @@ class AlertTableTest {
 
   @Test
   void shouldHideNoDeathBehindTheFloodOfAnotherTenant() {
-    set(State.FAILING, "loud/many/", 0, 20_000);
+    set(Health.DEAD, "loud/many/", 0, 20_000);
     for (int second = 0; second < 60; second++) {
       for (int i = 0; i < 200; i++) {
-        listed.put("loud/" + second + "-" + i + "/x", State.FAILING);
+        listed.put("loud/" + second + "-" + i + "/x", Health.DEAD);
       }
-      set(State.FAILING, "quiet/db/", 0, second == 40 ? 3 : 0);
+      set(Health.DEAD, "quiet/db/", 0, second == 40 ? 3 : 0);
       pass(1);
     }
     assertThat(keys()).contains("client:quiet/db/0", "client:quiet/db/2", "many:loud/");
     assertThat(open()).hasSizeLessThanOrEqualTo(AlertTable.PER_TENANT_MAX + 1 + 3);
     assertThat(open().stream().mapToInt(Alert::count).sum()).isEqualTo(listed.size());
-    assertThat(table.watched()).hasSizeLessThan(1_500);
+    assertThat(table.interest().watched()).hasSizeLessThan(1_500);
   }
 
   @Test
   void shouldCountTheOverflowOfAnyNumberOfTenants() {
-    IntStream.range(0, 10_000).forEach(i -> listed.put("t" + i + "/a", State.FAILING));
+    IntStream.range(0, 10_000).forEach(i -> listed.put("t" + i + "/a", Health.DEAD));
     pass(20);
     assertThat(open()).hasSize(AlertTable.OPEN_WITH_RESERVE_MAX + 1);
     assertThat(open().stream().mapToInt(Alert::count).sum()).isEqualTo(10_000);
-    listed.replaceAll((id, state) -> State.WELL);
+    listed.replaceAll((id, state) -> Health.WELL);
     pass(STEADY_SECONDS + 1);
     assertThat(open()).isEmpty();
   }
@@ -251,9 +258,9 @@ class AlertTableTest {
     table = new AlertTable(0, false, List.of());
     fail("quiet/a");
     for (int round = 0; round < 10; round++) {
-      set(State.FAILING, "loud/job", 0, 40);
+      set(Health.DEAD, "loud/job", 0, 40);
       pass(5);
-      listed.replaceAll((id, state) -> State.WELL);
+      listed.replaceAll((id, state) -> Health.WELL);
       pass(1);
     }
     table.dropClosed(alert -> false, nowMillis);
@@ -296,9 +303,9 @@ class AlertTableTest {
 
   @Test
   void shouldContinueFromItsRowsOnANodeWhoseClockIsBehind() {
-    set(State.FAILING, "web/", 0, 20);
+    set(Health.DEAD, "web/", 0, 20);
     fail("a");
-    listed.put("b", State.FAILING);
+    listed.put("b", Health.DEAD);
     pass(1);
     var rows = table.rows();
     table = new AlertTable(STEADY_SECONDS * 1_000L, false, rows);
@@ -312,9 +319,9 @@ class AlertTableTest {
   @Test
   void shouldNotWaitForTheFailuresOfAnotherTenantUnderAccessControl() {
     table = new AlertTable(0, true, List.of());
-    listed.put("bank/db", State.FAILING);
+    listed.put("bank/db", Health.DEAD);
     for (int second = 0; second < 4; second++) {
-      listed.put("shop/" + second, State.FAILING);
+      listed.put("shop/" + second, Health.DEAD);
       pass(1);
     }
     assertThat(keys()).containsExactly("client:bank/db");
@@ -333,7 +340,7 @@ class AlertTableTest {
 
   @Test
   void shouldOpenAnAlertForAnIdWithoutASlashBehindManyWithAnotherFirstWord() {
-    set(State.FAILING, "job-", 0, 100);
+    set(Health.DEAD, "job-", 0, 100);
     pass(5);
     fail("db-1");
 

@@ -2,9 +2,10 @@ package io.phial.core.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.alert.Findings.State;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
+import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.health.Health;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -22,7 +23,7 @@ class ChatMessagesTest {
   private static final long STEADY_MILLIS = 300_000;
   private static final long REMIND_MILLIS = 25 * 60_000;
 
-  private final Map<String, State> listed = new LinkedHashMap<>();
+  private final Map<String, Health> listed = new LinkedHashMap<>();
   private final List<List<Notice>> messages = new ArrayList<>();
   private AlertTable table = new AlertTable(STEADY_MILLIS, false, List.of());
   private Notifier chat = new Notifier(false, REMIND_MILLIS, false, Notifier.State.EMPTY);
@@ -46,19 +47,20 @@ class ChatMessagesTest {
   }
 
   private AlertTable.Present present() {
-    Set<String> watched = table.watched();
+    Set<String> watched = table.interest().watched();
     Tally tally = new Tally(1_024);
-    Map<String, State> states = new HashMap<>();
+    Map<String, Health> states = new HashMap<>();
     listed.forEach(
         (id, state) -> {
           if (watched.contains(id)) {
             states.put(id, state);
-          } else if (state == State.FAILING) {
+          } else if (state == Health.DEAD) {
             tally.add(id, id.startsWith("g") ? machine : "", false);
           }
         });
-    var found = new Findings(tally.counts(), states, Map.of());
-    return new AlertTable.Present(found, List.of(), Set.of(), id -> false, false);
+    var found = new Findings(tally.counts(), states, Map.of(), Map.of(), List.of());
+    return new AlertTable.Present(
+        found, List.of(), List.of(), Set.of(), id -> false, id -> false, Coverage.WHOLE);
   }
 
   private List<String> heard() {
@@ -75,7 +77,7 @@ class ChatMessagesTest {
     machine = groups == 1 ? "" : "m1";
     for (int second = 0; second < seconds; second++) {
       for (int i = second; i < 500; i += seconds) {
-        listed.put("g" + i % groups + "/" + i, State.FAILING);
+        listed.put("g" + i % groups + "/" + i, Health.DEAD);
       }
       pass(1);
     }
@@ -86,7 +88,7 @@ class ChatMessagesTest {
     assertThat(counts.values().stream().mapToInt(count -> count).sum()).isEqualTo(500);
 
     messages.clear();
-    listed.replaceAll((id, state) -> State.WELL);
+    listed.replaceAll((id, state) -> Health.WELL);
     pass(1_000);
     assertThat(messages).hasSize(1);
     assertThat(table.alerts()).isEmpty();
@@ -94,15 +96,15 @@ class ChatMessagesTest {
 
   @Test
   void shouldTellOfLaterDeathsInAGroupWhoseFoldIsStillOpen() {
-    IntStream.range(0, 500).forEach(i -> listed.put("web/" + i, State.FAILING));
+    IntStream.range(0, 500).forEach(i -> listed.put("web/" + i, Health.DEAD));
     pass(60);
-    listed.replaceAll((id, state) -> id.equals("web/0") ? state : State.WELL);
+    listed.replaceAll((id, state) -> id.equals("web/0") ? state : Health.WELL);
     pass(400);
-    listed.put("web/1", State.FAILING);
+    listed.put("web/1", Health.DEAD);
     pass(15);
     assertThat(heard()).containsExactly("OPENED web/", "OPENED web/1");
 
-    IntStream.range(100, 200).forEach(i -> listed.put("web/" + i, State.FAILING));
+    IntStream.range(100, 200).forEach(i -> listed.put("web/" + i, Health.DEAD));
     pass(60);
     assertThat(heard()).containsExactly("OPENED web/", "OPENED web/1", "OPENED web/");
   }
@@ -114,9 +116,9 @@ class ChatMessagesTest {
     machine = "m1";
     for (int second = 0; second < 60 + 50; second++) {
       for (int i = 0; i < 4; i++) {
-        listed.put(prefix + (4 * second + i) % groups + "/" + second + "-" + i, State.FAILING);
+        listed.put(prefix + (4 * second + i) % groups + "/" + second + "-" + i, Health.DEAD);
       }
-      listed.put(id, second < 60 ? State.WELL : State.FAILING);
+      listed.put(id, second < 60 ? Health.WELL : Health.DEAD);
       pass(1);
     }
     assertThat(heard()).contains("OPENED " + id);
@@ -125,7 +127,7 @@ class ChatMessagesTest {
   @Test
   void shouldNotTakeATrickleOfDeathsForAMassFailure() {
     for (int i = 0; i < 30; i++) {
-      listed.put("web/" + i, State.FAILING);
+      listed.put("web/" + i, Health.DEAD);
       pass(20);
       assertThat(heard()).hasSizeGreaterThanOrEqualTo(i - 1);
     }
@@ -135,9 +137,9 @@ class ChatMessagesTest {
   @ValueSource(ints = {10, 60, 300})
   void shouldSendOneMessageAndRemindersForACrashLoopOfAnHour(int periodSeconds) {
     for (int i = 0; i < 3_600 / periodSeconds; i++) {
-      listed.put("pump", State.FAILING);
+      listed.put("pump", Health.DEAD);
       pass(5);
-      listed.put("pump", State.WELL);
+      listed.put("pump", Health.WELL);
       pass(periodSeconds - 5);
     }
     assertThat(heard()).containsExactly("OPENED pump", "REPEATED pump", "REPEATED pump");
@@ -147,18 +149,18 @@ class ChatMessagesTest {
 
   @Test
   void shouldLoseNoNewsToAnAbsenceARestartAndAFlood() {
-    listed.put("shop/told", State.FAILING);
+    listed.put("shop/told", Health.DEAD);
     pass(60);
     isAway = true;
-    listed.putAll(Map.of("shop/told", State.WELL, "shop/back", State.FAILING));
+    listed.putAll(Map.of("shop/told", Health.WELL, "shop/back", Health.DEAD));
     pass(30);
-    listed.put("shop/back", State.WELL);
+    listed.put("shop/back", Health.WELL);
     for (int i = 0; i < 1_200; i++) {
-      listed.put("loud/" + i + "/x", State.FAILING);
+      listed.put("loud/" + i + "/x", Health.DEAD);
       pass(1);
-      listed.put("loud/" + i + "/x", State.WELL);
+      listed.put("loud/" + i + "/x", Health.WELL);
     }
-    listed.put("shop/stays", State.FAILING);
+    listed.put("shop/stays", Health.DEAD);
     pass(30);
     table = new AlertTable(STEADY_MILLIS, false, table.rows());
     chat = new Notifier(false, REMIND_MILLIS, false, chat.state());

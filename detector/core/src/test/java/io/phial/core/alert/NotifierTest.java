@@ -22,8 +22,7 @@ class NotifierTest {
 
   private static Alert alert(String id, int count, long openedAtMillis, long closedAtMillis) {
     Alert.Kind kind = count > 1 ? Alert.Kind.MANY : Alert.Kind.CLIENT;
-    return new Alert(
-        id, kind, id, "", count, List.of(), "", "", "", "", openedAtMillis, closedAtMillis);
+    return Alert.of(id, kind, id, count, "", openedAtMillis, closedAtMillis);
   }
 
   private void open(String id) {
@@ -88,8 +87,7 @@ class NotifierTest {
     List<Integer> messages = new ArrayList<>();
     for (int missing : List.of(1, 2, 1, 2)) {
       alerts.clear();
-      alerts.add(
-          new Alert("g", Alert.Kind.GROUP, "g", "", missing, List.of(), "", "", "", "", 1, 0));
+      alerts.add(Alert.of("g", Alert.Kind.GROUP, "g", missing, "", 1, 0));
       messages.add(pass(60).size());
     }
     assertThat(messages).containsExactly(1, 1, 0, 0);

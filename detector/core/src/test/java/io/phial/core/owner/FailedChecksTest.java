@@ -13,12 +13,15 @@ import static io.phial.core.wire.FailedCheck.State.SILENT;
 import static io.phial.core.wire.FailedCheck.State.STARTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.health.ClientHealth;
+import io.phial.core.health.Health;
 import io.phial.core.registry.Shard;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.wire.FailedCheck;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests what an agent's failed checks do to a client. */
@@ -29,6 +32,11 @@ class FailedChecksTest {
     FailedCheck check = new FailedCheck(state, state == STARTING ? 60_000 : 0, "404");
     assertThat(f.n3.request(new Report.ProbeFailed(tcp(incarnation), Caller.UNKNOWN, check)))
         .containsExactly(Reply.APPLIED);
+  }
+
+  private static Health healthIn(Shard shard) {
+    var health = new ClientHealth(shard, id -> List.of(), id -> new byte[0], dropped -> {});
+    return health.of(shard.rowOf(ClusterFixture.ID), ClusterFixture.ID, 0);
   }
 
   @Test
@@ -92,7 +100,7 @@ class FailedChecksTest {
     f.pass(3_000);
     down(2, STARTING);
     Shard shard = f.n2.owner.shard();
-    assertThat(shard.isLive(shard.rowOf(ClusterFixture.ID))).isFalse();
+    assertThat(healthIn(shard)).isEqualTo(Health.STARTING);
   }
 
   @Test
@@ -124,7 +132,7 @@ class FailedChecksTest {
     f.kill(f.n1);
     f.pass(3_000);
     Shard shard = f.n2.owner.shard();
-    assertThat(shard.isLive(shard.rowOf(ClusterFixture.ID))).isFalse();
+    assertThat(healthIn(shard)).isEqualTo(Health.STARTING);
     f.pass(90_000);
     assertThat(f.lastEvent().change().reason()).startsWith("never came up");
   }

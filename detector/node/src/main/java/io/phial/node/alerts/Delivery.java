@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable.Row;
 import io.phial.core.alert.Notifier;
+import io.phial.core.alert.Problem;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.config.DeliverySettings;
 import io.phial.node.config.NodeConfig;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -39,8 +41,9 @@ public final class Delivery {
   private static final long WATCHDOG_RETRY_MILLIS = 10_000;
   private static final int WATCHDOG_FAILURES_OF_A_PROBLEM = 4;
 
-  /** Posts a body. The future never fails. */
-  interface Transport {
+  /** The way to the receivers. Its futures never fail. */
+  public interface Transport {
+    /** Posts a body to a receiver. */
     Future<Answer> post(Receiver receiver, String body);
   }
 
@@ -50,7 +53,7 @@ public final class Delivery {
   private final DeliverySettings settings;
   private final Transport transport;
   private final boolean areTenantsApart;
-  private final Supplier<Messages> messages;
+  private final LongFunction<Messages> messages;
   private final Counter accepted;
   private final Counter failed;
   private final Map<String, Notifier> notifiers = new HashMap<>();
@@ -67,15 +70,19 @@ public final class Delivery {
     this(config, http(vertx), ownPage, meters);
   }
 
-  Delivery(NodeConfig config, Transport transport, Supplier<String> ownPage, MeterRegistry meters) {
+  /** Creates an idle delivery with another way to the receivers. */
+  public Delivery(
+      NodeConfig config, Transport transport, Supplier<String> ownPage, MeterRegistry meters) {
     this.transport = transport;
     settings = config.delivery();
     areTenantsApart = config.auth().isEnabled();
     messages =
-        () -> {
+        toEpochMillis -> {
           String page = settings.pageUrl();
           return new Messages(
-              config.get(Settings.CLUSTER_NAME), page.isEmpty() ? ownPage.get() : page);
+              config.get(Settings.CLUSTER_NAME),
+              page.isEmpty() ? ownPage.get() : page,
+              toEpochMillis);
         };
     accepted = meters.counter("phial.alerts.requests", "result", "accepted");
     failed = meters.counter("phial.alerts.requests", "result", "failed");
@@ -130,10 +137,16 @@ public final class Delivery {
    * Sends what is due. Call about once a second.
    *
    * @param rows the hidden, open and closed alerts
-   * @param canJudge whether a death would open an alert now
+   * @param canTell whether a death would open an alert now
+   * @param nowMillis the time of the alerts
+   * @param toEpochMillis what turns that into the time of the wall clock
    */
   public synchronized void step(
-      List<Row> rows, Predicate<Alert> isMuted, boolean canJudge, long nowMillis) {
+      List<Row> rows,
+      Predicate<Alert> isMuted,
+      boolean canTell,
+      long nowMillis,
+      long toEpochMillis) {
     this.nowMillis = nowMillis;
     isSending = true;
     for (Receiver receiver : settings.receivers()) {
@@ -147,14 +160,14 @@ public final class Delivery {
       if (!notices.isEmpty()) {
         lastRequests.put(
             receiver.name(),
-            send(receiver, messages.get().of(receiver.format(), notices, nowMillis))
+            send(receiver, messages.apply(toEpochMillis).of(receiver.format(), notices, nowMillis))
                 .andThen(answer -> onAnswer(receiver.name(), notifier, answer.result())));
       }
     }
     Receiver watchdog = settings.watchdog();
     long pauseMillis = watchdogFailures == 0 ? WATCHDOG_MILLIS : WATCHDOG_RETRY_MILLIS;
     if (watchdog != null
-        && canJudge
+        && canTell
         && Math.abs(nowMillis - watchdogCalledMillis) >= pauseMillis
         && notifiers.values().stream().noneMatch(Notifier::isFailing)) {
       watchdogCalledMillis = nowMillis;
@@ -167,7 +180,7 @@ public final class Delivery {
     Alert alert = row.alert();
     String prefix = receiver.prefix();
     if (covers(receiver, alert)) {
-      return Stream.of(alert);
+      return Stream.of(alert.withMembers(id -> ClientIds.hasPrefix(id, prefix)));
     } else if (alert.kind() != Alert.Kind.MANY) {
       return Stream.empty();
     }
@@ -186,10 +199,14 @@ public final class Delivery {
         : Stream.empty();
   }
 
-  /** A group also concerns a receiver that hears about only some of its members. */
+  /**
+   * A group also concerns a receiver that hears about only some of its members. Blind time concerns
+   * all, since it may hide the death of any client.
+   */
   private static boolean covers(Receiver receiver, Alert alert) {
     String prefix = receiver.prefix();
-    return ClientIds.hasPrefix(alert.kind() == Alert.Kind.PHIAL ? "" : alert.subject(), prefix)
+    return alert.kind() == Alert.Kind.BLIND
+        || ClientIds.hasPrefix(alert.kind() == Alert.Kind.PHIAL ? "" : alert.subject(), prefix)
         || (alert.kind() == Alert.Kind.GROUP && ClientIds.hasPrefix(prefix, alert.subject()));
   }
 
@@ -234,18 +251,23 @@ public final class Delivery {
     return true;
   }
 
-  /** Returns a sentence for each receiver that keeps failing. */
-  public synchronized List<String> problems() {
-    List<String> problems = new ArrayList<>();
+  /** Returns a problem for each receiver that keeps failing. */
+  public synchronized List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
     for (Receiver receiver : settings.receivers()) {
       String name = receiver.name();
       if (notifiers.get(name).isFailing()) {
         String error = errors.getOrDefault(name, "it asked for a pause");
-        problems.add("the receiver " + name + " does not accept alerts: " + error);
+        problems.add(
+            new Problem(
+                Problem.Cause.RECEIVER,
+                "the receiver " + name + " does not accept alerts: " + error));
       }
     }
     if (watchdogFailures >= WATCHDOG_FAILURES_OF_A_PROBLEM) {
-      problems.add("calls to alerts.watchdog-url fail: " + watchdogError);
+      problems.add(
+          new Problem(
+              Problem.Cause.WATCHDOG, "calls to alerts.watchdog-url fail: " + watchdogError));
     }
     return isSending ? problems : List.of();
   }
@@ -258,7 +280,7 @@ public final class Delivery {
 
   private Future<TestResult> test(Receiver receiver) {
     String format = receiver.format().word();
-    return send(receiver, messages.get().test(receiver.format(), System.currentTimeMillis()))
+    return send(receiver, messages.apply(0).test(receiver.format(), System.currentTimeMillis()))
         // Connecting has a timeout of its own, but the command line waits only 10 s in all.
         .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .otherwise(new Answer(0, "no answer within " + TIMEOUT.toSeconds() + "s", 0))

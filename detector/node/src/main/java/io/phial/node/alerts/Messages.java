@@ -2,6 +2,7 @@ package io.phial.node.alerts;
 
 import io.phial.core.DurationText;
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
 import io.phial.core.wire.ClientIds;
@@ -17,14 +18,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Writes the request bodies of all formats. Clients choose their ids, reasons and payloads, so a
  * chat must treat those as plain characters.
  *
  * @param page the URL of the live page, without a final slash
+ * @param toEpochMillis what turns a time of the alerts into one of the wall clock
  */
-record Messages(String cluster, String page) {
+record Messages(String cluster, String page, long toEpochMillis) {
   /** With the last lines, a message stays below the 4096 bytes that ntfy shows as text. */
   private static final int CHAT_BYTES_MAX = 3_400;
 
@@ -64,9 +67,7 @@ record Messages(String cluster, String page) {
 
   String test(Format format, long nowMillis) {
     String reason = "this is a test message from 'phial alerts test'";
-    Alert test =
-        new Alert(
-            "test", Alert.Kind.PHIAL, "test", "", 0, List.of(), reason, "", "", "", nowMillis, 0);
+    Alert test = Alert.of("test", Alert.Kind.PHIAL, "test", 0, reason, nowMillis, 0);
     // A missed alert ends by itself.
     News news = format == Format.ALERTMANAGER ? News.MISSED : News.OPENED;
     return of(format, List.of(new Notice(news, test)), nowMillis);
@@ -81,6 +82,7 @@ record Messages(String cluster, String page) {
           case MANY -> "PhialManyClientsDead";
           case MACHINE -> "PhialMachineDark";
           case PHIAL -> "PhialProblem";
+          case BLIND -> "PhialCannotTell";
         };
     long endMillis =
         switch (notice.news()) {
@@ -97,17 +99,26 @@ record Messages(String cluster, String page) {
             : page + "/";
     JsonObject labels =
         JsonObject.of("alertname", name, "phial_cluster", cluster, "key", alert.key())
-            .put("severity", alert.kind() == Alert.Kind.PHIAL ? "warning" : "critical")
+            .put(
+                "severity",
+                alert.kind() == Alert.Kind.PHIAL || alert.isWarning() ? "warning" : "critical")
             .put("id", alert.subject())
             .put("group", alert.group())
             .put("zone", alert.zone())
             .put("machine", alert.machine());
+    String members =
+        alert.members().stream()
+            .map(member -> "; " + member.id() + ": " + member.reason())
+            .collect(Collectors.joining());
     // Alertmanager's templates pass annotations on to chats as they are.
     JsonObject annotations =
-        JsonObject.of("summary", inert(title(alert) + ": " + alert.reason()), "link", link)
+        JsonObject.of(
+                "summary", inert(title(alert) + ": " + alert.reason() + members), "link", link)
             .put("reason", inert(alert.reason()))
             .put("details", inert(alert.details()))
             .put("examples", inert(String.join(", ", alert.examples())))
+            .put("members", inert(members.replaceFirst("; ", "")))
+            .put("ending", alert.isOpen() ? "" : ending(alert))
             .put("closed", alert.isOpen() ? "" : time(alert.closedAtMillis()));
     List.of(labels, annotations).forEach(all -> all.getMap().values().removeIf(""::equals));
     return JsonObject.of("labels", labels, "annotations", annotations, "generatorURL", link)
@@ -116,8 +127,8 @@ record Messages(String cluster, String page) {
         .put("endsAt", time(endMillis));
   }
 
-  private static String time(long millis) {
-    return Instant.ofEpochMilli(millis).toString();
+  private String time(long millis) {
+    return Instant.ofEpochMilli(millis + toEpochMillis).toString();
   }
 
   private static String chat(List<Notice> notices, String quote, long nowMillis) {
@@ -165,24 +176,52 @@ record Messages(String cluster, String page) {
     String age = DurationText.rounded(TimeUnit.SECONDS.toNanos(Math.max(1, millis / 1000)));
     String words =
         switch (notice.news()) {
-          case MISSED -> "OPENED AND RESOLVED within " + age;
+          case MISSED -> "OPENED AND " + closed(alert) + " within " + age;
           case REPEATED -> "STILL OPEN after " + age;
-          case CLOSED -> (isResolved(notice) ? "RESOLVED after " : "GIVEN UP after ") + age;
-          default -> "ALERT";
+          case CLOSED -> closed(alert) + " after " + age;
+          default -> alert.isWarning() ? "WARNING" : "ALERT";
         };
     return words + ": " + quoted(title(alert), quote, 140);
   }
 
-  private static boolean isResolved(Notice notice) {
-    return notice.news() == News.CLOSED && !notice.alert().reason().equals(Alert.GIVEN_UP);
+  private static String closed(Alert alert) {
+    return switch (alert.ending()) {
+      case RECOVERED -> "RESOLVED";
+      case GIVEN_UP -> "GIVEN UP";
+      default -> "CLOSED";
+    };
+  }
+
+  /** Says why an alert has closed without a recovery. */
+  private static String ending(Alert alert) {
+    String who = alert.kind() == Alert.Kind.MANY ? "at least one client " : "";
+    return switch (alert.ending()) {
+      case RECOVERED -> "";
+      case LEFT -> who + "has said goodbye, and was not seen well before";
+      case MINIMUM_MET -> "has its minimum again, but some members are still failing";
+      case LEFT_TO_MINIMUM -> who + "has not come back; only the minimum of its group counts now";
+      case MACHINE_REMOVED -> who + "has not come back, and its machine no longer exists";
+      case NODE_LOST -> "the node no longer answers, so nobody knows whether this is solved";
+      case FORGOTTEN -> who + "has not recovered, but is no longer expected";
+      case GIVEN_UP -> who + "has not come back in 7 days";
+    };
+  }
+
+  private static String members(Alert alert, String quote) {
+    return alert.members().stream()
+        .map(
+            one ->
+                "\n    " + quoted(one.id(), quote, 140) + ": " + quoted(one.reason(), quote, 120))
+        .collect(Collectors.joining());
   }
 
   private static String why(Notice notice, String quote, boolean hasRoom) {
     Alert alert = notice.alert();
-    if (isResolved(notice)) {
-      return "";
+    if (notice.news() == News.CLOSED) {
+      return alert.ending() == Ending.RECOVERED ? "" : ": " + ending(alert) + members(alert, quote);
     }
     StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), quote, 200));
+    text.append(members(alert, quote));
     if (!alert.machine().isEmpty()) {
       text.append(", on machine ").append(quoted(alert.machine(), quote, 64));
     }
@@ -200,7 +239,7 @@ record Messages(String cluster, String page) {
   }
 
   private static String title(Alert alert) {
-    if (alert.kind() == Alert.Kind.PHIAL) {
+    if (alert.kind().isAboutPhial()) {
       return ("Phial " + alert.subject()).strip();
     }
     return alert.subject().isEmpty() ? "clients" : alert.subject();

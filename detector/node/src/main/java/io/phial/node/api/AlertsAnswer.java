@@ -19,6 +19,8 @@ public record AlertsAnswer(boolean partial, List<Row> alerts) {
       String group,
       int count,
       List<String> examples,
+      List<Alert.Member> members,
+      boolean warning,
       String reason,
       String details,
       String zone,
@@ -27,8 +29,9 @@ public record AlertsAnswer(boolean partial, List<Row> alerts) {
       @Nullable Long closesAt,
       @Nullable Long mutedUntil) {
 
-    /** Converts an alert. */
-    public static Row of(Alert a, @Nullable Long closesAt, @Nullable Long mutedUntil) {
+    /** Converts an alert. The times are those of the wall clock. */
+    public static Row of(
+        Alert a, long openedAt, @Nullable Long closesAt, @Nullable Long mutedUntil) {
       return new Row(
           a.key(),
           a.kind(),
@@ -36,11 +39,13 @@ public record AlertsAnswer(boolean partial, List<Row> alerts) {
           a.group(),
           a.count(),
           a.examples(),
+          a.members(),
+          a.isWarning(),
           a.reason(),
           a.details(),
           a.zone(),
           a.machine(),
-          a.openedAtMillis(),
+          openedAt,
           closesAt,
           mutedUntil);
     }

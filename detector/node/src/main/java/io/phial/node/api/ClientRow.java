@@ -2,8 +2,8 @@ package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.Transport;
+import io.phial.core.health.Health;
 import io.phial.core.registry.ClientSnapshot;
-import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import java.util.List;
 import java.util.Objects;
@@ -13,11 +13,14 @@ import org.jspecify.annotations.Nullable;
  * A client as the API reports it.
  *
  * @param id the client id
+ * @param kind {@code service} or {@code job}
  * @param verdict the current verdict
+ * @param health how it is doing, and why; the name of a {@link Health}
+ * @param failing whether that health is worth an alert
  * @param phi suspicion, three decimals
  * @param transport the transport of its beats
  * @param intervalMs agreed or learned time between beats
- * @param graceMs how late a job may be; null for other clients
+ * @param graceMs how late a job or a service with a fixed timeout may be; otherwise null
  * @param silenceMs time since the last beat
  * @param beats number of beats since registration
  * @param lossRate decayed share of lost beats, 0 to 1, three decimals
@@ -42,7 +45,10 @@ import org.jspecify.annotations.Nullable;
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientRow(
     String id,
+    String kind,
     String verdict,
+    String health,
+    boolean failing,
     double phi,
     String transport,
     long intervalMs,
@@ -74,21 +80,21 @@ public record ClientRow(
     Objects.requireNonNull(verdict, "verdict");
   }
 
-  /**
-   * Creates a detailed row. A DEAD or LEFT client keeps the reason that decided its verdict.
-   *
-   * @param warning precedes the reason
-   */
+  /** Creates a detailed row. */
   public static ClientRow of(
-      ClientSnapshot client, String home, int slot, List<PastVerdict> history, String warning) {
-    PastVerdict last = history.isEmpty() ? null : history.get(history.size() - 1);
+      ClientSnapshot client,
+      String home,
+      int slot,
+      List<PastVerdict> history,
+      Health health,
+      String reason) {
     boolean over = client.verdict().isOver();
-    long missed = client.runsMissedWhileDead();
-    // About an expected client that never came, a failed check may have said more since.
-    last = last != null && last.evidence() == Evidence.REGISTERED ? null : last;
     return new ClientRow(
         client.spec().id(),
+        client.spec().isJob() ? "job" : "service",
         client.verdict().name(),
+        health.name(),
+        health.isFailing(),
         NumberRounding.rounded(client.phi()),
         client.spec().transport().name(),
         NumberRounding.millis(client.spec().intervalNanos()),
@@ -102,11 +108,7 @@ public record ClientRow(
         slot,
         client.spec().machine().isEmpty() ? null : client.spec().machine(),
         client.spec().zone().isEmpty() ? null : client.spec().zone(),
-        warning
-            + (over && last != null && last.verdict() == client.verdict()
-                ? last.reason()
-                : client.reason())
-            + (missed == 0 ? "" : "; runs missed since then: " + missed),
+        reason,
         over ? null : (Long) NumberRounding.millis(client.suspectInNanos()),
         over ? null : (Long) NumberRounding.millis(client.deadInNanos()),
         null,
@@ -132,7 +134,10 @@ public record ClientRow(
       boolean isPartial) {
     return new ClientRow(
         id,
+        kind,
         verdict,
+        health,
+        failing,
         phi,
         newProtocol == null ? transport : Transport.TCP.name(),
         intervalMs,
@@ -161,7 +166,10 @@ public record ClientRow(
   public ClientRow inList() {
     return new ClientRow(
         id,
+        kind,
         verdict,
+        health,
+        failing,
         phi,
         transport,
         intervalMs,
@@ -180,7 +188,7 @@ public record ClientRow(
         protocol,
         null,
         null,
-        graceMs != null && payload != null && payload.length() > LISTED_LOG_CHARS_MAX
+        "job".equals(kind) && payload != null && payload.length() > LISTED_LOG_CHARS_MAX
             ? null
             : payload,
         null,

@@ -31,7 +31,7 @@ public record GroupsAnswer(boolean partial, Group total, List<Group> groups, Gro
    * The clients under a prefix.
    *
    * @param leaf true if no id continues this one with a slash
-   * @param live see {@link io.phial.core.registry.Shard#isLive}
+   * @param live the services that count towards a minimum
    */
   public record Group(String id, boolean leaf, long live, Map<Verdict, Long> clients) {
     /** Returns the number of clients with a verdict. */

@@ -4,6 +4,7 @@ import io.phial.core.DurationText;
 import io.phial.core.Nanos;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -46,6 +47,17 @@ final class AlertsCommand extends QueryCommand {
     return receivers.stream().allMatch(one -> one.is("accepted")) ? Main.OK : Main.FAILED;
   }
 
+  private static String status(Fields alert) {
+    String open = alert.is("warning") ? "warning" : "open";
+    return alert.has("mutedUntil") ? "muted" : alert.has("closesAt") ? "recovering" : open;
+  }
+
+  private static String members(Fields alert) {
+    return alert.objects("members").stream()
+        .map(member -> "; " + member.text("id") + ": " + member.text("reason"))
+        .collect(Collectors.joining());
+  }
+
   private static String table(Fields answer, Terminal terminal) {
     TextTable table = new TextTable("SUBJECT", "KIND", "AGE", "STATUS", "REASON").optional("KIND");
     for (Fields alert : answer.objects("alerts")) {
@@ -55,8 +67,10 @@ final class AlertsCommand extends QueryCommand {
           alert.text("subject").isEmpty() ? "*" : alert.text("subject"),
           alert.text("kind"),
           DurationText.rounded(Math.max(0, ageMillis) * Nanos.MILLI),
-          alert.has("mutedUntil") ? "muted" : alert.has("closesAt") ? "recovering" : "open",
-          alert.text("reason") + (lastLine.isEmpty() ? "" : " (" + lastLine + ")"));
+          status(alert),
+          alert.text("reason")
+              + members(alert)
+              + (lastLine.isEmpty() ? "" : " (" + lastLine + ")"));
     }
     return (answer.list("alerts").isEmpty() ? "No alert is open.\n" : table.render(terminal))
         + (answer.is("partial") ? "The list may be out of date.\n" : "");

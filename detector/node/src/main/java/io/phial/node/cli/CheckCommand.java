@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
       "1:Could not ask: the node did not answer, answered with an error, or cannot tell yet",
       "2:Invalid usage",
       "3:SUSPECT, or an UNREACHABLE node",
-      "4:DEAD, or a group with too few live members",
+      "4:DEAD, a client that keeps restarting, or a group with too few live members",
       "5:LEFT",
       "6:UNKNOWN, or the id does not exist, or too few members in an incomplete count"
     })
@@ -60,12 +60,13 @@ final class CheckCommand extends QueryCommand {
                   + Terminal.escape(summary.text("reason"))
                   + (summary.is("partial") ? " (another node may know better)\n" : "\n"));
     }
+    boolean isFailing = subject.isPresent() && subject.get().row().is("failing");
     return switch (summary.text("verdict")) {
-      case "ALIVE" -> Main.OK;
-      case "SUSPECT", "UNREACHABLE" -> 3;
+      case "ALIVE" -> isFailing ? 4 : Main.OK;
+      case "SUSPECT", "UNREACHABLE" -> isFailing ? 4 : 3;
       case "DEAD" -> 4;
       case "LEFT" -> 5;
-      default -> 6;
+      default -> isFailing ? 4 : 6;
     };
   }
 

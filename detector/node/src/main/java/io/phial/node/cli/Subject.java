@@ -17,14 +17,16 @@ record Subject(Kind kind, Fields row, Fields cluster) {
     return row.text(kind == Kind.node ? "state" : "verdict");
   }
 
-  /** The fields that clients and nodes share. */
+  /** The fields that clients and nodes share, and the health of a client. */
   Fields summary() {
-    return Fields.empty()
-        .with("kind", kind.name())
-        .with("id", row.text("id"))
-        .with("verdict", verdict())
-        .with("reason", row.text("reason"))
-        .with("partial", row.is("partial"));
+    Fields shared =
+        Fields.empty()
+            .with("kind", kind.name())
+            .with("id", row.text("id"))
+            .with("verdict", verdict())
+            .with("reason", row.text("reason"))
+            .with("partial", row.is("partial"));
+    return kind == Kind.node ? shared : shared.with("health", row.text("health"));
   }
 
   String headline(Terminal terminal) {

@@ -1,8 +1,8 @@
 package io.phial.node.expect;
 
+import io.phial.core.health.Expected;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
@@ -66,6 +66,7 @@ public final class Expectations {
   private final boolean hasDataDir;
   private final Set<String> idsOfSettings;
   private volatile SortedMap<String, Expectation> all = Collections.emptySortedMap();
+  private volatile Expected expected = Expected.NOTHING;
   private volatile Map<String, ClientSpec> jobsBySecretHash = Map.of();
 
   /** Creates the table with the expectations of the settings. */
@@ -127,16 +128,9 @@ public final class Expectations {
     return expectation != null && !expectation.isGroup();
   }
 
-  /** Returns whether a client is a member of a group with a minimum. */
-  public boolean hasMinimum(String id) {
-    Map<String, Expectation> known = all;
-    for (int end = 1; end <= id.length() && !known.isEmpty(); end++) {
-      Expectation group = ClientIds.isPrefixEnd(id, end) ? known.get(id.substring(0, end)) : null;
-      if (group != null && group.isGroup()) {
-        return true;
-      }
-    }
-    return false;
+  /** Returns the ids of all expected clients and groups. */
+  public Expected expected() {
+    return expected;
   }
 
   /** Returns what is wrong, one sentence each. */
@@ -207,6 +201,14 @@ public final class Expectations {
         }
       }
       jobsBySecretHash = jobs;
+      Map<Boolean, Set<String>> ids =
+          merged.values().stream()
+              .collect(
+                  Collectors.partitioningBy(
+                      Expectation::isGroup,
+                      Collectors.mapping(Expectation::id, Collectors.toSet())));
+      expected =
+          new Expected(ids.get(false), ids.get(true), config.get(Settings.EXPECT_WITHIN).toNanos());
       all = Collections.unmodifiableSortedMap(merged);
       tellShards();
     }
@@ -234,6 +236,7 @@ public final class Expectations {
                     Collectors.toMap(Expectation::id, Expectation::schedule)));
     long waitNanos = config.get(Settings.EXPECT_WITHIN).toNanos();
     for (ShardLoop shard : shards.all()) {
+      shard.offer((own, now) -> own.health().expect(expected));
       shard.offer(
           (own, now) ->
               own.owner()

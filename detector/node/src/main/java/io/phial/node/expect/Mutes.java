@@ -122,7 +122,7 @@ public final class Mutes {
    */
   public long until(AlertTable.Row row, long nowMillis) {
     Alert alert = row.alert();
-    long until = latestEnd(alert.kind() == Alert.Kind.PHIAL ? "" : alert.subject());
+    long until = latestEnd(alert.kind().isAboutPhial() ? "" : alert.subject());
     if (alert.kind() == Alert.Kind.MANY && row.clients().size() >= alert.count()) {
       until = Math.max(until, row.clients().stream().mapToLong(this::latestEnd).min().orElse(0));
     }

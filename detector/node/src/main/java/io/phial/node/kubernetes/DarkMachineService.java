@@ -8,7 +8,7 @@ import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.machine.DarkMachineRules;
 import io.phial.core.machine.DarkMachineRules.Probe;
 import io.phial.core.report.Report;
-import io.phial.node.alerts.Survey;
+import io.phial.node.alerts.ClusterSurvey;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Runs the {@link DarkMachineController} on threads of its own, and shows which machines it could
  * not protect. Does nothing unless {@code machines.account} is set. Thread-safe.
  */
-public final class DarkMachineService implements Survey.Machines {
+public final class DarkMachineService implements ClusterSurvey.Machines {
   private static final String PROBE = "machine-probe";
   private static final String DECISION = "machine-decision";
   private static final Duration TIMEOUT = Duration.ofSeconds(3);

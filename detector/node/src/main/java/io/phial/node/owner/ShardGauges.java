@@ -3,9 +3,11 @@ package io.phial.node.owner;
 import io.phial.Verdict;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.BeatStatistics;
+import io.phial.core.registry.Blindness;
 import io.phial.core.registry.Shard;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,6 +29,7 @@ final class ShardGauges {
   volatile boolean hasJobsSeen;
 
   // These are updated every second.
+  volatile List<Blindness> blindnessSeen = List.of();
   volatile int loadStepsSeen;
   volatile double busySeen;
   volatile BeatStatistics statisticsSeen = BeatStatistics.NONE;
@@ -84,6 +87,7 @@ final class ShardGauges {
   }
 
   void onSecond(Shard shard, long nowNanos) {
+    blindnessSeen = shard.blindness(nowNanos);
     EventLoopLoad own = load;
     if (own != null) {
       int steps = own.onSecond(nowNanos, shard.pacing().reachNanos());

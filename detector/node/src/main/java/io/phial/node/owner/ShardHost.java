@@ -5,10 +5,11 @@ import static io.phial.core.Nanos.MILLI;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
+import io.phial.core.alert.FailureScan;
+import io.phial.core.health.ClientHealth;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
@@ -39,10 +40,9 @@ final class ShardHost implements Owner.Actions {
   final LatestPayloads payloads;
   final VerdictHistories histories;
   final DuplicateIds duplicates;
-  final CrashLoops crashLoops;
-  final FailedRuns failedRuns = new FailedRuns();
 
   private final String selfId;
+  private final int shards;
   private final ShardLoop loop;
   private final IdQuotas.ShardQuotas quotas;
   private final Function<String, Reply.@Nullable Refused> admission;
@@ -50,6 +50,7 @@ final class ShardHost implements Owner.Actions {
   private final Map<Verdict, Counter> published = new EnumMap<>(Verdict.class);
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger(ShardHost.class));
   private final Counter evictedJobs;
+  private final Counter crashesDropped;
   private volatile long evictionShownUntilNanos = System.nanoTime();
 
   ShardHost(
@@ -64,14 +65,14 @@ final class ShardHost implements Owner.Actions {
     this.quotas = quotas;
     this.admission = admission;
     this.outputs = outputs;
-    int shards = config.node().eventLoops();
+    shards = config.node().eventLoops();
     int payloadBytes = DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES;
     payloads = new LatestPayloads(payloadBytes / shards, meters);
     histories =
         new VerdictHistories(
             Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / shards, meters);
     duplicates = new DuplicateIds(meters);
-    crashLoops = new CrashLoops(meters);
+    crashesDropped = meters.counter("phial_table_full", "table", "crashes");
     evictedJobs = meters.counter("phial.jobs.evicted");
     for (Verdict to : Verdict.values()) {
       published.put(to, meters.counter("phial.client.verdicts", "to", to.name()));
@@ -81,6 +82,14 @@ final class ShardHost implements Owner.Actions {
   Owner newOwner(ShardOptions options) {
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     return new Owner(selfId, options, quotas, random, this, System.nanoTime());
+  }
+
+  FailureScan newScan(Shard shard, ClientHealth health) {
+    return new FailureScan(shard, health, shards);
+  }
+
+  ClientHealth newHealth(Shard shard) {
+    return new ClientHealth(shard, histories::of, this::payloadOf, crashesDropped::increment);
   }
 
   @Override
@@ -110,20 +119,7 @@ final class ShardHost implements Owner.Actions {
       return;
     }
     Objects.requireNonNull(published.get(change.to())).increment();
-    int row = loop.shard().rowOf(change.id());
-    if (change.to() == Verdict.DEAD
-        && change.evidence() == Evidence.REPORTED
-        && row != Shard.NONE
-        && loop.shard().jobs().contains(row)) {
-      failedRuns.add(change.id(), change.reason(), payloads.of(change.id()), nowNanos);
-    } else if (change.to() == Verdict.LEFT) {
-      crashLoops.forget(change.id());
-    } else if (incarnation == 0
-        && change.to() == Verdict.SUSPECT
-        && change.evidence() == Evidence.CONNECTION_CLOSED) {
-      // Without an incarnation, a lost connection is the only trace of a restart.
-      crashLoops.onCrash(change.id(), change.atNanos(), nowNanos);
-    }
+    loop.health().onVerdict(change, incarnation, nowNanos);
     outputs.publish(event, isPartial);
   }
 
@@ -160,14 +156,7 @@ final class ShardHost implements Owner.Actions {
   @Override
   public Reply.@Nullable Refused register(
       ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
-    int row = loop.shard().rowOf(spec.id());
-
-    if (row != Shard.NONE && loop.shard().verdict(row) != Verdict.LEFT) {
-      long known = loop.shard().spec(row).incarnation();
-      if (known != 0 && spec.incarnation() > known) {
-        crashLoops.onCrash(spec.id(), known, nowNanos);
-      }
-    }
+    loop.health().onRegistering(spec, nowNanos);
     Runnable add = () -> loop.shard().register(spec, nowNanos);
     return withinQuotas(spec, caller, mayBeKnown, add, nowNanos);
   }
@@ -248,12 +237,17 @@ final class ShardHost implements Owner.Actions {
 
   @Override
   public void onPortClosed(String id, long beats, long nowNanos) {
-    crashLoops.onCrash(id, beats, nowNanos);
+    loop.health().onPortClosed(id, beats, nowNanos);
+  }
+
+  @Override
+  public void onFailedCheck(String id, long nowNanos) {
+    loop.health().onFailedCheck(id, nowNanos);
   }
 
   @Override
   public void onQuiet(String id) {
-    crashLoops.forget(id);
+    loop.health().onQuiet(id);
   }
 
   @Override

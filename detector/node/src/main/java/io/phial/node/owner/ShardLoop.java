@@ -4,6 +4,8 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
+import io.phial.core.alert.FailureScan;
+import io.phial.core.health.ClientHealth;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
@@ -60,6 +62,8 @@ public final class ShardLoop extends VerticleBase {
   private final ShardHost host;
   private final Owner owner;
   private final Shard shard;
+  private final ClientHealth health;
+  private final FailureScan failures;
   private final LongSupplier horizon;
   private final ShardGauges gauges = new ShardGauges();
   private final MpscArrayQueue<Task> inbox;
@@ -97,6 +101,8 @@ public final class ShardLoop extends VerticleBase {
     this.host = hosts.apply(this);
     this.owner = host.newOwner(options);
     this.shard = owner.shard();
+    this.health = host.newHealth(shard);
+    this.failures = host.newScan(shard, health);
   }
 
   @Override
@@ -132,14 +138,14 @@ public final class ShardLoop extends VerticleBase {
     return host.duplicates;
   }
 
-  /** Returns the clients that keep restarting. */
-  public CrashLoops crashLoops() {
-    return host.crashLoops;
+  /** Returns the health of the clients. */
+  public ClientHealth health() {
+    return health;
   }
 
-  /** Returns the recent failures of jobs. Shard thread only. */
-  public FailedRuns failedRuns() {
-    return host.failedRuns;
+  /** Returns the search for failing clients. Shard thread only. */
+  public FailureScan failures() {
+    return failures;
   }
 
   boolean hasEvictedJob() {
@@ -365,9 +371,7 @@ public final class ShardLoop extends VerticleBase {
       sweptNanos = nowNanos;
       host.payloads.sweep(id -> shard.rowOf(id) != Shard.NONE);
       host.histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
-
-      host.crashLoops.sweep(id -> shard.rowOf(id) != Shard.NONE, nowNanos);
-      host.failedRuns.sweep(nowNanos);
+      health.sweep(nowNanos);
       gauges.onSecond(shard, nowNanos);
     }
   }

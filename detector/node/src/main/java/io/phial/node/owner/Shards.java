@@ -7,9 +7,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
 import io.phial.core.FairShares;
 import io.phial.core.Nanos;
+import io.phial.core.health.ClientHealth;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.BeatStatistics;
+import io.phial.core.registry.Blindness;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientTraces;
 import io.phial.core.registry.Profiles;
@@ -136,10 +138,15 @@ public final class Shards {
     return shards.stream().anyMatch(ShardLoop::hasEvictedJob);
   }
 
+  /** Returns the blind time that the shards reported at most a second ago. */
+  public List<Blindness> blindness() {
+    return shards.stream().flatMap(shard -> shard.gauges().blindnessSeen.stream()).toList();
+  }
+
   /** Returns some of the clients that keep restarting, up to a second old. Thread-safe. */
   public List<String> restarting() {
-    var all = shards.stream().flatMap(shard -> shard.crashLoops().ids().stream()).toList();
-    return FairShares.keep(all, ClientIds::tenant, CrashLoops.IDS_MAX);
+    var all = shards.stream().flatMap(shard -> shard.health().restarting().stream()).toList();
+    return FairShares.keep(all, ClientIds::tenant, ClientHealth.RESTARTING_MAX);
   }
 
   /** Returns the profiles. */

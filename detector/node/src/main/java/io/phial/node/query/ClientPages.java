@@ -2,6 +2,8 @@ package io.phial.node.query;
 
 import io.phial.Transport;
 import io.phial.Verdict;
+import io.phial.core.PayloadText;
+import io.phial.core.health.Health;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
@@ -194,12 +196,12 @@ final class ClientPages {
       }
       idsRead = 0;
       for (int i = 0; i < SPARSE_FACTOR && bound > 0 && idsRead < LOOKS; i++) {
-        bound = rows.forEachRowBelow(bound, LOOKS, row -> look(rows, row));
+        bound = rows.forEachRowBelow(bound, LOOKS, row -> look(rows, row, nowNanos));
       }
       return bound > 0;
     }
 
-    private void look(Shard rows, int row) {
+    private void look(Shard rows, int row, long nowNanos) {
       if (!query.matches(rows.verdict(row))
           || !rows.idStartsWith(row, start)
           || !mayBeReadable(rows, row)) {
@@ -212,7 +214,7 @@ final class ClientPages {
       }
       total++;
       if (tally != null) {
-        tally.add(id, rows.verdict(row), rows.isLive(row));
+        tally.add(id, rows.verdict(row), shard.health().isLiveMember(row, id, nowNanos));
       }
       boolean fits =
           page.size() < roomOf(query) || (!page.isEmpty() && id.compareTo(page.last()) < 0);
@@ -273,12 +275,14 @@ final class ClientPages {
       }
     }
     boolean hasPayload = latest != null && latest.bytes().length > 0;
+    Health health = shard.health().of(row, id, nowNanos);
     return ClientRow.of(
             client,
             selfId,
             Slots.slotOf(id),
             shard.histories().of(id),
-            shard.crashLoops().warning(id))
+            health,
+            shard.health().reason(client, health))
         .with(
             protocol,
             profileOf(client.spec()),

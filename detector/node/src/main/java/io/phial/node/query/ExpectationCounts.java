@@ -179,7 +179,7 @@ public final class ExpectationCounts {
     Map<String, Long> live = new ConcurrentHashMap<>();
     List<Future<Integer>> slots = new ArrayList<>();
     for (ShardLoop shard : shards.all()) {
-      slots.add(shard.ask((own, now) -> lookUp(own, all, live)));
+      slots.add(shard.ask((own, now) -> lookUp(own, all, live, now)));
     }
     Map<String, String> groups =
         all.values().stream()
@@ -202,11 +202,13 @@ public final class ExpectationCounts {
   }
 
   /** Counts the single clients of one shard, and returns how many slots that covers. */
-  private int lookUp(ShardLoop shard, Map<String, Expectation> all, Map<String, Long> live) {
+  private int lookUp(
+      ShardLoop shard, Map<String, Expectation> all, Map<String, Long> live, long nowNanos) {
     for (Expectation one : all.values()) {
       if (!one.isGroup() && shards.ofId(one.id()) == shard) {
         int row = shard.shard().rowOf(one.id());
-        live.put(one.text(), row != Shard.NONE && shard.shard().isLive(row) ? 1L : 0L);
+        boolean isLive = row != Shard.NONE && shard.health().of(row, one.id(), nowNanos).isLive();
+        live.put(one.text(), isLive ? 1L : 0L);
       }
     }
     return shard.owner().loadedSlots();

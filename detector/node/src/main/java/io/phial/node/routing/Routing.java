@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.phial.Endpoint;
 import io.phial.Transport;
+import io.phial.core.alert.Problem;
 import io.phial.core.member.Member;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
@@ -266,24 +267,26 @@ public final class Routing implements ReportSink {
   }
 
   /** Returns what an operator should know about the way of reports, one sentence each. */
-  public List<String> problems() {
-    List<String> problems = new ArrayList<>();
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
     locked(
         nowNanos -> {
           for (Router.StreamState stream : router.streams(nowNanos)) {
-            if (stream.lagNanos() > 3 * SECOND) {
-              problems.add("reports from node " + stream.peer() + " are overdue, so verdicts wait");
-            } else if (stream.relay() != null) {
+            if (stream.relay() != null) {
               problems.add(
-                  "reports to node " + stream.peer() + " take a detour through " + stream.relay());
+                  new Problem(
+                      Problem.Cause.DETOUR,
+                      "reports to node "
+                          + stream.peer()
+                          + " take a detour through "
+                          + stream.relay()));
             }
-          }
-          if (backlogNanos(nowNanos) > 3 * SECOND) {
-            problems.add("this node is behind with its clients' input, so verdicts wait");
           }
           if (nowNanos - abandonedNanos < PROBLEM_NANOS) {
             problems.add(
-                "in the last 10 minutes, this node could not pass on a goodbye or another statement");
+                new Problem(
+                    Problem.Cause.STATEMENT_LOST,
+                    "in the last 10 minutes, this node could not pass on a goodbye or another statement"));
           }
         });
     return problems;

@@ -72,20 +72,26 @@ Group:
     live:
       type: integer
       format: int64
-      description: The ALIVE, SUSPECT and UNKNOWN clients, except those that have never answered.
+      description: The ALIVE, SUSPECT and UNKNOWN services, except those that have never answered.
     clients: {$ref: '#/VerdictCounts', description: The clients by verdict.}
 
 Client:
   description: A monitored program or device.
   type: object
-  required: [id, verdict, reason, phi, transport, intervalMs, silenceMs, beats, lossRate, home,
+  required: [id, kind, verdict, health, failing, reason, phi, transport, intervalMs, silenceMs, beats, lossRate, home,
     slot]
   properties:
     id: {type: string, description: "The id that the client chose, or `tcp:` and its address."}
+    kind: {type: string, enum: [service, job], description: 'A service beats, and a job runs.'}
     verdict: {$ref: '#/Verdict', description: The current verdict.}
     reason:
       type: string
       description: Explains the verdict. A DEAD or LEFT client keeps the reason that decided it.
+    health:
+      type: string
+      enum: [WELL, LEFT, UNCERTAIN, STARTING, AWAY, MACHINE_SILENT, DEAD, CHECKS_FAIL, NEVER_STARTED, RESTARTING, CRASHED_AGAIN, STAYS_AWAY, RUN_FAILED, RUN_MISSED]
+      description: How it is doing, and why. Groups and alerts follow this.
+    failing: {type: boolean, description: 'Its health is worth an alert, as for an ALIVE client that keeps restarting.'}
     phi: {type: number, description: The suspicion. It grows with the silence.}
     transport:
       type: string
@@ -96,7 +102,7 @@ Client:
       type: integer
       format: int64
       description: The agreed or learned time between beats.
-    graceMs: {type: integer, format: int64, description: How late a job may be. Only for jobs.}
+    graceMs: {type: integer, format: int64, description: How late it may be. Only for jobs and for services with a fixed timeout.}
     silenceMs: {type: integer, format: int64, description: The time since the last beat.}
     beats: {type: integer, format: int64, description: The beats since it registered.}
     lossRate: {type: number, description: "The recent share of lost beats, from 0 to 1."}
@@ -250,20 +256,30 @@ Alerts:
     partial: {type: boolean, description: 'A node did not answer or takes clients over, so the list may be out of date.'}
     alerts: {type: array, items: {$ref: '#/Alert'}, description: Newest first.}
 
+FailingMember:
+  description: A failing member of a group.
+  type: object
+  required: [id, reason]
+  properties:
+    id: {type: string, description: The client's id.}
+    reason: {type: string, description: Why it is failing.}
+
 Alert:
   description: One open alert. Unknown texts are empty.
   type: object
-  required: [key, kind, subject, group, count, examples, reason, details, zone, machine, openedAt, closesAt, mutedUntil]
+  required: [key, kind, subject, group, count, examples, members, warning, reason, details, zone, machine, openedAt, closesAt, mutedUntil]
   properties:
     key: {type: string, description: Stays the same while the alert is open.}
     kind:
       type: string
-      enum: [CLIENT, GROUP, MANY, MACHINE, PHIAL]
-      description: One failed client, a group below its minimum, many failed clients, a dark machine, or a problem of a node.
-    subject: {type: string, description: 'The id of a client or node, or a prefix, which may be empty.'}
+      enum: [CLIENT, GROUP, MANY, MACHINE, PHIAL, BLIND]
+      description: One failed client, a group below its minimum, many failed clients, a dark machine, a problem of a node, or blind time.
+    subject: {type: string, description: 'The id of a client or node, a cause of blind time, or a prefix, which may be empty.'}
     group: {type: string, description: The group that the subject is or belongs to.}
-    count: {type: integer, description: 'The failed clients, or the members that a group lacks.'}
+    count: {type: integer, description: 'The failed clients, the members that a group lacks, the problems, or the postponed verdicts.'}
     examples: {type: array, items: {type: string}, description: A few of the many failed clients.}
+    members: {type: array, items: {$ref: '#/FailingMember'}, description: The three members of a group that failed last.}
+    warning: {type: boolean, description: 'Its clients fail their checks, but belong to a group with a minimum.'}
     reason: {type: string, description: What is wrong.}
     details: {type: string, description: "The client's last payload, such as the end of a job's log."}
     zone: {type: string, description: The client's zone.}
@@ -296,7 +312,7 @@ Expectation:
     live:
       type: integer
       format: int64
-      description: The clients that have given a sign of life and are neither DEAD nor LEFT.
+      description: The clients that have given a sign of life and are neither DEAD nor LEFT. A group counts no jobs.
     met: {type: boolean, description: Enough live clients were counted.}
     source: {type: string, enum: [api, settings], description: Where it was declared.}
     schedule: &schedule

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Problem;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.sockets.HttpReceiver.Answer;
@@ -22,7 +23,7 @@ class DeliveryTest {
   private final List<String> accepted = new ArrayList<>();
   private final List<Row> alerts = new ArrayList<>();
   private long nowMillis = 1_000_000_000_000L;
-  private boolean canJudge = true;
+  private boolean canTell = true;
   private Delivery delivery;
 
   private void start(String receivers) throws ConfigException {
@@ -50,19 +51,8 @@ class DeliveryTest {
 
   private void add(Alert.Kind kind, String subject, long closedAtMillis, String... clients) {
     var alert =
-        new Alert(
-            kind + subject,
-            kind,
-            subject,
-            "",
-            Math.max(1, clients.length),
-            List.of(),
-            "why",
-            "",
-            "",
-            "",
-            1,
-            closedAtMillis);
+        Alert.of(
+            kind + subject, kind, subject, Math.max(1, clients.length), "why", 1, closedAtMillis);
     alerts.removeIf(row -> row.alert().key().equals(alert.key()));
     alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false));
   }
@@ -71,7 +61,7 @@ class DeliveryTest {
     accepted.clear();
     for (int i = 0; i < seconds; i++) {
       nowMillis += 1_000;
-      delivery.step(alerts, alert -> false, canJudge, nowMillis);
+      delivery.step(alerts, alert -> false, canTell, nowMillis, 0);
     }
   }
 
@@ -143,6 +133,7 @@ class DeliveryTest {
     assertThat(heardBy("a")).hasSize(1);
     assertThat(delivery.isSettled(alerts.get(0).alert())).isFalse();
     assertThat(delivery.problems())
+        .map(Problem::text)
         .containsExactly("the receiver b does not accept alerts: HTTP status 404");
 
     away.remove("b");
@@ -158,11 +149,11 @@ class DeliveryTest {
     start("chat http://chat/");
     pass(600);
     assertThat(heardBy("watchdog")).hasSize(10);
-    canJudge = false;
+    canTell = false;
     pass(600);
     assertThat(heardBy("watchdog")).isEmpty();
 
-    canJudge = true;
+    canTell = true;
     away.add("chat");
     add(Alert.Kind.CLIENT, "web", 0);
     pass(600);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
 import io.phial.node.config.Receiver.Format;
@@ -14,12 +15,24 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class MessagesTest {
-  private static final Messages MESSAGES = new Messages("prod", "https://phial.example");
+  private static final Messages MESSAGES = new Messages("prod", "https://phial.example", 0);
   private static final long NOW_MILLIS = 600_000;
 
   private static Notice notice(News news, String id, String reason, String details) {
+    return notice(news, id, reason, details, List.of(), false, Ending.RECOVERED);
+  }
+
+  private static Notice notice(
+      News news,
+      String id,
+      String reason,
+      String details,
+      List<Alert.Member> members,
+      boolean isWarning,
+      Ending ending) {
     long closed = news == News.CLOSED || news == News.MISSED ? 180_000 : 0;
     return new Notice(
         news,
@@ -35,7 +48,11 @@ class MessagesTest {
             "z1",
             "",
             60_000,
-            closed));
+            closed,
+            members,
+            isWarning,
+            Alert.Basis.CONFIRMED,
+            ending));
   }
 
   @Test
@@ -96,11 +113,43 @@ class MessagesTest {
         .doesNotContain("more");
   }
 
+  @ParameterizedTest
+  @EnumSource(names = "RECOVERED", mode = EnumSource.Mode.EXCLUDE)
+  void shouldCallNothingResolvedThatHasNotRecovered(Ending ending) {
+    var closed = List.of(notice(News.CLOSED, "db", "silent", "", List.of(), false, ending));
+    var missed = List.of(notice(News.MISSED, "db", "silent", "", List.of(), false, ending));
+    assertThat(MESSAGES.of(Format.TEXT, closed, NOW_MILLIS))
+        .containsPattern("^(CLOSED|GIVEN UP) after 2m: db: \\w");
+    assertThat(MESSAGES.of(Format.TEXT, missed, NOW_MILLIS)).doesNotContain("RESOLVED");
+    assertThat(MESSAGES.of(Format.ALERTMANAGER, closed, NOW_MILLIS)).contains("\"ending\"");
+  }
+
   @Test
-  void shouldNotCallItResolvedWhenPhialGivesUp() {
-    var notices = List.of(notice(News.CLOSED, "db", Alert.GIVEN_UP, ""));
+  void shouldNameTheFailingMembersOfAGroup() {
+    var members = List.of(new Alert.Member("web/b", "disk full, @here"));
+    var notices =
+        List.of(notice(News.OPENED, "web/", "is below", "", members, false, Ending.RECOVERED));
     assertThat(MESSAGES.of(Format.TEXT, notices, NOW_MILLIS))
-        .startsWith("GIVEN UP after 2m: db: has not come back");
+        .startsWith("ALERT: web/: is below\n    web/b: disk full, @\u200bhere\n");
+    assertThat(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+        .contains("\"summary\":\"web/: is below; web/b: disk full")
+        .doesNotContain("@here");
+  }
+
+  @Test
+  void shouldMarkAWarning() {
+    var notices =
+        List.of(notice(News.OPENED, "web/b", "hangs", "", List.of(), true, Ending.RECOVERED));
+    assertThat(MESSAGES.of(Format.TEXT, notices, NOW_MILLIS)).startsWith("WARNING: web/b: hangs");
+    assertThat(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+        .contains("\"severity\":\"warning\"");
+  }
+
+  @Test
+  void shouldGiveAlertmanagerTheTimesOfTheWallClock() {
+    var notices = List.of(notice(News.OPENED, "db", "silent", ""));
+    assertThat(new Messages("c", "", 3_600_000).of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+        .contains("\"startsAt\":\"1970-01-01T01:01:00Z\"", "\"endsAt\":\"1970-01-01T01:25:00Z\"");
   }
 
   @ParameterizedTest

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
+import io.phial.core.health.Health;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.registry.BeatStatistics;
@@ -49,7 +50,8 @@ final class FakeQueries implements NodeQueries {
             "n1",
             42,
             List.of(),
-            ""));
+            verdict == Verdict.DEAD ? Health.DEAD : Health.WELL,
+            "beat 0.25 s ago"));
     return this;
   }
 

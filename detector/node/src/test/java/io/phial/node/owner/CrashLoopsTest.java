@@ -48,8 +48,8 @@ class CrashLoopsTest {
 
     assertThat(restarting()).containsExactly(ID);
     assertThat(node.events(ID)).containsExactly("UNKNOWN ALIVE");
-    assertThat(node.shards.ofId(ID).crashLoops().warning(ID))
-        .isEqualTo("keeps restarting: ended 3 times without a goodbye; ");
+    assertThat(node.shards.ofId(ID).health().describeCrashLoop(ID))
+        .isEqualTo("keeps restarting: ended 3 times without a goodbye");
     node.pass(Duration.ofMinutes(9));
     beat(run(4));
     assertThat(restarting()).containsExactly(ID);
@@ -123,34 +123,5 @@ class CrashLoopsTest {
     }
 
     assertThat(restarting()).containsExactly(ID);
-  }
-
-  @Test
-  void shouldKeepALoopWhileMoreClientsCrashThanFit() {
-    CrashLoops loops = new CrashLoops(node.meters);
-    for (int round = 0; round < 3; round++) {
-      for (int i = 0; i < CrashLoops.ENTRIES_MAX / 2; i++) {
-        loops.onCrash(round + "-" + i, 1, 0);
-      }
-      loops.onCrash(ID, round, 0);
-    }
-    loops.sweep(id -> true, 0);
-
-    assertThat(loops.ids()).containsExactly(ID);
-    assertThat(node.meters.get("phial_table_full").tag("table", "crashes").counter().count())
-        .isGreaterThan(CrashLoops.ENTRIES_MAX / 2);
-  }
-
-  @Test
-  void shouldKeepALoopWhileAnotherTenantFloods() {
-    CrashLoops loops = new CrashLoops(node.meters);
-    for (int round = 0; round < 3; round++) {
-      loops.onCrash("quiet/a", round, 0);
-      for (int i = 0; i < 6 * CrashLoops.ENTRIES_MAX; i++) {
-        loops.onCrash("loud/" + i / 3, i, 0);
-      }
-    }
-    loops.sweep(id -> true, 0);
-    assertThat(loops.ids()).contains("quiet/a").hasSize(CrashLoops.IDS_MAX);
   }
 }

@@ -41,7 +41,7 @@ class MutedAlertsTest {
   }
 
   private static Row row(Kind kind, String subject, int count, String... clients) {
-    var alert = new Alert(subject, kind, subject, "", count, List.of(), "", "", "", "", 1, 0);
+    var alert = Alert.of(subject, kind, subject, count, "", 1, 0);
     return new Row(alert, List.of(clients), 0, 0, 0, false);
   }
 

@@ -3,6 +3,7 @@ package io.phial.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
+import io.phial.core.PayloadText;
 import io.phial.core.registry.ClientSpec;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.ClientRow;

@@ -21,7 +21,7 @@ export class AlertCard {
     const { id, page } = this;
     const { alerts, mutes, areAlertsPartial } = page.connection.summary;
     const mayBeOld = areAlertsPartial || page.connection.state !== "live";
-    const own = alerts.filter((alert) => !id || [alert.subject, ...alert.examples].includes(id));
+    const own = alerts.filter((alert) => !id || namedIn(alert).includes(id));
     const items = [
       ...own.toSorted((a, b) => !!a.mutedUntil - !!b.mutedUntil).map((one) => this.#alert(one)),
       ...mutes.filter((mute) => !id || mute.id === id).map((mute) => this.#mute(mute)),
@@ -42,16 +42,17 @@ export class AlertCard {
   }
 
   #alert(alert) {
-    const { key, kind, subject, reason, examples, mutedUntil, closesAt } = alert;
+    const { key, kind, subject, reason, examples, members, mutedUntil, closesAt } = alert;
     const notes = [
       `since ${moment(alert.openedAt)}`,
       mutedUntil && `muted until ${moment(mutedUntil)}`,
       closesAt && `closes at ${moment(closesAt)} if it stays well`,
     ];
-    const unmuted = closesAt ? verdict("SUSPECT", "Recovering") : verdict("DEAD", "Open");
+    const open = alert.warning ? verdict("SUSPECT", "Warning") : verdict("DEAD", "Open");
+    const unmuted = closesAt ? verdict("SUSPECT", "Recovering") : open;
     const state = mutedUntil ? verdict("LEFT", "Muted") : unmuted;
     const details = alert.details.trimEnd().split("\n").slice(-DETAIL_LINES).join("\n");
-    const mayMute = this.page.mayMute && !mutedUntil && kind !== "PHIAL";
+    const mayMute = this.page.mayMute && !mutedUntil && kind !== "PHIAL" && kind !== "BLIND";
     return h(
       "li",
       { key, "data-alert": key },
@@ -59,6 +60,7 @@ export class AlertCard {
       mayMute && button("Mute…", true, () => this.#showForm(subject || "*")),
       h("div.reason", closesAt ? `Before it recovered: ${reason}` : reason),
       examples.length > 0 && h("p.examples", "For example", examples.map((id) => clientLink(id))),
+      members.map((one) => h("p.examples", clientLink(one.id), h("span", one.reason))),
       details && h("pre", details),
     );
   }
@@ -113,7 +115,14 @@ export class AlertCard {
   }
 }
 
+const namedIn = ({ subject, examples, members }) => [
+  subject,
+  ...examples,
+  ...members.map(({ id }) => id),
+];
+
 function subjectLink({ kind, subject }) {
+  if (kind === "BLIND") return h("b", "Phial cannot tell");
   if (kind === "CLIENT" || kind === "MACHINE") return clientLink(subject);
   if (kind === "PHIAL") return h("span", "Node ", nodeLink(subject));
   const href =

@@ -1,7 +1,5 @@
-package io.phial.node.owner;
+package io.phial.core.health;
 
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.FairShares;
 import io.phial.core.Nanos;
 import io.phial.core.wire.ClientIds;
@@ -9,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -17,10 +16,7 @@ import java.util.stream.Stream;
  * so its verdict does not show it. Only clients that crashed recently have an entry. Shard thread
  * only, except for {@link #ids}.
  */
-public final class CrashLoops {
-  /** The most ids that a shard or a node reports. */
-  public static final int IDS_MAX = 100;
-
+final class CrashLoops {
   static final int ENTRIES_MAX = 4096;
   private static final int CRASHES_MIN = 3;
 
@@ -32,11 +28,11 @@ public final class CrashLoops {
   /** Ordered by the latest crash, so a full table drops the steadiest of the largest tenant. */
   private final Map<String, Crashes> byId = new LinkedHashMap<>();
 
-  private final Counter evicted;
+  private final IntConsumer onDropped;
   private volatile List<String> ids = List.of();
 
-  CrashLoops(MeterRegistry meters) {
-    evicted = meters.counter("phial_table_full", "table", "crashes");
+  CrashLoops(IntConsumer onDropped) {
+    this.onDropped = onDropped;
   }
 
   /**
@@ -54,7 +50,7 @@ public final class CrashLoops {
     if (byId.size() > ENTRIES_MAX) {
       // In batches, because the choice looks at all entries.
       int kept = ENTRIES_MAX * 3 / 4;
-      evicted.increment(byId.size() - kept);
+      onDropped.accept(byId.size() - kept);
       byId.keySet()
           .retainAll(new HashSet<>(FairShares.keep(byId.keySet(), ClientIds::tenant, kept)));
     }
@@ -68,16 +64,18 @@ public final class CrashLoops {
   /** Forgets the clients that are steady or gone, and updates {@link #ids}. */
   void sweep(Predicate<String> isHere, long nowNanos) {
     byId.values().removeIf(crashes -> nowNanos - crashes.lastNanos > STEADY_NANOS);
-    ids = FairShares.keep(looping().filter(isHere).toList(), ClientIds::tenant, IDS_MAX);
+    ids =
+        FairShares.keep(
+            looping().filter(isHere).toList(), ClientIds::tenant, ClientHealth.RESTARTING_MAX);
   }
 
   /** Returns all clients that keep restarting. Some may no longer be listed. */
-  public Stream<String> looping() {
+  Stream<String> looping() {
     return byId.keySet().stream().filter(this::isLooping);
   }
 
   /** Returns whether a client keeps restarting. */
-  public boolean isLooping(String id) {
+  boolean isLooping(String id) {
     Crashes crashes = byId.get(id);
     return crashes != null && crashes.count >= CRASHES_MIN;
   }
@@ -87,10 +85,10 @@ public final class CrashLoops {
     return ids;
   }
 
-  /** Returns the words that precede the reason of a client, or nothing if it is steady. */
-  public String warning(String id) {
-    return isLooping(id)
-        ? "keeps restarting: ended " + byId.get(id).count + " times without a goodbye; "
-        : "";
+  /** Says how often a client has crashed. */
+  String describe(String id) {
+    Crashes crashes = byId.get(id);
+    long count = crashes == null ? 0 : crashes.count;
+    return "keeps restarting: ended " + count + " times without a goodbye";
   }
 }

@@ -1,4 +1,4 @@
-package io.phial.node.owner;
+package io.phial.core.health;
 
 import io.phial.core.FairShares;
 import io.phial.core.Nanos;
@@ -6,7 +6,7 @@ import io.phial.core.wire.ClientIds;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,13 +21,14 @@ public final class FailedRuns {
   private static final long SEEN_NANOS = 2 * Nanos.SECOND;
 
   /** A failure, with the job's payload at that time. */
-  public record Failure(String reason, LatestPayloads.@Nullable Payload payload, long untilNanos) {}
+  @SuppressWarnings("ArrayRecordComponent") // Nobody changes or compares a payload.
+  public record Failure(String reason, byte[] payload, long untilNanos) {}
 
   private final Map<String, Failure> byId = new LinkedHashMap<>();
 
   FailedRuns() {}
 
-  void add(String id, String reason, LatestPayloads.@Nullable Payload payload, long nowNanos) {
+  void add(String id, String reason, byte[] payload, long nowNanos) {
     byId.put(id, new Failure(reason, payload, nowNanos + UNSEEN_NANOS));
     if (byId.size() > ENTRIES_MAX) {
       byId.keySet()
@@ -40,9 +41,13 @@ public final class FailedRuns {
     byId.values().removeIf(failure -> nowNanos - failure.untilNanos > 0);
   }
 
-  /** Returns the jobs that failed recently. */
-  public Set<String> ids() {
-    return byId.keySet();
+  Stream<String> ids() {
+    return byId.keySet().stream();
+  }
+
+  /** Returns whether a job has failed recently. */
+  public boolean contains(String id) {
+    return byId.containsKey(id);
   }
 
   /** Returns a job's recent failure, which then counts as seen, or null. */

@@ -1,21 +1,18 @@
-package io.phial.node.alerts;
+package io.phial.core.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Row;
-import io.phial.core.alert.Notifier;
-import io.phial.node.alerts.AlertService.Copy;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class AlertCopiesTest {
+class AlertCopyTest {
   private static final long CUT_MILLIS = 1_000_000_000_000L;
 
   private static Row row(String key, Kind kind, long openedAtMillis) {
-    var alert = new Alert(key, kind, key, "", 1, List.of(), "", "", "", "", openedAtMillis, 0);
+    var alert = Alert.of(key, kind, key, 1, "", openedAtMillis, 0);
     return new Row(alert, List.of(), 0, 0, 0, false);
   }
 
@@ -32,10 +29,10 @@ class AlertCopiesTest {
     Row untold = row("untold", Kind.GROUP, later);
     chat.poll(List.of(told.alert(), untold.alert()), any -> false, later + Notifier.BATCH_MILLIS);
     List<Row> rows = List.of(row("old", Kind.CLIENT, CUT_MILLIS), both, client, told, untold);
-    var cutOff = new Copy(CUT_MILLIS + 3, "n2", rows, Map.of("chat", chat.state()));
-    var newer = new Copy(later, "n1", List.of(both), Map.of("chat", Notifier.State.EMPTY));
+    var cutOff = new AlertCopy(CUT_MILLIS + 3, "n2", rows, Map.of("chat", chat.state()));
+    var newer = new AlertCopy(later, "n1", List.of(both), Map.of("chat", Notifier.State.EMPTY));
 
-    Copy merged = newer.with(cutOff, later + 60_000);
+    AlertCopy merged = newer.with(cutOff, later + 60_000);
     assertThat(merged.rows()).containsExactly(both, client, told);
     assertThat(merged.told().get("chat").hasHeard(told.alert())).isTrue();
     assertThat(newer.with(cutOff, later + 86_400_000)).isEqualTo(newer);
@@ -46,13 +43,13 @@ class AlertCopiesTest {
     var heard =
         Map.of(
             "chat",
-            new Notifier.State(Map.of(1L, new Notifier.Told(Notifier.News.OPENED, 1, 5)), 35));
+            new Notifier.State(Map.of(1L, new Notifier.Told(Notifier.News.OPENED, 1, 5)), 0, 5));
     var unheard =
         Map.of(
             "chat",
-            new Notifier.State(Map.of(1L, new Notifier.Told(Notifier.News.MISSED, 0, 0)), 0));
-    var sender = new AlertService.Copy(1, "n2", List.of(), heard);
-    var next = new AlertService.Copy(2, "n1", List.of(), unheard);
+            new Notifier.State(Map.of(1L, new Notifier.Told(Notifier.News.MISSED, 0, 0)), 0, 0));
+    var sender = new AlertCopy(1, "n2", List.of(), heard);
+    var next = new AlertCopy(2, "n1", List.of(), unheard);
     assertThat(next.with(sender, 9).told()).isEqualTo(heard);
     assertThat(sender.with(next, 9).told()).isEqualTo(heard);
   }

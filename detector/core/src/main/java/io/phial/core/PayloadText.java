@@ -1,4 +1,4 @@
-package io.phial.node.query;
+package io.phial.core;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -21,7 +21,7 @@ public final class PayloadText {
   /**
    * Returns the payload as text if it is UTF-8, otherwise as Base64 prefixed by {@value #BASE64}.
    */
-  static String of(byte[] payload) {
+  public static String of(byte[] payload) {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(payload)).toString();
     } catch (CharacterCodingException e) {

@@ -1,0 +1,266 @@
+package io.phial.core.alert;
+
+import io.phial.Transport;
+import io.phial.Verdict;
+import io.phial.core.Nanos;
+import io.phial.core.PayloadText;
+import io.phial.core.alert.Findings.Explanation;
+import io.phial.core.alert.Findings.Failure;
+import io.phial.core.alert.Findings.Members;
+import io.phial.core.health.ClientHealth;
+import io.phial.core.health.FailedRuns;
+import io.phial.core.health.Health;
+import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.PodIds;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Finds the failing clients of one shard for the alerts. It looks up the watched clients for each
+ * answer. To find others, it scans the rows in short turns, while any client is DEAD and for at
+ * most a tenth of the time. Shard thread only.
+ */
+public final class FailureScan {
+  private static final int ROWS_PER_CHUNK = 2_048;
+  private static final int CHUNKS_PER_TURN_MAX = 4;
+  private static final int REST_FACTOR = 10;
+  private static final long REST_NANOS_MAX = 10 * Nanos.SECOND;
+
+  /** A program that exits this soon after it was first listed has failed to start. */
+  private static final long START_MILLIS_MAX = 120_000;
+
+  /** The size of the tallies of all shards together. */
+  private static final int TALLY_SIZE = 2_048;
+
+  private static final int MEMBER_REASON_CHARS_MAX = 200;
+
+  /** One pass over all rows. */
+  private final class Pass {
+    final Tally tally = new Tally(tallySize);
+    final Map<String, Members> members = new HashMap<>();
+    final long startNanos;
+    int bound;
+    int deadSeen;
+
+    Pass(long startNanos) {
+      this.startNanos = startNanos;
+    }
+  }
+
+  private final Shard shard;
+  private final ClientHealth health;
+  private final int tallySize;
+  private Set<String> watched = Set.of();
+  private Pass pass;
+  private List<Tally.Count> scanned = List.of();
+  private Map<String, Members> scannedMembers = Map.of();
+  private boolean hasScanned;
+  private long restUntilNanos;
+
+  /** Creates the scan of one of a node's shards. */
+  public FailureScan(Shard shard, ClientHealth health, int shards) {
+    this.shard = shard;
+    this.health = health;
+    this.tallySize = Math.max(128, TALLY_SIZE / shards);
+    this.pass = new Pass(0);
+  }
+
+  /** Returns what the shard finds. If it {@link #isScanning} afterwards, call {@link #scanMore}. */
+  public Findings find(AlertTable.Interest interest, long nowNanos) {
+    watched = interest.watched();
+    Map<String, Health> states = new HashMap<>();
+    Map<String, Explanation> explanations = new HashMap<>();
+    for (String id : watched) {
+      int row = shard.rowOf(id);
+      if (row != Shard.NONE) {
+        Health state = healthOf(row, id, nowNanos);
+        states.put(id, state);
+        if (state.isFailing() && interest.toExplain().contains(id)) {
+          explanations.put(id, explain(row, id, nowNanos));
+        }
+      }
+    }
+    if (!isScanning() && (!hasScanned || nowNanos - restUntilNanos >= 0)) {
+      startPass(nowNanos);
+    }
+    return new Findings(
+        news(nowNanos),
+        states,
+        explanations,
+        members(interest, nowNanos),
+        shard.blindness(nowNanos));
+  }
+
+  /** Returns whether a pass over the rows is unfinished. */
+  public boolean isScanning() {
+    return pass.bound > 0;
+  }
+
+  /** Returns whether a pass has ended, so that the findings cover the whole shard. */
+  public boolean hasScanned() {
+    return hasScanned;
+  }
+
+  /** Takes one short turn of the pass. */
+  public void scanMore(long nowNanos) {
+    pass.deadSeen = 0;
+    for (int i = 0; i < CHUNKS_PER_TURN_MAX && pass.deadSeen < ROWS_PER_CHUNK / 2; i++) {
+      pass.bound = shard.forEachRowBelow(pass.bound, ROWS_PER_CHUNK, row -> look(row, nowNanos));
+    }
+    if (!isScanning()) {
+      long restNanos = Math.min(REST_NANOS_MAX, REST_FACTOR * (nowNanos - pass.startNanos));
+      restUntilNanos = nowNanos + restNanos;
+      scanned = pass.tally.counts();
+      scannedMembers = pass.members;
+      hasScanned = true;
+    }
+  }
+
+  private void startPass(long nowNanos) {
+    pass = new Pass(nowNanos);
+    for (String id : health.failingCandidates().toList()) {
+      int row = shard.rowOf(id);
+      if (row != Shard.NONE && shard.verdict(row) != Verdict.DEAD) {
+        count(row, id, nowNanos);
+      }
+    }
+    pass.bound = shard.count(Verdict.DEAD) == 0 ? 0 : Integer.MAX_VALUE;
+    scanMore(nowNanos);
+  }
+
+  private void look(int row, long nowNanos) {
+    if (shard.verdict(row) == Verdict.DEAD) {
+      pass.deadSeen++;
+      count(row, shard.id(row), nowNanos);
+    }
+  }
+
+  /** A failed run counts until the alerts have seen it, even if the next run has succeeded. */
+  private Health healthOf(int row, String id, long nowNanos) {
+    Health now = health.of(row, id, nowNanos);
+    return !now.isFailing() && health.failedRuns().contains(id) ? Health.RUN_FAILED : now;
+  }
+
+  private void count(int row, String id, long nowNanos) {
+    Health state = healthOf(row, id, nowNanos);
+    if (!state.isFailing() || id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
+      return;
+    }
+    List<String> groups = health.isJob(row) ? List.of() : health.expected().groupsOf(id);
+    if (!groups.isEmpty()) {
+      List<PastVerdict> past = health.history(id);
+      long atMillis = past.isEmpty() ? 0 : past.get(past.size() - 1).atEpochMillis();
+      var one = new Members(1, List.of(new Failure(id, "", atMillis)));
+      groups.forEach(group -> pass.members.merge(group, one, Members::plus));
+    }
+    boolean isApart = state == Health.RUN_FAILED || health.expected().clients().contains(id);
+    // A member that is simply gone may have been replaced. Its group's minimum tells.
+    if (watched.contains(id) || (state == Health.DEAD && !isApart && !groups.isEmpty())) {
+      return;
+    }
+    if (!isApart && isPod(row, id) && failsToStart(id, state)) {
+      pass.tally.addFailedStart(id, shard.machine(row));
+    } else {
+      pass.tally.add(id, shard.machine(row), isApart);
+    }
+  }
+
+  private boolean isPod(int row, String id) {
+    return !shard.machine(row).isEmpty()
+        && PodIds.hasWorkload(id)
+        && shard.spec(row).transport() == Transport.TCP;
+  }
+
+  private boolean failsToStart(String id, Health state) {
+    List<PastVerdict> past = health.history(id);
+    return state == Health.NEVER_STARTED
+        || state.isCrashLoop()
+        || (health.hasReportedFailure(id)
+            && past.size() > 1
+            && past.get(past.size() - 1).atEpochMillis() - past.get(0).atEpochMillis()
+                < START_MILLIS_MAX);
+  }
+
+  private Explanation explain(int row, String id, long nowNanos) {
+    ClientSnapshot client = shard.snapshot(row, nowNanos);
+    FailedRuns.Failure run = health.failedRuns().see(id, nowNanos);
+    boolean isMadeGood = run != null && client.verdict() != Verdict.DEAD;
+    String reason = isMadeGood ? run.reason() : reason(row, client, nowNanos);
+    // In JSON, a control character takes six bytes, and the alerts must fit into one message.
+    String details =
+        PayloadText.readable(isMadeGood ? run.payload() : health.payload(id))
+            .replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
+    return new Explanation(
+        cut(reason, PastVerdict.REASON_CHARS_MAX),
+        details,
+        client.spec().zone(),
+        client.spec().machine());
+  }
+
+  /** The reason of a live client changes with each beat, and each change of an alert is saved. */
+  private String reason(int row, ClientSnapshot client, long nowNanos) {
+    String id = client.spec().id();
+    Health state = health.of(row, id, nowNanos);
+    return state.isCrashLoop() && client.verdict() != Verdict.DEAD
+        ? health.describeCrashLoop(id)
+        : health.reason(client, state);
+  }
+
+  private static String cut(String text, int charsMax) {
+    return text.substring(0, Math.min(text.length(), charsMax));
+  }
+
+  /** Returns the last pass, without the clients that have since recovered or are now watched. */
+  private List<Tally.Count> news(long nowNanos) {
+    List<Tally.Count> counts = new ArrayList<>();
+    for (Tally.Count count : scanned) {
+      List<String> ids =
+          count.ids().stream()
+              .filter(id -> !watched.contains(id) && isFailing(id, nowNanos))
+              .toList();
+      if (!ids.isEmpty() || count.unnamed() > 0) {
+        counts.add(
+            new Tally.Count(
+                count.subject(),
+                count.isGroup(),
+                ids,
+                count.unnamed(),
+                count.machine(),
+                count.hasFailedStart()));
+      }
+    }
+    return counts;
+  }
+
+  private Map<String, Members> members(AlertTable.Interest interest, long nowNanos) {
+    Map<String, Members> members = new HashMap<>();
+    for (String group : interest.groups()) {
+      Members found = scannedMembers.getOrDefault(group, Members.NONE);
+      List<Failure> explained = new ArrayList<>();
+      for (Failure one : found.latest()) {
+        if (isFailing(one.id(), nowNanos)) {
+          int row = shard.rowOf(one.id());
+          String reason = reason(row, shard.snapshot(row, nowNanos), nowNanos);
+          explained.add(
+              new Failure(one.id(), cut(reason, MEMBER_REASON_CHARS_MAX), one.atEpochMillis()));
+        }
+      }
+      int count = found.count() - found.latest().size() + explained.size();
+      if (count > 0) {
+        members.put(group, new Members(count, explained));
+      }
+    }
+    return members;
+  }
+
+  private boolean isFailing(String id, long nowNanos) {
+    int row = shard.rowOf(id);
+    return row != Shard.NONE && healthOf(row, id, nowNanos).isFailing();
+  }
+}

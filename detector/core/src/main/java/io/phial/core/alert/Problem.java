@@ -1,0 +1,60 @@
+package io.phial.core.alert;
+
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Something that is wrong with a node. All problems of one node with the same cause share an alert.
+ *
+ * @param text one sentence for people, which may change while the problem lasts
+ */
+public record Problem(Cause cause, String text) {
+  /** What a problem is about. */
+  public enum Cause {
+    /** The node cannot join others, or their settings do not match. */
+    JOIN,
+    /** A file with keys or certificates cannot be used. */
+    KEY_FILES,
+    /** The keys that verify tokens cannot be loaded. */
+    TOKEN_KEYS,
+    /** Reports reach another node only through a third. */
+    DETOUR,
+    /** A goodbye or another statement was lost on its way to the owner. */
+    STATEMENT_LOST,
+    /** Events are delayed or skipped. */
+    EVENT_FLOOD,
+    /** A receiver does not accept alerts. */
+    RECEIVER,
+    /** Calls to the watchdog fail. */
+    WATCHDOG,
+    /** The data directory is missing, damaged or not writable. */
+    DATA_DIR,
+    /** Devices of the MQTT broker were refused. */
+    DEVICES_REFUSED,
+    /** The node cannot act on dark machines. */
+    MACHINES,
+    /** The expectations in the settings differ between nodes. */
+    EXPECTATIONS_DIFFER,
+    /** The node cannot reach the store, or other nodes through it. */
+    STORE_AWAY,
+    /** The store does not take writes. */
+    STORE_WRITES,
+    /** The store has lost records. */
+    RECORDS_LOST,
+    /** A full node has dropped jobs. */
+    JOBS_DROPPED,
+    /** The node's wall clock differs from those of the others. */
+    CLOCK;
+
+    /** Returns one problem with this cause for each sentence. */
+    public List<Problem> of(List<String> texts) {
+      return texts.stream().map(text -> new Problem(this, text)).toList();
+    }
+  }
+
+  /** Rejects missing values, since a problem may come from another node. */
+  public Problem {
+    Objects.requireNonNull(cause, "cause");
+    Objects.requireNonNull(text, "text");
+  }
+}

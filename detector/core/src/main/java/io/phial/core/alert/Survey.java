@@ -1,0 +1,263 @@
+package io.phial.core.alert;
+
+import io.phial.core.DurationText;
+import io.phial.core.Nanos;
+import io.phial.core.alert.Alert.Kind;
+import io.phial.core.alert.AlertTable.Condition;
+import io.phial.core.health.Expected;
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.registry.BlindCause;
+import io.phial.core.registry.Blindness;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * What the evaluating node has learned by asking all nodes. {@link #present} turns it into the
+ * input of the {@link AlertTable}.
+ *
+ * @param self the id of the evaluating node
+ * @param answers of the nodes that have answered, usually including this one
+ * @param silent the live nodes that have not answered
+ * @param groups all groups with a minimum
+ * @param nodes the nodes as gossip sees them
+ * @param isRemoved whether an id is that of a machine that no longer exists
+ */
+public record Survey(
+    String self,
+    List<Answer> answers,
+    List<String> silent,
+    List<Group> groups,
+    List<Member> nodes,
+    Expected expected,
+    Predicate<String> isRemoved,
+    Coverage coverage) {
+
+  // How long each condition must last before it is worth an alert.
+  private static final long LOST_MILLIS = 3_000;
+  private static final long PROBLEM_MILLIS = 30_000;
+  private static final long UNCERTAIN_MILLIS = 60_000;
+
+  /** Answers are up to 2 s apart, and a job's grace is rarely shorter than this. */
+  private static final long CLOCKS_APART_MILLIS_MAX = 5_000;
+
+  /** How much of the cluster the answers cover. */
+  public enum Coverage {
+    /** They cover every client once. */
+    WHOLE,
+    /** Some clients may be missing, for example during a takeover. */
+    PARTIAL,
+    /** This node does not reach a majority, so the other nodes may know better. */
+    MINORITY
+  }
+
+  /**
+   * The question of the evaluating node, which also tells the others that it is at work.
+   *
+   * @param version of its alerts
+   * @param wasPartial whether its last survey was
+   */
+  public record Question(
+      String node, long version, boolean wasPartial, AlertTable.Interest interest) {}
+
+  /**
+   * The answer of one node.
+   *
+   * @param version of its alerts
+   * @param slots how many slots it has looked at
+   * @param epochMillis its wall clock
+   * @param machines the conditions of dark machines
+   */
+  public record Answer(
+      String node,
+      long version,
+      int slots,
+      long epochMillis,
+      Findings clients,
+      List<Problem> problems,
+      List<Condition> machines) {
+    /** Rejects missing values, since an answer may come from another node. */
+    public Answer {
+      Objects.requireNonNull(node, "node");
+      Objects.requireNonNull(clients, "clients");
+      problems = List.copyOf(problems);
+      machines = List.copyOf(machines);
+    }
+  }
+
+  /**
+   * The count of a group with a minimum.
+   *
+   * @param id its prefix, as in {@link Expected#groups}
+   * @param scope the subject of its alert
+   * @param wasMet whether this node has ever seen it at this minimum
+   * @param isPartial whether live members may be missing from the count
+   */
+  public record Group(
+      String id, String scope, int min, long live, boolean wasMet, boolean isPartial) {}
+
+  /** Returns the state of the cluster. */
+  public AlertTable.Present present() {
+    Findings clients = Findings.sum(answers.stream().map(Answer::clients).toList());
+    List<Condition> conditions = new ArrayList<>();
+    List<Condition> metGroups = new ArrayList<>();
+    for (Group group : groups) {
+      if (group.live >= group.min) {
+        metGroups.add(condition(group, "has its minimum again", clients));
+      } else if (silent.isEmpty() || coverage == Coverage.WHOLE) {
+        // A live node that does not answer still has its members.
+        conditions.add(condition(group, "is below its minimum", clients));
+      }
+    }
+    answers.forEach(answer -> conditions.addAll(answer.machines));
+    problems().forEach((node, own) -> addProblems(node, own, conditions));
+    blindByCause(clients.blindness())
+        .forEach((cause, postponed) -> conditions.add(blind(cause, postponed)));
+    Set<String> wellNodes = new HashSet<>();
+    for (Member node : nodes) {
+      MemberState state = node.state();
+      if (state == MemberState.DEAD || state == MemberState.UNREACHABLE) {
+        String reason = "this node is " + state + ": " + node.reason();
+        long patienceMillis = state == MemberState.DEAD ? LOST_MILLIS : PROBLEM_MILLIS;
+        conditions.add(Condition.lostNode(node.node().id(), reason, patienceMillis));
+      } else if (state == MemberState.ALIVE || state == MemberState.LEFT) {
+        wellNodes.add(node.node().id());
+      }
+    }
+    return new AlertTable.Present(
+        clients, conditions, metGroups, wellNodes, expected::hasMinimum, isRemoved, coverage);
+  }
+
+  /** Returns the answer of the node with the newest alerts. */
+  public Optional<Answer> newest() {
+    return answers.stream().max(Comparator.comparingLong(Answer::version));
+  }
+
+  /** Returns whether the death of any client or group would be found now. */
+  public boolean canTell() {
+    return coverage == Coverage.WHOLE
+        && silent.isEmpty()
+        && answers.stream().allMatch(answer -> answer.clients.blindness().isEmpty())
+        && answers.stream()
+            .flatMap(answer -> answer.problems.stream())
+            .noneMatch(problem -> problem.cause() == Problem.Cause.STORE_AWAY);
+  }
+
+  private Condition condition(Group group, String state, Findings clients) {
+    Findings.Members failing = clients.members().getOrDefault(group.id, Findings.Members.NONE);
+    String reason =
+        (state + ": " + group.live + " of " + group.min + " members are live")
+            + (failing.count() > failing.latest().size()
+                ? "; " + failing.count() + " failing"
+                : "");
+    // Members that are still starting get as long as an expected client.
+    long startMillis = group.wasMet ? 0 : expected.withinNanos() / Nanos.MILLI;
+    return new Condition(
+        Alert.GROUP + group.id,
+        Kind.GROUP,
+        group.scope,
+        (int) Math.max(0, group.min - group.live),
+        reason,
+        failing.named(),
+        Math.max(startMillis, group.isPartial ? UNCERTAIN_MILLIS : LOST_MILLIS));
+  }
+
+  private Map<String, List<Problem>> problems() {
+    Map<String, List<Problem>> byNode = new TreeMap<>();
+    answers.forEach(answer -> byNode.put(answer.node, new ArrayList<>(answer.problems)));
+    wrongClocks().forEach((node, problem) -> byNode.get(node).add(problem));
+    return byNode;
+  }
+
+  private void addProblems(String node, List<Problem> problems, List<Condition> to) {
+    Map<Problem.Cause, List<String>> texts = new EnumMap<>(Problem.Cause.class);
+    problems.forEach(
+        one -> texts.computeIfAbsent(one.cause(), first -> new ArrayList<>()).add(one.text()));
+    texts.forEach(
+        (cause, own) ->
+            to.add(problem(node, cause, own.size(), String.join("; ", own), PROBLEM_MILLIS)));
+    // A store that is cut off soon continues without the others. That is still the same problem.
+    if (node.equals(self) && !silent.isEmpty() && !texts.containsKey(Problem.Cause.STORE_AWAY)) {
+      String reason =
+          "cannot ask these live nodes for their failures through the store, so alerts about groups may be missing: "
+              + String.join(", ", silent);
+      to.add(problem(node, Problem.Cause.STORE_AWAY, 1, reason, UNCERTAIN_MILLIS));
+    }
+  }
+
+  private static Condition problem(
+      String node, Problem.Cause cause, int count, String reason, long patienceMillis) {
+    String key = "problem:" + node + ":" + cause;
+    return new Condition(key, Kind.PHIAL, node, count, reason, patienceMillis);
+  }
+
+  /** Returns, by node, the wall clocks that are far from the median of all. */
+  public Map<String, Problem> wrongClocks() {
+    List<Answer> sorted =
+        answers.stream().sorted(Comparator.comparingLong(Answer::epochMillis)).toList();
+    Map<String, Problem> problems = new TreeMap<>();
+    for (Answer answer : sorted) {
+      Answer median = sorted.get((sorted.size() - 1) / 2);
+      long aheadMillis = answer.epochMillis - median.epochMillis;
+      if (Math.abs(aheadMillis) > CLOCKS_APART_MILLIS_MAX) {
+        long seconds = Math.round(Math.abs(aheadMillis) / 1_000.0);
+        String text =
+            "the clock of %s is %s %s that of %s, so jobs may be judged at the wrong time"
+                .formatted(
+                    answer.node,
+                    DurationText.rounded(Math.min(seconds, Integer.MAX_VALUE) * Nanos.SECOND),
+                    aheadMillis > 0 ? "ahead of" : "behind",
+                    median.node);
+        problems.put(answer.node, new Problem(Problem.Cause.CLOCK, text));
+      }
+    }
+    return problems;
+  }
+
+  /** Returns one sentence for each cause of a node's blind time. */
+  public static List<String> describe(List<Blindness> ofShards) {
+    return blindByCause(ofShards).entrySet().stream()
+        .map(one -> cannotTell(one.getKey(), one.getValue()))
+        .toList();
+  }
+
+  /** Returns how many verdicts each cause has postponed. */
+  private static Map<BlindCause, Integer> blindByCause(List<Blindness> ofShards) {
+    Map<BlindCause, Integer> postponed = new EnumMap<>(BlindCause.class);
+    ofShards.forEach(one -> postponed.merge(one.cause(), one.postponed(), Integer::sum));
+    return postponed;
+  }
+
+  private static String cannotTell(BlindCause cause, int postponed) {
+    String who =
+        switch (postponed) {
+          case 0 -> "some clients are";
+          case 1 -> "1 client is";
+          default -> postponed + " clients are";
+        };
+    return "cannot tell whether " + who + " alive, because " + cause.text();
+  }
+
+  /** It needs no patience, since a shard reports a cause only once it has lasted. */
+  private Condition blind(BlindCause cause, int postponed) {
+    List<String> affected =
+        answers.stream()
+            .filter(answer -> blindByCause(answer.clients.blindness()).containsKey(cause))
+            .map(Answer::node)
+            .sorted()
+            .toList();
+    String reason = cannotTell(cause, postponed) + " (on " + String.join(", ", affected) + ")";
+    String subject = cause.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return new Condition("blind:" + cause, Kind.BLIND, subject, postponed, reason, 0);
+  }
+}

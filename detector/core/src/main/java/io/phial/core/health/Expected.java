@@ -1,0 +1,40 @@
+package io.phial.core.health;
+
+import io.phial.core.wire.ClientIds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What the operator expects to be there. Immutable.
+ *
+ * @param clients the ids of single clients
+ * @param groups the prefixes of the groups with a minimum
+ * @param withinNanos how long an expected client may stay away, and a new group be too small
+ */
+public record Expected(Set<String> clients, Set<String> groups, long withinNanos) {
+  /** No expectations. */
+  public static final Expected NOTHING = new Expected(Set.of(), Set.of(), 0);
+
+  /** Copies the sets. */
+  public Expected {
+    clients = Set.copyOf(clients);
+    groups = Set.copyOf(groups);
+  }
+
+  /** Returns the groups whose prefix covers an id. They may be nested. */
+  public List<String> groupsOf(String id) {
+    List<String> found = new ArrayList<>();
+    for (int end = 1; end <= id.length() && !groups.isEmpty(); end++) {
+      if (ClientIds.isPrefixEnd(id, end) && groups.contains(id.substring(0, end))) {
+        found.add(id.substring(0, end));
+      }
+    }
+    return found;
+  }
+
+  /** Returns whether a group with a minimum covers an id. */
+  public boolean hasMinimum(String id) {
+    return !groupsOf(id).isEmpty();
+  }
+}

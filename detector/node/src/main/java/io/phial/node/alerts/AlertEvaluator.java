@@ -1,0 +1,389 @@
+package io.phial.node.alerts;
+
+import io.phial.core.Nanos;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertClock;
+import io.phial.core.alert.AlertCopy;
+import io.phial.core.alert.AlertCopy.Stamped;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Notifier;
+import io.phial.core.alert.Problem;
+import io.phial.core.alert.Survey;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Evaluates the alerts on one node, and keeps a copy of them on every node. It reaches the world
+ * only through its {@link Port}, so the simulator runs it too. Thread-safe.
+ *
+ * <p>The live node with the lowest id evaluates. Its questions tell the others so. A node that is
+ * no longer asked takes over, so the choice needs no store, and each side of a partition evaluates.
+ * Nodes fetch the copy with the highest version from each other.
+ */
+public final class AlertEvaluator {
+  private static final Logger LOG = LoggerFactory.getLogger(AlertEvaluator.class);
+
+  /** Questions are this far apart once nothing has happened for a while. They cost traffic. */
+  private static final long IDLE_NANOS = 20 * Nanos.SECOND;
+
+  private static final long BUSY_NANOS = 20 * Nanos.SECOND;
+
+  /** A node waits this much longer to be asked, for each live node with a lower id. */
+  private static final long SILENCE_NANOS = 5 * Nanos.SECOND;
+
+  /** For this long, a node that is alone may be the first of a cluster that restarts. */
+  private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
+
+  /** The clocks, the other nodes and the storage. Requests must complete or fail within seconds. */
+  public interface Port {
+    /** Reads the monotonic clock. */
+    long nowNanos();
+
+    /** Reads the wall clock. */
+    long epochMillis();
+
+    /** Returns the other nodes that are likely to answer. */
+    List<String> peers();
+
+    /** Returns a number that changes with every verdict in the cluster. */
+    long eventCount();
+
+    /** Returns whether this node has blind time to report. */
+    boolean isBlind();
+
+    /** Asks all nodes. Each of the others calls {@link AlertEvaluator#onQuestion}. */
+    Future<Survey> ask(Survey.Question question);
+
+    /** Calls {@link AlertEvaluator#onWake} on another node. The call may be lost. */
+    void wake(String node);
+
+    /** Calls {@link AlertEvaluator#onFetch} on another node. */
+    Future<Stamped> fetch(String node, @Nullable AlertCopy handedOver);
+
+    /** Reads the copy in the store. */
+    Future<Optional<Stamped>> readStore();
+
+    /** Writes a copy to the store, where the highest version wins. */
+    Future<?> writeStore(Stamped copy);
+
+    /** Writes a copy to the data directory. */
+    Future<?> writeDisk(Stamped copy);
+
+    /** Returns which of these alerts the receivers must not hear about. */
+    Predicate<Alert> muted(List<Row> rows);
+
+    /** Runs work that is too long for an event loop. */
+    <T> Future<T> compute(Callable<T> work);
+  }
+
+  /** The arguments of {@link AlertTable#retire}. */
+  public record Retirement(List<String> keys, String client) {}
+
+  /** The last sign of the evaluating node. */
+  private record Sign(String node, long version, boolean isPartial, long atNanos) {}
+
+  private final String selfId;
+  private final long steadyMillis;
+  private final boolean areTenantsApart;
+  private final Port port;
+  private final Delivery delivery;
+  private final AlertClock clock;
+  private final long startNanos;
+  private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
+  private final Queue<AlertCopy> replaced = new ArrayBlockingQueue<>(16);
+  private volatile AlertCopy copy = AlertCopy.EMPTY;
+  private volatile Sign evaluator = new Sign("", 0, true, 0);
+  private volatile List<Problem> wrongClocks = List.of();
+  private volatile long askedNanos;
+  private volatile boolean isEvaluating;
+  private volatile boolean isWoken;
+
+  // Only one turn runs at a time, and only turns use these.
+  private AlertTable table;
+
+  /** Only the first live node joins the copies. Any other evaluates until that one asks again. */
+  private boolean isFirst;
+
+  private @Nullable Survey last;
+  private boolean wasCalm;
+  private long lastNanos;
+  private long lastEventCount;
+  private long busyNanos;
+  private Future<Long> onDisk = Future.succeededFuture(0L);
+  private Future<Long> inStore = Future.succeededFuture(0L);
+
+  /**
+   * Creates the evaluator without starting it.
+   *
+   * @param steadyMillis how long an alert's subject must be well before it closes
+   * @param areTenantsApart true if a new alert waits only for further ones of its own tenant
+   */
+  public AlertEvaluator(
+      String selfId, long steadyMillis, boolean areTenantsApart, Delivery delivery, Port port) {
+    this.selfId = selfId;
+    this.steadyMillis = steadyMillis;
+    this.areTenantsApart = areTenantsApart;
+    this.delivery = delivery;
+    this.port = port;
+    startNanos = port.nowNanos();
+    clock = new AlertClock(startNanos, port.epochMillis());
+    table = new AlertTable(steadyMillis, areTenantsApart, List.of());
+  }
+
+  /** Continues from the copy in the data directory. Call before {@link #start}. */
+  public Future<?> load(Stamped saved) {
+    return adopt(saved, false);
+  }
+
+  /** Starts to wait for the questions of another node. Call once this node has joined. */
+  public void start() {
+    askedNanos = port.nowNanos();
+  }
+
+  /** Returns this node's copy of the alerts. */
+  public AlertCopy copy() {
+    return copy;
+  }
+
+  /** Returns what turns a time of the alerts into one of the wall clock, if it is added. */
+  public long toEpochMillis() {
+    return clock.toEpochMillis(port.nowNanos(), port.epochMillis());
+  }
+
+  /** Returns whether this node evaluates the alerts. */
+  public boolean isEvaluating() {
+    return isEvaluating;
+  }
+
+  /** Returns the id of the evaluating node, as far as this one knows. */
+  public String evaluatingNode() {
+    return evaluator.node;
+  }
+
+  /** Returns whether the copy may be out of date. */
+  public boolean isPartial() {
+    Sign sign = evaluator;
+    return sign.isPartial || port.nowNanos() - sign.atNanos > IDLE_NANOS + SILENCE_NANOS;
+  }
+
+  /** Returns the wall clocks that differ. Only the evaluating node compares them. */
+  public List<Problem> wrongClocks() {
+    return isEvaluating ? wrongClocks : List.of();
+  }
+
+  /** Notes that another node is at work. */
+  public void onQuestion(Survey.Question question) {
+    if (question.node().compareTo(selfId) < 0) {
+      askedNanos = port.nowNanos();
+      evaluator = new Sign(question.node(), question.version(), question.wasPartial(), askedNanos);
+    }
+  }
+
+  /** Notes that another node has news that no event announces. */
+  public void onWake() {
+    isWoken = true;
+  }
+
+  /** Returns this node's copy, and takes that of a node that has stopped evaluating. */
+  public Stamped onFetch(@Nullable AlertCopy handedOver) {
+    if (handedOver != null) {
+      replaced.offer(handedOver);
+    }
+    return stamped();
+  }
+
+  /** Queues a retirement for the next turn, and returns whether this node could take it. */
+  public boolean retire(Retirement retirement) {
+    return isEvaluating && retirements.offer(retirement);
+  }
+
+  /** Evaluates or follows. Call once a second, unless the last turn is still running. */
+  public Future<?> turn() {
+    for (AlertCopy other = replaced.poll(); other != null; other = replaced.poll()) {
+      AlertCopy both = copy.with(other, clock.millis(port.nowNanos()));
+      if (!both.equals(copy)) {
+        restore(both);
+        copy = new AlertCopy(copy.version() + 1, selfId, both.rows(), both.told());
+      }
+    }
+    long lower = port.peers().stream().filter(peer -> peer.compareTo(selfId) < 0).count();
+    long unaskedNanos = port.nowNanos() - askedNanos;
+    isFirst = lower == 0;
+    boolean wasEvaluating = isEvaluating;
+    isEvaluating = isFirst || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
+    Future<?> work;
+    if (!isEvaluating) {
+      if (wasEvaluating) {
+        recordLastAnswers();
+      }
+      delivery.rest();
+      if (port.isBlind() && unaskedNanos > 2 * Nanos.SECOND && !evaluator.node.isEmpty()) {
+        port.wake(evaluator.node);
+      }
+      work = fetch(evaluator.node, evaluator.version);
+    } else if (wasEvaluating) {
+      work = evaluate();
+    } else {
+      LOG.info("this node evaluates the alerts");
+      last = null;
+      work =
+          port.readStore()
+              .compose(
+                  saved -> saved.map(own -> adopt(own, false)).orElse(Future.succeededFuture()))
+              .transform(read -> evaluate());
+    }
+    return work.andThen(done -> save());
+  }
+
+  /** Completes when the running requests and writes have. Call after the last turn. */
+  public Future<?> settled() {
+    return Future.join(delivery.answered(), onDisk, inStore);
+  }
+
+  /** Saves what the receivers have accepted, for the node that evaluates next. */
+  public Future<?> stop() {
+    if (isEvaluating) {
+      recordLastAnswers();
+      save();
+    }
+    return Future.join(onDisk, inStore);
+  }
+
+  /** Receivers answer after the step that sent. Without this, the next node would send again. */
+  private void recordLastAnswers() {
+    Map<String, Notifier.State> told = delivery.state();
+    if (last != null && !told.equals(copy.told())) {
+      copy = new AlertCopy(copy.version() + 1, selfId, copy.rows(), told);
+    }
+  }
+
+  private Future<Boolean> fetch(String node, long version) {
+    if (version <= copy.version()) {
+      return Future.succeededFuture(false);
+    }
+    // A node that has stopped evaluating hands over what only it may know.
+    boolean handsOver = !isEvaluating && selfId.equals(copy.node());
+    return port.fetch(node, handsOver ? copy : null).compose(other -> adopt(other, true));
+  }
+
+  /** Continues from a copy if it is newer, and returns whether it was. */
+  private Future<Boolean> adopt(Stamped other, boolean isFresh) {
+    return port.compute(
+        () -> {
+          if (other.copy().version() <= copy.version()) {
+            return false;
+          }
+          if (isEvaluating && selfId.equals(copy.node())) {
+            replaced.offer(copy);
+          }
+          if (isFresh) {
+            clock.follow(other.clockMillis(), port.nowNanos());
+          } else {
+            long ageMillis = port.epochMillis() - other.epochMillis();
+            clock.resume(other.clockMillis(), ageMillis, port.nowNanos());
+          }
+          restore(other.copy());
+          copy = other.copy();
+          return true;
+        });
+  }
+
+  private void restore(AlertCopy from) {
+    table = new AlertTable(steadyMillis, areTenantsApart, from.rows());
+    delivery.restore(from.told());
+    last = null;
+  }
+
+  private Future<?> evaluate() {
+    long nowNanos = port.nowNanos();
+    long events = port.eventCount();
+    Survey known = last;
+    if (known == null
+        || !wasCalm
+        || isWoken
+        || port.isBlind()
+        || events != lastEventCount
+        || !retirements.isEmpty()
+        || port.peers().isEmpty()) {
+      busyNanos = nowNanos;
+    } else if (nowNanos - busyNanos > BUSY_NANOS && nowNanos - lastNanos < IDLE_NANOS) {
+      return port.compute(() -> step(known));
+    }
+    isWoken = false;
+    lastNanos = nowNanos;
+    lastEventCount = events;
+    var question =
+        new Survey.Question(selfId, copy.version(), evaluator.isPartial, table.interest());
+    return port.ask(question)
+        .compose(
+            survey ->
+                fetchNewest(survey)
+                    // The answers are about the clients of the table that was replaced.
+                    .compose(isReplaced -> port.compute(() -> isReplaced || step(survey))));
+  }
+
+  private Future<Boolean> fetchNewest(Survey survey) {
+    return survey
+        .newest()
+        .filter(any -> isFirst)
+        .map(newest -> fetch(newest.node(), newest.version()).otherwise(false))
+        .orElse(Future.succeededFuture(false));
+  }
+
+  private boolean step(Survey survey) {
+    long nowNanos = port.nowNanos();
+    long nowMillis = clock.millis(nowNanos);
+    for (Retirement next = retirements.poll(); next != null; next = retirements.poll()) {
+      table.retire(next.keys, next.client, nowMillis);
+    }
+    AlertTable.Present present = survey.present();
+    table.step(present, nowMillis);
+    List<Row> rows = table.rows();
+    delivery.step(rows, port.muted(rows), survey.canTell(), nowMillis, toEpochMillis());
+    table.dropClosed(delivery::isSettled, nowMillis);
+    last = survey;
+    wasCalm = !present.isPartial() && present.conditions().isEmpty();
+    wrongClocks = List.copyOf(survey.wrongClocks().values());
+    var next = new AlertCopy(copy.version(), copy.node(), table.rows(), delivery.state());
+    if (!next.equals(copy)) {
+      busyNanos = nowNanos;
+      boolean mayLackNodes =
+          present.isPartial()
+              || !isFirst
+              || (port.peers().isEmpty() && nowNanos - startNanos < ALONE_NANOS);
+      long version = Math.max(copy.version() + 1, mayLackNodes ? 0 : nowMillis);
+      copy = new AlertCopy(version, selfId, next.rows(), next.told());
+    }
+    evaluator = new Sign(selfId, copy.version(), present.isPartial(), nowNanos);
+    return true;
+  }
+
+  /** Starts the writes that are due. No turn waits for them, and a later one repeats a failure. */
+  private void save() {
+    Stamped now = stamped();
+    if (isBehind(onDisk)) {
+      onDisk = port.writeDisk(now).map(now.copy().version());
+    }
+    if (isEvaluating && isBehind(inStore)) {
+      inStore = port.writeStore(now).map(now.copy().version());
+    }
+  }
+
+  private boolean isBehind(Future<Long> write) {
+    return write.failed() || (write.succeeded() && write.result() != copy.version());
+  }
+
+  private Stamped stamped() {
+    return new Stamped(copy, clock.millis(port.nowNanos()), port.epochMillis());
+  }
+}

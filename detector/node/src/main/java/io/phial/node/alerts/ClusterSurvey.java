@@ -1,0 +1,231 @@
+package io.phial.node.alerts;
+
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.AlertTable.Condition;
+import io.phial.core.alert.FailureScan;
+import io.phial.core.alert.Findings;
+import io.phial.core.alert.Problem;
+import io.phial.core.alert.Survey;
+import io.phial.core.alert.Survey.Answer;
+import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.alert.Survey.Question;
+import io.phial.node.api.ExpectationsAnswer;
+import io.phial.node.api.Json;
+import io.phial.node.config.Expectation;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.expect.Expectations;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.Shards;
+import io.phial.node.query.ClusterQueries;
+import io.phial.node.query.ExpectationCounts;
+import io.phial.node.store.NodeBus;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Asks all nodes what is wrong now, and answers that question for this node. Thread-safe. */
+public final class ClusterSurvey {
+  private static final String OPERATION = "alert-survey";
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final int PROBLEMS_PER_CAUSE_MAX = 3;
+
+  /** What a shard finds, and how many slots of its node that covers. */
+  private record Part(Findings findings, int slots) {}
+
+  /** What this node knows about the machines of Kubernetes. */
+  public interface Machines {
+    /** Returns the alerts about dark machines. */
+    List<Condition> conditions();
+
+    /** Returns whether a client is the agent of a machine that no longer exists. */
+    boolean isRemoved(String id);
+  }
+
+  private final Vertx vertx;
+  private final String selfId;
+  private final NodeBus bus;
+  private final ClusterQueries queries;
+  private final MembershipSource members;
+  private final Expectations expectations;
+  private final ExpectationCounts counts;
+  private final Machines machines;
+  private final Shards shards;
+  private final Supplier<List<Problem>> problems;
+
+  /** Creates the survey without answering yet. */
+  public ClusterSurvey(
+      Vertx vertx,
+      NodeConfig config,
+      NodeBus bus,
+      Shards shards,
+      ClusterQueries queries,
+      MembershipSource members,
+      Expectations expectations,
+      ExpectationCounts counts,
+      Machines machines,
+      Supplier<List<Problem>> problems) {
+    this.machines = machines;
+    this.vertx = vertx;
+    this.selfId = config.node().id();
+    this.bus = bus;
+    this.queries = queries;
+    this.members = members;
+    this.expectations = expectations;
+    this.counts = counts;
+    this.shards = shards;
+    this.problems = problems;
+  }
+
+  /** Answers other nodes. Call before the store starts. */
+  void serve(Consumer<Question> onQuestion, LongSupplier version) {
+    bus.serve(
+        OPERATION,
+        body ->
+            decode(body, Question.class)
+                .andThen(asked -> Stream.ofNullable(asked.result()).forEach(onQuestion))
+                .compose(question -> answer(question, version.getAsLong()))
+                .compose(this::encode));
+  }
+
+  /** Returns the other nodes that are likely to answer. */
+  List<String> peers() {
+    return queries.peers();
+  }
+
+  /** Returns whether this node has blind time to report. */
+  boolean isBlind() {
+    return !shards.blindness().isEmpty();
+  }
+
+  /** Asks all nodes. Those that do not answer make the result partial. */
+  Future<Survey> ask(Question question) {
+    List<Future<Answer>> answers = new ArrayList<>();
+    answers.add(
+        answer(question, question.version()).timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    List<String> peers = peers();
+    Future<Buffer> body = peers.isEmpty() ? Future.succeededFuture() : encode(question);
+    for (String peer : peers) {
+      answers.add(
+          body.compose(bytes -> bus.request(peer, OPERATION, bytes, TIMEOUT))
+              .compose(reply -> decode(reply, Answer.class)));
+    }
+    return Future.join(answers)
+        .transform(done -> counts.get())
+        .map(
+            groups ->
+                sum(
+                    answers.stream().map(Future::result).filter(Objects::nonNull).toList(),
+                    groups));
+  }
+
+  private Future<Answer> answer(Question question, long version) {
+    List<Future<Part>> parts =
+        shards.all().stream()
+            .map(shard -> shard.ask((own, now) -> find(own, question.interest(), now)))
+            .toList();
+    return Future.all(parts)
+        .compose(done -> queries.nodes())
+        .map(
+            nodes ->
+                new Answer(
+                    selfId,
+                    version,
+                    parts.stream()
+                        .mapToInt(part -> part.result().slots())
+                        .reduce(Shards::steadySlots)
+                        .orElse(0),
+                    System.currentTimeMillis(),
+                    Findings.sum(parts.stream().map(part -> part.result().findings()).toList()),
+                    ownProblems(nodes.usable()),
+                    machines.conditions()));
+  }
+
+  private static Part find(ShardLoop shard, AlertTable.Interest interest, long nowNanos) {
+    FailureScan scan = shard.failures();
+    boolean wasScanning = scan.isScanning();
+    Findings findings = scan.find(interest, nowNanos);
+    if (!wasScanning) {
+      scanLater(shard);
+    }
+    return new Part(findings, scan.hasScanned() ? shard.owner().loadedSlots() : 0);
+  }
+
+  private static void scanLater(ShardLoop shard) {
+    if (shard.failures().isScanning()) {
+      shard.later(
+          1,
+          (own, now) -> {
+            own.failures().scanMore(now);
+            scanLater(own);
+          });
+    }
+  }
+
+  private List<Problem> ownProblems(boolean hasStore) {
+    List<Problem> own = new ArrayList<>();
+    if (!hasStore) {
+      own.add(
+          new Problem(
+              Problem.Cause.STORE_AWAY,
+              "this node cannot reach the store, so alerts about groups may be missing"));
+    }
+    for (Problem problem : problems.get()) {
+      if (own.stream().filter(one -> one.cause() == problem.cause()).count()
+          < PROBLEMS_PER_CAUSE_MAX) {
+        own.add(problem);
+      }
+    }
+    return own;
+  }
+
+  private Survey sum(List<Answer> answers, ExpectationsAnswer counted) {
+    List<String> silent = new ArrayList<>(peers());
+    answers.forEach(answer -> silent.remove(answer.node()));
+    List<Survey.Group> groups = new ArrayList<>();
+    for (ExpectationsAnswer.Row row : counted.expectations()) {
+      var group = new Expectation(row.id(), row.min());
+      if (group.isGroup()) {
+        groups.add(
+            new Survey.Group(
+                row.id(),
+                group.scope(),
+                row.min(),
+                row.live(),
+                counts.wasMet(group),
+                counted.partial()));
+      }
+    }
+    GossipLoop.Snapshot gossip = members.all();
+    boolean isPartial = queries.isPartial(answers, Answer::slots) || counted.partial();
+    Coverage seen = isPartial ? Coverage.PARTIAL : Coverage.WHOLE;
+    return new Survey(
+        selfId,
+        answers,
+        silent,
+        groups,
+        gossip.members(),
+        expectations.expected(),
+        machines::isRemoved,
+        gossip.majority() ? seen : Coverage.MINORITY);
+  }
+
+  // During a mass death, these messages are too large for an event loop.
+  private <T> Future<T> decode(Buffer json, Class<T> type) {
+    return vertx.executeBlocking(() -> Json.decode(json.getBytes(), type), false);
+  }
+
+  private Future<Buffer> encode(Object value) {
+    return vertx.executeBlocking(() -> Buffer.buffer(Json.encode(value)), false);
+  }
+}
