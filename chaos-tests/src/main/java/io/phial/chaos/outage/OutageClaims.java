@@ -127,12 +127,12 @@ class OutageClaims {
   }
 
   /**
-   * Returns the jobs' wall-clock deadlines by id. Each job beats twice, so a node that restores the
-   * older beat is early, and one that restarts the clock is late.
+   * Returns the jobs' wall-clock deadlines by id. Each job runs twice, so a node that restores the
+   * older run is early, and one that restarts the clock is late.
    */
   private Map<String, Long> schedule(String prefix, int intervalSeconds) throws Exception {
     Map<String, Long> deadlines = new TreeMap<>();
-    String query = "/beat?interval=" + intervalSeconds + "s&grace=" + GRACE_SECONDS + "s";
+    String query = "/beat?interval=" + intervalSeconds + "s&grace=" + GRACE_SECONDS + "s&exit=0";
     for (int round = 0; round < 2; round++) {
       for (int i = 0; i < JOBS; i++) {
         long due = System.currentTimeMillis() + (intervalSeconds + GRACE_SECONDS) * 1_000L;

@@ -168,9 +168,9 @@ class AlertsTest {
   void shouldNotMissAFailedRunThatASuccessFollowsAtOnce() throws Exception {
     settings.put("alerts.close-after", "1h");
     PhialNode node = start("n1");
-    beat(node, "backup", "interval=1h&grace=1h", "disk\0full");
+    beat(node, "backup", "interval=1h&grace=1h&exit=0", "disk\0full");
     report(node, "backup", "broken");
-    beat(node, "backup", "interval=1h&grace=1h", "fine");
+    beat(node, "backup", "interval=1h&grace=1h&exit=0", "fine");
     assertThat(untilOpen(node, "client:backup").toString()).contains("broken", "disk full");
     until("the recovery", () -> alerts(node).get("client:backup").at("/closesAt").isNumber());
   }
@@ -198,7 +198,7 @@ class AlertsTest {
     settings.put("expect.ids", "shop min=1");
     PhialNode node = start("n1");
     beat(node, "shop/web", "interval=59s", "");
-    beat(node, "shop/backup", "interval=100ms&grace=100ms", "");
+    beat(node, "shop/backup", "interval=100ms&grace=100ms&exit=0", "");
 
     untilOpen(node, "client:shop/backup");
   }

@@ -110,16 +110,16 @@ class BrokerConnectorTest {
     publish("tele/old/STATE -r -m 1");
     publish("tele/old/LWT -r -m Offline");
     publish("phial/clients/ghost/status -r -m stale");
-    PhialNode node = node(Map.of("mqtt.broker.discovery", "true", "clients.dead-retention", "1s"));
+    PhialNode node = node(Map.of("clients.dead-retention", "1s"));
     Program watcher = device("watcher");
     Program plug = device("plug");
     publish("tele/plug/STATE -m 1");
     untilPrinted(watcher, "phial/clients/plug/status {\"id\":\"plug\",\"verdict\":\"ALIVE\"");
-    untilPrinted(watcher, "homeassistant/binary_sensor/phial/plug/config {");
+
     assertThat(json(node, "/v1/clients").findValuesAsText("id")).containsExactly("plug");
     plug.signal("KILL");
     untilPrinted(watcher, "\"verdict\":\"DEAD\"");
-    untilPrinted(watcher, "phial/plug/config (null)");
+
     untilPrinted(watcher, "phial/clients/plug/status (null)");
     Program late = device("late");
     publish("end -m end");

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that a single node keeps through a crash what it has confirmed. */
 @Timeout(120)
 class DurableStatementsTest {
-  private static final String JOB = "?interval=24h&grace=1h";
+  private static final String JOB = "?interval=24h&grace=1h&exit=0";
   private static final String PLAIN = "?interval=50s";
 
   @TempDir Path directory;
@@ -145,7 +145,7 @@ class DurableStatementsTest {
     start(directory, Map.of());
     leave("back");
     send("PUT", "back", PLAIN + "&incarnation=" + 2 * System.currentTimeMillis());
-    send("PUT", "job", "?interval=100ms&grace=100ms");
+    send("PUT", "job", "?interval=100ms&grace=100ms&exit=0");
     until("the job is DEAD", () -> verdict("job").equals("DEAD"));
     leave("last");
 

@@ -190,7 +190,7 @@ class ExpectationsTest {
   @Test
   void shouldShowThatAFullNodeDroppedADeadJob() throws Exception {
     PhialNode node = start(Map.of("clients.max", "1", "node.event-loops", "1"));
-    send(node, "PUT", "/v1/clients/job/beat?interval=100ms&grace=100ms");
+    send(node, "PUT", "/v1/clients/job/beat?interval=100ms&grace=100ms&exit=0");
     untilLast(node, "job", "DEAD");
     send(node, "PUT", "/v1/clients/other/beat?interval=1h");
     assertThat(json(node, "/v1/nodes").at("/problems").toString()).contains("dropped DEAD jobs");

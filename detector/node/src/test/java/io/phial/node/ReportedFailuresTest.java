@@ -173,19 +173,22 @@ class ReportedFailuresTest {
 
   @ParameterizedTest
   @EnumSource(Transport.class)
-  void shouldLeaveWhenTheWorkReturnsUnlessItIsAJob(Transport transport) throws Exception {
+  void shouldLeaveWhenTheWorkReturns(Transport transport) throws Exception {
     String id = "done-" + transport;
     client(id, transport).connect().run(() -> untilLast(node, id, "ALIVE"));
     untilLast(node, id, "LEFT");
 
-    client("job-" + id, transport).grace(Duration.ofHours(1)).connect().run(() -> {});
-    assertThat(json(node, "/v1/clients/job-" + id).path("verdict").asText()).isEqualTo("ALIVE");
+    client("timed-" + id, transport)
+        .grace(Duration.ofHours(1))
+        .connect()
+        .run(() -> untilLast(node, "timed-" + id, "ALIVE"));
+    untilLast(node, "timed-" + id, "LEFT");
   }
 
   @ParameterizedTest
   @EnumSource(Transport.class)
-  void shouldReportAJobThatEndsWithoutHavingPassedItsCheck(Transport transport) throws Exception {
-    String id = "sick-job-" + transport;
+  void shouldReportWorkThatEndsWithoutHavingPassedItsCheck(Transport transport) throws Exception {
+    String id = "sick-work-" + transport;
     AtomicInteger checks = new AtomicInteger();
     client(id, transport)
         .grace(Duration.ofHours(1))

@@ -8,6 +8,10 @@ import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.phial.Endpoint;
+import io.phial.Transport;
+import io.phial.client.ConnectionStatusListener;
+import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.node.cli.CommandLineFixture;
 import java.net.InetAddress;
@@ -31,6 +35,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(120)
 class ScheduledJobsTest {
@@ -74,17 +80,98 @@ class ScheduledJobsTest {
   }
 
   @Test
-  void shouldTakeTheScheduleFromHttp() throws Exception {
-    put("a", "?interval=24h");
+  void shouldTakeTheScheduleFromARun() throws Exception {
+    put("a", "?interval=24h&exit=0");
     assertDeadAfterHours("a", 36);
-    put("a", "?interval=24h&grace=1h");
-    put("a", "");
+    put("a", "?interval=24h&grace=1h&exit=0");
+    put("a", "?exit=0");
+    put("a", "?interval=1h&grace=1h");
     assertDeadAfterHours("a", 25);
 
-    put("m", "?interval=31d&grace=31d&profile=game");
+    put("m", "?interval=31d&grace=31d&profile=game&exit=0");
     assertDeadAfterHours("m", 62 * 24);
-    assertThat(put("a", "?interval=32d")).isEqualTo(400);
+    assertThat(put("a", "?interval=32d&exit=0")).isEqualTo(400);
     assertThat(put("a", "?grace=soon")).isEqualTo(400);
+  }
+
+  @Test
+  void shouldListAServiceWhateverItsInterval() throws Exception {
+    for (String interval : List.of("59s", "60s", "7d")) {
+      assertThat(put(interval, "?interval=" + interval)).isEqualTo(200);
+      assertThat(json(node, "/v1/clients/" + interval).path("kind").asText()).isEqualTo("service");
+    }
+    long[] millis = {deadInMillis("59s"), deadInMillis("60s")};
+    assertThat(millis[1]).isBetween(millis[0] * 9 / 10, millis[0] * 11 / 10);
+    assertThat(put("slow", "?interval=8d")).isEqualTo(400);
+
+    put("timed", "?interval=7d&grace=1h");
+    assertDeadAfterHours("timed", 7 * 24 + 1);
+    try (Phial weekly =
+        Phial.builder()
+            .id("weekly")
+            .nodes(List.of(node.info().tcp()))
+            .interval(Duration.ofDays(7))
+            .connect()) {
+      untilLast(node, weekly.id(), "ALIVE");
+      assertThat(deadInMillis("weekly")).isGreaterThan(Duration.ofDays(13).toMillis());
+    }
+  }
+
+  private long deadInMillis(String id) throws Exception {
+    return json(node, "/v1/clients/" + id).path("deadInMs").asLong();
+  }
+
+  @Test
+  void shouldKeepTheScheduleWhenAFailedRunIsRepeatedByHand() throws Exception {
+    String run = "run backup --nodes " + node.info().tcp();
+    assertThat(phial(run + " --every 24h --grace 1h -- false")).isOne();
+    assertThat(phial(run + " -- true")).isZero();
+    assertThat(phial("beat --once --id backup --nodes " + node.info().tcp())).isZero();
+    assertDeadAfterHours("backup", 25);
+
+    assertThat(phial("forget backup --api http://" + node.info().http())).isZero();
+    untilLast(node, "backup", "LEFT");
+  }
+
+  @Test
+  void shouldSayThatAServiceHasNoRuns() throws Exception {
+    put("web", "?interval=1h");
+    assertThat(put("web", "?run=start")).isEqualTo(409);
+    CommandLineFixture cli = new CommandLineFixture();
+    assertThat(cli.run("run", "web", "--nodes=" + node.info().tcp(), "--", "true")).isZero();
+    assertThat(cli.errors()).containsPattern("NOT WATCHED.*this id is a service");
+    assertThat(phial("beat --once --id web --nodes " + node.info().tcp())).isOne();
+
+    assertThat(put("web", "?exit=3")).isEqualTo(200);
+    assertThat(history("web")).endsWith("DEAD reported a failure: exit code 3");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldTellAServiceThatItsIdIsAJob(Transport transport) throws Exception {
+    put("a", "?interval=24h&exit=3");
+    assertThat(put("a", "?quiet=24h")).isEqualTo(409);
+    List<String> refusals = new CopyOnWriteArrayList<>();
+    Phial service =
+        Phial.builder()
+            .id("a")
+            .nodes(List.of(transport == Transport.TCP ? node.info().tcp() : node.info().udp()))
+            .transport(transport)
+            .listener(
+                new ConnectionStatusListener() {
+                  @Override
+                  public void onRefused(Endpoint by, String reason, Duration retryAfter) {
+                    refusals.add(retryAfter + " " + reason);
+                  }
+                })
+            .connect();
+    try {
+      until("the refusal", () -> !refusals.isEmpty());
+    } finally {
+      service.abandon();
+    }
+    assertThat(refusals.get(0)).startsWith("PT1M this id is a job, which takes only runs");
+    assertThat(history("a")).containsExactly("DEAD run failed: exit code 3");
   }
 
   @Test
@@ -92,19 +179,15 @@ class ScheduledJobsTest {
     assertThat(phial("beat --once --id t --interval 31d --grace 1h --nodes " + node.info().tcp()))
         .isZero();
     assertDeadAfterHours("t", 31 * 24 + 1);
-    assertThat(
-            phial(
-                "beat --once --id u --transport udp --interval 24h --grace 31d --nodes "
-                    + node.info().udp()))
-        .isZero();
-    assertDeadAfterHours("u", 32 * 24);
+    assertThat(phial("beat --once --id u --transport udp --nodes " + node.info().udp()))
+        .isEqualTo(2);
   }
 
   @Test
   void shouldReportHowACommandEnded() throws Exception {
     String run = "run --nodes " + node.info().tcp();
     assertThat(phial(run + " good -- true")).isZero();
-    untilLast(node, "good", "LEFT");
+    untilLast(node, "good", "ALIVE");
     assertThat(phial(run + " bad --every 24h -- false")).isOne();
     untilLast(node, "bad", "DEAD");
     assertThat(phial(run + " absent -- /no/such/program")).isEqualTo(127);
@@ -287,9 +370,9 @@ class ScheduledJobsTest {
   }
 
   @Test
-  void shouldKeepTheLastBeatThroughACrash() throws Exception {
+  void shouldKeepTheLastRunThroughACrash() throws Exception {
     Path file = directory.resolve("clients.journal");
-    put("a", "?interval=24h&grace=1h");
+    put("a", "?interval=24h&grace=1h&exit=0");
     long beatMillis = System.currentTimeMillis();
     byte[] atCrash = Files.readAllBytes(file);
     stop();

@@ -101,11 +101,11 @@ class LineParserTest {
         """
         DOWN interval=1s state=failed reason=no id
         DOWN a state=failed reason=no interval
-        DOWN a interval=1s grace=1s state=failed reason=a job
+        DOWN a interval=1s state=failed
         DOWN a interval=1s state=probed reason=only nodes probe
         DOWN a interval=1s state=starting wait=2d reason=too long
         DOWN a interval=1s state=starting wait=soon reason=no time
-        DOWN a interval=1s later=1 state=starting wait=2s reason=x state=failed reason=y
+        DOWN a interval=7d grace=1s later=1 state=starting wait=2s reason=x state=failed reason=y
         HEARTBEAT
         """
             .getBytes(StandardCharsets.US_ASCII);

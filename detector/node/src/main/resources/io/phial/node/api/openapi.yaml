@@ -213,7 +213,7 @@ paths:
       operationId: forget
       security: [{token: [expect]}, {certificate: [expect]}]
       tags: [clients]
-      summary: Remove an expectation, and retire a DEAD client
+      summary: Remove an expectation, and retire a job or a DEAD service
       description: A DEAD client with this id becomes LEFT, whether or not it was expected.
       responses:
         '200':
@@ -314,7 +314,7 @@ paths:
       - *id
       - name: interval
         in: query
-        description: The time between beats, 10ms to 31d. Without it, the node learns the interval.
+        description: The time between beats, 10ms to 7d, or between a job's runs, up to 31d. Without it, the node learns a service's interval.
         schema: &jobTime
           type: string
           pattern: &duration '^([0-9]{1,10}(\.[0-9]{1,3})?(ms|s|m|h|d)){1,5}$'
@@ -323,11 +323,11 @@ paths:
       - &grace
         name: grace
         in: query
-        description: Makes the client a job, which is DEAD when a beat is this late. 10ms to 31d.
+        description: The client is DEAD when a beat or a run is this late. For a service, this replaces phi. 10ms to 31d.
         schema: *jobTime
       - name: quiet
         in: query
-        description: Announces a silence of 10ms to 24h. The next beat ends it.
+        description: Announces a silence of 10ms to 24h. The next beat ends it. Only for services.
         schema:
           type: string
           pattern: *duration
@@ -411,6 +411,8 @@ paths:
       description: >-
         The first beat registers the client, whose id must not begin with `tcp:`. A beat is safe to
         retry. Any node accepts it and forwards it to the node that monitors the client.
+        With `run`, `exit`, `cron`, `tz` or `max-run`, the request is a step of a job's run. A new
+        client without these is a service. For a job, a plain beat is a successful run.
       requestBody: &payload
         description: >-
           The payload, of any content type. Only the end of a long body is kept. An empty body keeps
@@ -424,6 +426,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/OtherKind'}
         '503': {$ref: '#/components/responses/Unavailable'}
     post:
       operationId: postBeat
@@ -439,7 +442,7 @@ paths:
       summary: Say goodbye, or report a failure
       description: >-
         You can reuse the URL of a beat. Its parameters count only if a failure registers an
-        unknown client.
+        unknown client. A goodbye retires a job.
       parameters:
         - name: failure
           in: query
@@ -453,6 +456,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/UnknownClient'}
+        '409': {$ref: '#/components/responses/OtherKind'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/sessions:
@@ -758,6 +762,11 @@ components:
       content: *problem
     Forbidden:
       description: The caller lacks the right, or the Host or Origin is foreign.
+      content: *problem
+    OtherKind:
+      description: >-
+        The request does not fit the client's kind. A service has no runs, a job announces no silence,
+        and a job with an operator's schedule takes no goodbye.
       content: *problem
     UnknownClient:
       description: No client has this id, or the caller may not read it. A node that cannot tell answers 503.

@@ -60,7 +60,7 @@ class BrokerSettingsTest {
     "topics,a{id}",
     "topics,$share/group/tele/{id}",
     "topics,{id} grace=1h",
-    "topics,{id} interval=2d",
+    "topics,{id} interval=8d grace=1h",
     "topics,{id} payload=x",
     "topics,.../{id...}",
     "topics,{id}/{id}",

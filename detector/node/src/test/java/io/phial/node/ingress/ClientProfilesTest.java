@@ -70,11 +70,15 @@ class ClientProfilesTest {
   }
 
   @Example
-  void shouldAllowAMonthlyJobUnlessItsProfileHasACeiling() throws Exception {
+  void shouldAllowAMonthlyJobAndAWeeklyServiceUnlessItsProfileHasACeiling() throws Exception {
     ClientProfiles profiles = withCeilings();
-    assertThat(profiles.scheduleProblem(declared(profiles, "a", 31 * 86_400, ""))).isNull();
+    Schedule monthly = new Schedule("@monthly", "", 0, 0, 0);
+    assertThat(profiles.scheduleProblem(ClientSpec.of("a").withSchedule(monthly))).isNull();
+    assertThat(profiles.scheduleProblem(declared(profiles, "a", 7 * 86_400, ""))).isNull();
+    assertThat(profiles.scheduleProblem(declared(profiles, "a", 8 * 86_400, "")))
+        .contains("at most 7d");
     assertThat(profiles.scheduleProblem(declared(profiles, "shop/a", 7 * 86_400, "")))
-        .isEqualTo("interval plus grace is above profiles.shop.silence-max of 10s");
+        .isEqualTo("twice the interval is above profiles.shop.silence-max of 10s");
     assertThat(
             profiles.scheduleProblem(
                 ClientSpec.of("a").withSchedule(new Schedule("@yearly", "", 0, 0, 0))))

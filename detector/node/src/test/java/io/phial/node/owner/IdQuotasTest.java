@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Verdict;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.report.Caller;
@@ -183,7 +184,11 @@ class IdQuotasTest {
     store.putRecords(
         List.of(
             new ClientRecord(
-                udp("job").withGrace(1_000_000_000), "n2", Verdict.DEAD, 1, new byte[0])));
+                udp("job").withSchedule(new Schedule("@daily", "", 0, 0, 0)),
+                "n2",
+                Verdict.DEAD,
+                1,
+                new byte[0])));
     small.adopt(ShardsFixture.view("n1"));
     assertThat(small.shards.hasEvictedJob()).isTrue();
   }

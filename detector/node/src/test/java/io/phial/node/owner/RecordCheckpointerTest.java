@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Schedule;
+import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.node.store.RecordingStore;
@@ -136,11 +138,11 @@ class RecordCheckpointerTest {
   }
 
   @Test
-  void shouldRestoreLostRecordsOfDisconnectedJobsAndQuietClients() {
-    Sender job = parts.connect(tcp("backup").withGrace(Duration.ofHours(1).toNanos()), "").from();
+  void shouldRestoreLostRecordsOfJobsAndQuietClients() {
+    reportRun(Report.Run.Step.SUCCESS);
     Sender sleeper = parts.connect(tcp("sleeper"), "").from();
     parts.report(new Report.Quiet(sleeper, 60_000));
-    parts.report(new Report.Closed(job, Report.Closed.Cause.LOST));
+
     parts.report(new Report.Closed(sleeper, Report.Closed.Cause.LOST));
     store.records.clear();
     round();
@@ -149,8 +151,7 @@ class RecordCheckpointerTest {
 
   @Test
   void shouldWriteDeadJobsAgainOnceAfterTheStoreLostRecords() {
-    Sender job = parts.connect(tcp("backup").withGrace(Duration.ofHours(1).toNanos()), "").from();
-    parts.report(new Report.Failure(job, ""));
+    reportRun(Report.Run.Step.FAILURE);
     store.lossEpochMillis = 1;
     for (int expected : new int[] {1, 0}) {
       store.records.clear();
@@ -158,5 +159,10 @@ class RecordCheckpointerTest {
       parts.pass(Duration.ofSeconds(1));
       assertThat(store.records).hasSize(expected);
     }
+  }
+
+  private void reportRun(Report.Run.Step step) {
+    ClientSpec job = tcp("backup").withSchedule(new Schedule("@daily", "", 0, 0, 0));
+    parts.report(new Report.Run(job, Caller.UNKNOWN, step, 0, new byte[0]));
   }
 }

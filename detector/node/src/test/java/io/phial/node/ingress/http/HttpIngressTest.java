@@ -3,6 +3,7 @@ package io.phial.node.ingress.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.ApiFixture;
 import io.phial.node.auth.Authenticator;
@@ -99,7 +100,7 @@ class HttpIngressTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2h30m, 9000000", "1.5s, 1500", "1d1h1m1.001s, 90061001", "2678400000ms, 2678400000"})
+  @CsvSource({"2h30m, 9000000", "1.5s, 1500", "1d1h1m1.001s, 90061001", "604800000ms, 604800000"})
   void shouldAcceptDurationsAsPhialPrintsThem(String text, long millis) throws Exception {
     send("PUT", "/v1/clients/a/beat?nat=1m30s&interval=" + text + "&grace=" + text, "");
 
@@ -244,9 +245,9 @@ class HttpIngressTest {
 
   @Test
   void shouldKeepMoreOfTheLogOfAJob() throws Exception {
-    send("PUT", "/v1/clients/a/beat?interval=1h", "a".repeat(100_000) + "x".repeat(1024));
+    send("PUT", "/v1/clients/a/beat?exit=0", "a".repeat(100_000) + "x".repeat(1024));
 
-    assertThat(sink.calls).containsExactly("a 3600000 http " + "x".repeat(1024));
+    assertThat(((Report.Run) sink.reports.get(0)).payload()).asString().isEqualTo("x".repeat(1024));
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.report.Reply;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.Await;
+import io.phial.node.ingress.ClientConnection;
 import io.phial.node.ingress.DeafPeer;
 import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
@@ -390,24 +391,19 @@ class MqttIngressTest {
   }
 
   @Test
-  void shouldAcknowledgeTheBeatsOfAJobOnlyOnceTheyAreConfirmed() throws Exception {
-    sink.withholding = true;
+  void shouldSayThatTheIdIsAJob() throws Exception {
     String grace = "26" + hex16("phial-grace") + hex16("1m");
     String connect = hex16("MQTT") + "0502003c" + length(grace) + grace + hex16("job");
-    Client refused = new Client();
-    refused.send("10" + length(connect) + connect);
-    sink.reply(RecordingSink.NO_ROOM);
-    assertThat(refused.packet()).as("CONNACK, server busy").matches("20..0089.*");
+    Client client = new Client();
+    client.send("10" + length(connect) + connect);
+    assertThat(client.packet()).as("CONNACK, accepted").matches("20..0000.*");
+    assertThat(sink.specs.get(0).hasTimeout()).isTrue();
 
-    Client job = new Client();
-    job.send("10" + length(connect) + connect + "c000" + "c000");
-    sink.awaitWithheld(3);
-    sink.reply(Reply.APPLIED);
-    sink.reply(Reply.APPLIED);
-    sink.reply(RecordingSink.NO_ROOM);
-    assertThat(job.packet()).as("CONNACK, accepted").matches("20..0000.*");
-    assertThat(job.packet()).isEqualTo("d000");
-    assertThat(job.packet()).as("DISCONNECT, server busy").matches("e0..89.*");
+    sink.listeners.get(0).refused(Reply.Refused.IS_JOB);
+    assertThat(client.packet())
+        .as("DISCONNECT, administrative action")
+        .matches("e0..98.*")
+        .contains(hex16(ClientConnection.text(Reply.Refused.IS_JOB)));
   }
 
   private double count(String name) {

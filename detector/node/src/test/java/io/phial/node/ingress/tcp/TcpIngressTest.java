@@ -440,15 +440,7 @@ class TcpIngressTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "a, HEARTBEAT quiet=1m, ACK",
-    "a, HEARTBEAT a grace=1m, ACK",
-    "a grace=1m, HEARTBEAT, ACK",
-    "a grace=1m, HEARTBEAT payload=x, ACK",
-    "a grace=1m, ., .",
-    "a, BYE, OK",
-    "a, GONE oom, OK"
-  })
+  @CsvSource({"a, HEARTBEAT quiet=1m, ACK", "a, BYE, OK", "a, GONE oom, OK"})
   void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(
       String declared, String statement, String ack) throws Exception {
     for (Reply reply : List.of(Reply.APPLIED, RecordingSink.NO_ROOM)) {
@@ -497,17 +489,17 @@ class TcpIngressTest {
   @Test
   void shouldAcknowledgeAStatementAfterTheClientHasEndedItsInput() throws Exception {
     sink.withholding = true;
-    Client job = client();
-    job.send("HEARTBEAT a interval=1h grace=1m\n");
-    job.socket.shutdownOutput();
+    Client sleeper = client();
+    sleeper.send("HEARTBEAT a quiet=1m\n");
+    sleeper.socket.shutdownOutput();
     sink.awaitWithheld(1);
     // Another client's round trip lets the node see the end of the input first.
     Client other = client();
     other.send("PING\n");
     assertThat(other.line()).isEqualTo("PONG");
     sink.reply(Reply.APPLIED);
-    assertThat(job.read(5)).isEqualTo("ACK\n");
-    Await.until(() -> sink.calls, List.of("connect a", "lost a"));
+    assertThat(sleeper.read(5)).isEqualTo("ACK\n");
+    Await.until(() -> sink.calls, List.of("connect a", "quiet a 60000", "lost a"));
   }
 
   @Test
@@ -524,7 +516,7 @@ class TcpIngressTest {
     Client client = client();
     client.send("HEARTBEAT strict/a quiet=11m\nHEARTBEAT interval=7d\n");
     assertThat(client.line()).isEqualTo("ERR quiet is above profiles.strict.silence-max of 10m");
-    assertThat(client.line()).startsWith("ERR interval plus grace is above profiles.strict.");
+    assertThat(client.line()).startsWith("ERR twice the interval is above profiles.strict.");
     assertThat(client.atEnd()).isTrue();
     assertThat(sink.calls).containsExactly("connect strict/a", "lost strict/a");
   }

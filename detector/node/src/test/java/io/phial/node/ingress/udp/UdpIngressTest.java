@@ -360,18 +360,15 @@ class UdpIngressTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"goodbye", "announcement", "job"})
+  @ValueSource(strings = {"goodbye", "announcement"})
   void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(String kind) throws Exception {
-    int session = kind.equals("job") ? SESSION | Integer.MIN_VALUE : SESSION;
-    SessionKey key = SECRET.keyOf(session);
+
     sink.withholding = true;
     for (int counter = 1; counter <= 4; counter++) {
       send(
-          switch (kind) {
-            case "goodbye" -> BeatCodec.goodbye(key, session, counter);
-            case "announcement" -> BeatCodec.announcement(key, session, counter, 60_000);
-            default -> BeatCodec.beat(key, session, counter);
-          });
+          kind.equals("goodbye")
+              ? BeatCodec.goodbye(KEY, SESSION, counter)
+              : BeatCodec.announcement(KEY, SESSION, counter, 60_000));
     }
     send(BeatCodec.beat(KEY, SESSION, 5));
     assertThat(BeatCodec.readAck(KEY, 5, receive(), 10))
@@ -381,9 +378,9 @@ class UdpIngressTest {
     sink.reply(RecordingSink.NO_ROOM);
     sink.reply(Reply.Status.OUTDATED);
     sink.reply(Reply.Status.UNKNOWN);
-    assertThat(BeatCodec.readAck(key, 3, receive(), 10).registerAgain()).isTrue();
+    assertThat(BeatCodec.readAck(KEY, 3, receive(), 10).registerAgain()).isTrue();
     sink.reply(new Reply.Applied(0, 5_000));
-    BeatCodec.Ack ack = BeatCodec.readAck(key, 4, receive(), 10);
+    BeatCodec.Ack ack = BeatCodec.readAck(KEY, 4, receive(), 10);
     assertThat(ack.registerAgain()).isFalse();
     assertThat(ack.intervalCode()).as("50 units of 100 ms").isEqualTo(0x132);
   }

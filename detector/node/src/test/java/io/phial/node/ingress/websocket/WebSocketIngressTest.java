@@ -288,13 +288,7 @@ class WebSocketIngressTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "id=a, QUIET 1m, ACK",
-    "id=a&grace=1m, HEARTBEAT, ACK",
-    "id=a&grace=1m, done, ACK",
-    "id=a, BYE, 1000 bye",
-    "id=a, , 1000 done"
-  })
+  @CsvSource({"id=a, QUIET 1m, ACK", "id=a, BYE, 1000 bye", "id=a, , 1000 done"})
   void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(String query, String message, String ack) {
     for (Reply reply : List.of(Reply.APPLIED, RecordingSink.NO_ROOM)) {
       sink.withholding = false;
@@ -368,5 +362,15 @@ class WebSocketIngressTest {
       sink.resetBeforeReply(client, ping, close);
       Await.until(() -> sink.calls, List.of("connect hasty", "goodbye hasty"));
     }
+  }
+
+  @Test
+  void shouldSayThatTheIdIsAJob() {
+    Talk talk = connect("id=a");
+    Await.isTrue(() -> !sink.listeners.isEmpty());
+    sink.listeners.get(0).refused(Reply.Refused.IS_JOB);
+    Await.until(
+        () -> talk.heard,
+        List.of("4003 this id is a job, which takes only runs, retry after 60000 ms"));
   }
 }
