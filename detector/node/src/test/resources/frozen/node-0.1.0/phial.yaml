@@ -1,4 +1,5 @@
-# The keys in this directory protect nothing. A node of 0.1.0 wrote the files in data/.
+# The keys in this directory protect nothing. A node of 0.1.0 wrote the files in data/, which later
+# versions refuse. ../node-0.2.0/data has the same content in the present formats.
 # The token and the mute were made to last until 2100.
 node:
   id: n1

@@ -4,9 +4,11 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.node.config.ConfigLoader;
 import io.phial.testkit.Frozen;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -16,13 +18,17 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts a node with the settings, keys and data of 0.1.0, and talks to it as its clients do. */
+/**
+ * Starts a node with the settings and keys of 0.1.0 and the data of 0.2.0, and talks to it as
+ * clients of 0.1.0 do.
+ */
 class FrozenNodeTest {
   private static final Path FILES = Path.of("src/test/resources/frozen/node-0.1.0");
 
@@ -36,11 +42,7 @@ class FrozenNodeTest {
 
   @BeforeEach
   void start() throws Exception {
-    try (var files = Files.newDirectoryStream(FILES.resolve("data"))) {
-      for (Path file : files) {
-        Files.copy(file, data.resolve(file.getFileName()));
-      }
-    }
+    copy(FILES.resolveSibling("node-0.2.0/data"), data);
     token = Files.readString(FILES.resolve("token")).strip();
     Map<String, String> flags =
         Map.of(
@@ -65,6 +67,14 @@ class FrozenNodeTest {
     until("ready", () -> NodeFixture.get(node, "/readyz").statusCode() == 200);
   }
 
+  private static void copy(Path from, Path to) throws IOException {
+    try (var files = Files.newDirectoryStream(from)) {
+      for (Path file : files) {
+        Files.copy(file, to.resolve(file.getFileName()));
+      }
+    }
+  }
+
   @AfterEach
   void stop() throws Exception {
     await(node.stop());
@@ -82,6 +92,31 @@ class FrozenNodeTest {
 
     awaitAnswer(Files.readString(FILES.resolve("ping-path")).strip(), "backup");
     awaitAnswer("/v1/clients/backup", "\"verdict\":\"ALIVE\"");
+  }
+
+  @Test
+  void shouldRefuseTheDirectoryOfTheFirstVersionAndLeaveItUntouched(@TempDir Path old)
+      throws Exception {
+    copy(FILES.resolve("data"), old);
+    // A node that crashed early has only a journal.
+    for (String deleted : List.of("nothing", "*.snapshot")) {
+      try (var files = Files.newDirectoryStream(old, deleted)) {
+        for (Path file : files) {
+          Files.delete(file);
+        }
+      }
+      String[] names = old.toFile().list();
+      PhialNode refusing =
+          new PhialNode(NodeFixture.config("n2", Map.of("node.data-dir", old.toString())), "test");
+      assertThatThrownBy(() -> await(refusing.start()))
+          .hasMessageContaining("was written by Phial 0.1");
+      await(refusing.stop());
+
+      assertThat(old.toFile().list()).containsExactlyInAnyOrder(names);
+      for (String name : names) {
+        assertThat(old.resolve(name)).hasSameBinaryContentAs(FILES.resolve("data").resolve(name));
+      }
+    }
   }
 
   @Test

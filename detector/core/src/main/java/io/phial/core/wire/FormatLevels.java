@@ -8,8 +8,8 @@ package io.phial.core.wire;
  * @param highest {@code lowest} to 255
  */
 public record FormatLevels(int lowest, int highest) {
-  /** The levels of this version. Neighbouring releases must have one in common. */
-  public static final FormatLevels SUPPORTED = new FormatLevels(1, 1);
+  /** The levels of this version. Neighbouring releases after 0.1.0 must have one in common. */
+  public static final FormatLevels SUPPORTED = new FormatLevels(2, 2);
 
   /** Whether the level is in this range. */
   public boolean reads(int level) {

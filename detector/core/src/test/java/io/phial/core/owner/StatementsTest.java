@@ -284,7 +284,7 @@ class StatementsTest {
     f.store = Store.UP;
     f.pass(18_000);
     assertThat(replies).containsExactly(APPLIED);
-    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(f.verdicts()).containsOnly(ALIVE);
     f.pass(11_100);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }

@@ -137,13 +137,14 @@ final class GoldenFramesTest {
     Endpoint gossip = new Endpoint("10.0.0.1", 7946);
     Endpoint clients = new Endpoint("10.0.0.1", 7070);
     Endpoint http = new Endpoint("fd00::1", 8080);
-    NodeInfo node = new NodeInfo("n1", "zone-a", gossip, clients, clients, http, 100);
+    FormatLevels levels = new FormatLevels(1, 1);
+    NodeInfo node = new NodeInfo("n1", "zone-a", gossip, clients, clients, http, 0, 100, levels);
     RosterSyncEntry alive =
         new RosterSyncEntry(
             node, by.birth(), by.incarnation(), GossipedNodeState.ALIVE, AccusationKind.SILENCE);
     RosterSyncEntry dead =
         new RosterSyncEntry(
-            new NodeInfo("n2", "", gossip, gossip, gossip, gossip, 1),
+            new NodeInfo("n2", "", gossip, gossip, gossip, gossip, 0, 1, levels),
             5,
             6,
             GossipedNodeState.DEAD,

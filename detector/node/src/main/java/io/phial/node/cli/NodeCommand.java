@@ -13,6 +13,7 @@ import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
+import io.phial.node.owner.SnapshotFile;
 import io.vertx.core.Future;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -89,11 +90,14 @@ final class NodeCommand implements Callable<Integer> {
     Secret secret = config.clients().secret();
     if (secret.isGenerated() && !config.get(Settings.NODE_DATA_DIR).isEmpty()) {
       try {
-        Path directory =
-            PrivateFiles.prepareDataDirectory(Path.of(config.get(Settings.NODE_DATA_DIR)));
+        Path directory = Path.of(config.get(Settings.NODE_DATA_DIR));
+        SnapshotFile.requireOwnVersion(directory);
+        PrivateFiles.prepareDataDirectory(directory);
         KeyFiles.addClientSecret(directory.resolve(PrivateFiles.SAVED_SECRET), secret.bytes());
       } catch (IOException e) {
         LOG.warn("cannot save the clients' secret in node.data-dir: {}", e.toString());
+      } catch (StartException e) {
+        // The start fails for the same reason, and reports it.
       }
     }
   }

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 
 import io.phial.node.config.PrivateFiles;
+import io.phial.node.config.StartException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The file is a sequence of SLIP frames (RFC 1055). Each frame starts and ends with a delimiter
  * that is escaped inside it, so a reader finds the next frame after any damage. A frame holds,
  * big-endian: its index (4 bytes), its body, and the CRC-32C of both (4, RFC 3720 appendix B.4).
- * Entries count from 0. The first frame has the index -1, and its body is the version (1), the
+ * Entries count from 0. The first frame has the index -1, and its body is the version (1 byte), the
  * write time in epoch milliseconds (8) and the entry count at that time (4).
  *
  * @param path the file's location
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SnapshotFile(Path path, int entriesMax) {
   private static final int KEPT_MAX = 3;
-  private static final byte VERSION = 1;
+  private static final byte VERSION = 2;
   private static final int HEADER_INDEX = -1;
   private static final int HEADER_BYTES = 1 + Long.BYTES + Integer.BYTES;
   private static final int ENTRY_BYTES_MAX = 0xFFFF;
@@ -138,6 +139,48 @@ public record SnapshotFile(Path path, int entriesMax) {
     return (int) crc.getValue();
   }
 
+  /**
+   * Checks, without changing anything, that no file of a data directory has another version. A node
+   * would take such a file for damaged, and replace it.
+   *
+   * @throws StartException if one has
+   */
+  public static void requireOwnVersion(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return;
+    }
+    try (var files = Files.newDirectoryStream(directory, "{*.snapshot,clients.journal}")) {
+      for (Path file : files) {
+        int version = versionOf(file);
+        if (version != VERSION) {
+          throw new StartException(
+              "node.data-dir "
+                  + directory
+                  + " was written by "
+                  + (version < VERSION ? "Phial 0.1" : "a later version of Phial")
+                  + ", and this version cannot read it ("
+                  + file.getFileName()
+                  + " has format "
+                  + version
+                  + "). Nothing in it was changed. Move it away or set another directory, then declare your expectations again");
+        }
+      }
+    }
+  }
+
+  /** Returns this version for a file whose header is unreadable, because that is damage. */
+  private static int versionOf(Path file) {
+    Reader<byte[]> reader = new Reader<>((index, entry) -> null, 0);
+    try (InputStream in = Files.newInputStream(file)) {
+      for (byte next : in.readNBytes(2 * (HEADER_BYTES + OVERHEAD_BYTES + 1))) {
+        reader.take(next);
+      }
+      return VERSION;
+    } catch (IOException e) {
+      return reader.version;
+    }
+  }
+
   boolean exists() {
     return Files.exists(path);
   }
@@ -201,6 +244,7 @@ public record SnapshotFile(Path path, int entriesMax) {
     private final ByteBuffer frame = ByteBuffer.allocate(ENTRY_BYTES_MAX + OVERHEAD_BYTES);
     private boolean isEscaped;
     private boolean hasHeader;
+    private int version = VERSION;
     private int written;
     private int decoded;
     private int surplus;
@@ -253,8 +297,9 @@ public record SnapshotFile(Path path, int entriesMax) {
         return;
       }
       written = Math.max(written, ByteBuffer.wrap(body).getInt(1 + Long.BYTES));
-      if (body[0] != VERSION) {
-        throw new IOException("version must be " + VERSION + ", was " + body[0]);
+      version = Byte.toUnsignedInt(body[0]);
+      if (version != VERSION) {
+        throw new IOException("version must be " + VERSION + ", was " + version);
       }
       hasHeader = true;
     }

@@ -161,7 +161,9 @@ public final class WarmRestart {
     return vertx.executeBlocking(
         () -> {
           try {
-            PrivateFiles.prepareDataDirectory(nodesFile.path().toAbsolutePath().getParent());
+            Path directory = nodesFile.path().toAbsolutePath().getParent();
+            SnapshotFile.requireOwnVersion(directory);
+            PrivateFiles.prepareDataDirectory(directory);
           } catch (IOException e) {
             throw new StartException(
                 "node.data-dir must be a directory that this user can create: " + e, e);

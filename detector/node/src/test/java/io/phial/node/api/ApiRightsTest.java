@@ -112,7 +112,7 @@ class ApiRightsTest {
             "HEAD config",
             "GET log-level",
             "PUT log-level",
-            "PUT format-level?level=1")) {
+            "PUT format-level?level=2")) {
       String line = operation.replace(" ", " /v1/admin/");
       assertThat(status(api, line, "x: y")).contains("401");
       assertThat(status(api, line, "authorization: Bearer bad")).contains("401");
