@@ -7,6 +7,7 @@ import io.phial.Verdict;
 import io.phial.core.owner.Owner.SlotState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.registry.BlindPeriods;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
@@ -45,9 +46,6 @@ public final class Takeover {
 
   private static final long RETRY_NANOS = 500 * MILLI;
   private static final int RECORDS_PER_TASK = 256;
-
-  /** The time that a beat needs to follow its slot to the next owner. */
-  private static final long MOVE_NANOS = SECOND;
 
   /** Assumed if a node has failed, but gossip does not say when. */
   private static final long USUAL_OUTAGE_NANOS = 5 * SECOND;
@@ -90,16 +88,16 @@ public final class Takeover {
      * Returns the time that a client needs from now to reach this node. It has been looking for
      * another node since its owner failed, or since its record shows it silent.
      */
-    long returnNanos(ClientRecord stored, long failoverNanos, long epochMillis) {
+    long returnNanos(ClientRecord stored, BlindPeriods blind, long epochMillis) {
       long usedNanos = outageNanos;
       if (stored.spec().isJob()) {
-        usedNanos = outageNanos == 0 && before != null ? failoverNanos : outageNanos;
+        // In a planned move, a report only has to follow its slot.
+        usedNanos = outageNanos == 0 && before != null ? Long.MAX_VALUE : outageNanos;
       } else if (stored.verdict() != Verdict.ALIVE && stored.lastSeenEpochMillis() > 0) {
         long silenceNanos = ClientRecord.nanosSince(stored.lastSeenEpochMillis(), epochMillis);
         usedNanos = Math.max(usedNanos, silenceNanos - stored.spec().intervalNanos());
       }
-      return Math.max(MOVE_NANOS, failoverNanos - usedNanos)
-          + PhaseSpreader.ofId(stored.spec().id(), spreadNanos);
+      return blind.failoverNanos(usedNanos) + PhaseSpreader.ofId(stored.spec().id(), spreadNanos);
     }
   }
 
@@ -413,8 +411,7 @@ public final class Takeover {
             && published != verdict
             && (verdict == Verdict.ALIVE || verdict.isOver());
     long returnNanos =
-        source.returnNanos(
-            stored, owner.shard().blind().failoverNanos(), owner.epochMillisAt(nowNanos));
+        source.returnNanos(stored, owner.shard().blind(), owner.epochMillisAt(nowNanos));
     ClientRecord record = stored.with(verdict, history, statedMillis);
     owner.restore(record, isUnpublished ? published : null, returnNanos, nowNanos);
   }

@@ -42,6 +42,13 @@ record BlindPeriod(
     return untilNanos - nanos > 0;
   }
 
+  /** Returns the part of this period from an instant on. */
+  BlindPeriod from(long nanos) {
+    return fromNanos - nanos >= 0
+        ? this
+        : new BlindPeriod(cause, scope, nanos, causeEndNanos, untilNanos);
+  }
+
   /** Returns the same time with another cause. */
   BlindPeriod withCause(BlindCause other) {
     return new BlindPeriod(other, scope, fromNanos, causeEndNanos, untilNanos);

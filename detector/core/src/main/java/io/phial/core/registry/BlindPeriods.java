@@ -27,6 +27,9 @@ public final class BlindPeriods {
 
   private static final int CROWD_SERVICES_MIN = 20;
 
+  /** The time that a beat needs to follow its slot to the next owner. */
+  private static final long MOVE_NANOS = SECOND;
+
   /** DNS and a JVM may each keep the old addresses of a restarted cluster for 30 s. */
   private static final long RESTART_NANOS = 60 * SECOND;
 
@@ -70,9 +73,19 @@ public final class BlindPeriods {
     return services;
   }
 
-  /** Returns the time that a client needs to notice that its node is gone, and to reconnect. */
-  public long failoverNanos() {
-    return 2 * reconnectNanos;
+  /**
+   * Returns the time that a client still gets to find another node, before its silence counts
+   * again.
+   *
+   * @param usedNanos for how long it has been looking already
+   */
+  public long failoverNanos(long usedNanos) {
+    return Math.max(MOVE_NANOS, reconnectNanos - Math.max(0, usedNanos));
+  }
+
+  /** As {@link #failoverNanos(long)}, for a node that has failed where its reports end. */
+  long failoverNanos() {
+    return failoverNanos(lagNanos);
   }
 
   /** Returns the time that clients need to come back when many were turned away together. */

@@ -29,7 +29,7 @@ final class Deadlines {
   /** Always empty. */
   private final BlindTime none = new BlindTime();
 
-  /** Reused, so that a tick allocates nothing. */
+  /** Reused, because each beat and each late client may need it. */
   private final BlindTime found = new BlindTime();
 
   Deadlines(ClientTable clients, BlindPeriods periods, ShardClock clock, long reconnectNanos) {
@@ -110,17 +110,19 @@ final class Deadlines {
   /** Returns the blind time of a client's present silence. The next call changes the result. */
   BlindTime blindTime(int row) {
     found.clear();
-    long lastNanos = clients.lastReportNanos(row);
-    boolean isAny = periods.isAnyAfter(lastNanos);
+    Absence absence = clients.absenceIfAny(row);
+    BlindPeriod own = absence == null ? null : absence.period;
+    // While another node observed the client, it did not matter that this one was blind.
+    boolean isTakenOver = own != null && own.cause() != BlindCause.NODE_LOST;
+    long sinceNanos = own != null && isTakenOver ? own.fromNanos() : clients.lastReportNanos(row);
+    boolean isAny = periods.isAnyAfter(sinceNanos);
     for (int i = 0; isAny && i < periods.size(); i++) {
       BlindPeriod period = periods.get(i);
-      if (period.endsAfter(lastNanos) && isInScope(row, period)) {
-        add(row, period);
+      if (period.endsAfter(sinceNanos) && isInScope(row, period)) {
+        add(row, isTakenOver ? period.from(sinceNanos) : period);
       }
     }
-    Absence absence = clients.absenceIfAny(row);
-    if (absence != null && absence.period != null) {
-      BlindPeriod own = absence.period;
+    if (absence != null && own != null) {
       own = found.has(BlindCause.RESTART) ? own.withCause(BlindCause.RESTART) : own;
       add(row, own);
       if (absence.isExcused) {

@@ -240,7 +240,7 @@ final class RegistrationHandler {
 
   /** Implements {@link Shard#restore} for a validated spec. */
   int restore(ClientRecord record, long returnNanos, long nowEpochMillis) {
-    ClientSpec spec = record.spec();
+    ClientSpec spec = record.spec().isJob() ? record.spec().asJob() : record.spec();
     int known = clients.rowOf(spec.id());
     if (known != NONE || spec.anonymous()) {
       return known;
@@ -315,7 +315,7 @@ final class RegistrationHandler {
 
   /** Replaces a job's state with a newer record, and withdraws a verdict that it disproves. */
   void catchUp(int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
-    declareAgain(row, record.spec());
+    declareAgain(row, record.spec().asJob());
     restoreSchedule(row, record, returnNanos, nowEpochMillis);
     Verdict to = record.verdict();
     if (to != judge.verdict(row) && (to == Verdict.ALIVE || to == Verdict.LEFT)) {

@@ -2,6 +2,7 @@ package io.phial.core.owner;
 
 import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
@@ -293,6 +294,18 @@ final class ClusterFixture {
         .filter(change -> change.id().equals(id))
         .map(VerdictChange::to)
         .toList();
+  }
+
+  /**
+   * Asserts that {@link #ID}, a service, is DEAD when this blind time and then its whole deadline
+   * have passed, and not much sooner.
+   */
+  void assertDeadAfterBlind(long millis) {
+    long deadlineMillis = owner().snapshot().deadlineNanos() / MILLI;
+    pass(millis + deadlineMillis - 200);
+    assertThat(verdict()).isNotEqualTo(Verdict.DEAD);
+    pass(300);
+    assertThat(verdict()).isEqualTo(Verdict.DEAD);
   }
 
   Event lastEvent() {

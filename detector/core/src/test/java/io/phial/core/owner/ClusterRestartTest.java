@@ -23,17 +23,11 @@ class ClusterRestartTest {
 
   @BeforeEach
   void restart() {
-    ClientRecord saved = new ClientRecord(tcp(1), "n1", ALIVE, 1, new byte[0]);
+    ClientRecord saved =
+        new ClientRecord(tcp(1), "n1", ALIVE, f.n1.epochMillisAt(f.now) - 20_000, new byte[0]);
     f.records.put(ID, saved);
     f.n1.owner.restore(saved, null, 0, f.now);
     f.n1.owner.shard().blind().onClusterRestart(0, f.now);
-  }
-
-  private void assertDeadBetween(int fromSeconds, int toSeconds) {
-    f.pass(fromSeconds * 1_000L);
-    assertThat(f.verdict()).isEqualTo(UNKNOWN);
-    f.pass((toSeconds - fromSeconds) * 1_000L);
-    assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
   private void down(FailedCheck.State state) {
@@ -42,7 +36,7 @@ class ClusterRestartTest {
 
   @Test
   void shouldWaitAMinute() {
-    assertDeadBetween(59, 62);
+    f.assertDeadAfterBlind(60_000);
   }
 
   @Test
@@ -50,14 +44,14 @@ class ClusterRestartTest {
     f.pass(20_000);
     f.n2.owner.shard().blind().onClusterRestart(20 * SECOND, f.now);
     f.kill(f.n1);
-    assertDeadBetween(35, 42);
+    f.assertDeadAfterBlind(40_000);
   }
 
   @Test
   void shouldNotSlowALaterTakeover() {
     f.n2.owner.shard().blind().onClusterRestart(61 * SECOND, f.now);
     f.kill(f.n1);
-    assertDeadBetween(3, 15);
+    f.assertDeadAfterBlind(3_000);
   }
 
   @Test
@@ -65,6 +59,17 @@ class ClusterRestartTest {
     f.everySecond(5, f.n3.connect(tcp(1))::beat);
     f.pass(20_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldGoOnWaitingForAClientThatLeavesAfterAnUnansweredBeat() {
+    ClusterFixture.Connection first = f.n3.connect(tcp(1));
+    first.beat();
+    f.pass(1_500);
+    first.close();
+    f.pass(20_000);
+    f.everySecond(5, f.n2.connect(tcp(1))::beat);
+    assertThat(f.verdicts()).doesNotContain(DEAD);
   }
 
   @Test
@@ -76,7 +81,7 @@ class ClusterRestartTest {
   @Test
   void shouldStartTheUsualGraceAtTheFirstFailedCheck() {
     f.pass(20_000);
-    f.everySecond(5, () -> down(FailedCheck.State.SILENT));
+    f.everySecond(3, () -> down(FailedCheck.State.SILENT));
     assertThat(f.verdict()).isEqualTo(UNKNOWN);
     f.everySecond(15, () -> down(FailedCheck.State.SILENT));
     assertThat(f.verdict()).isEqualTo(DEAD);

@@ -242,6 +242,7 @@ class ConnectionsTest {
     f.kill(f.n1);
     f.pass(100);
     assertThat(f.verdict()).isEqualTo(ALIVE);
+    client.beat();
     client.close();
     f.pass(3_100);
     assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
@@ -308,8 +309,7 @@ class ConnectionsTest {
     f.pass(3_000);
     client = f.n2.connect(tcp(1));
     f.everySecond(10, client::beat);
-    // Its time counts from the freeze, which was 8 s ago.
-    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, ALIVE);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
   }
 
   @Test

@@ -107,8 +107,8 @@ class FailureTimingTest {
     f.adopt(f.next("n2", "n3"));
     f.n1.takeover.releaseAll();
     f.n1.isFrozen = false;
-    f.pass(3_000 + 5_500);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.pass(3_000);
+    f.assertDeadAfterBlind(1_000);
   }
 
   @Test
@@ -187,8 +187,7 @@ class FailureTimingTest {
     f.n3.quiet(session, 1, 3_600_000);
     f.n1.beat(session, 2);
     f.kill(f.n1);
-    f.pass(11_000);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.assertDeadAfterBlind(3_000);
   }
 
   @Test
@@ -243,10 +242,7 @@ class FailureTimingTest {
     f.pass(8_000);
     f.silenceOfDeadNanos = 8 * SECOND;
     f.kill(f.n1);
-    f.pass(4_900);
-    assertThat(f.verdicts()).as("5 s are always left").doesNotContain(DEAD);
-    f.pass(200);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.assertDeadAfterBlind(1_000);
   }
 
   @Test
@@ -255,8 +251,8 @@ class FailureTimingTest {
     f.n1.takeover.releaseAll();
     f.pass(9_000);
     f.n1.takeover.onView(f.view, f.now);
-    f.pass(5_500);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.pass(50);
+    f.assertDeadAfterBlind(1_000);
   }
 
   @Test
@@ -265,19 +261,21 @@ class FailureTimingTest {
     f.n1.takeover.releaseAll();
     f.pass(9_000);
     f.adopt(f.next("n2", "n3"), f.n1);
-    f.pass(5_500);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.assertDeadAfterBlind(1_000);
   }
 
   @Test
   void shouldNotRestartTheGraceOfASuspectWhenItsNextOwnerDies() {
     f.n3.register(udp(1));
     f.kill(f.n1);
-    f.pass(9_000);
-    assertThat(f.verdict()).isEqualTo(SUSPECT);
+    while (f.verdict() != SUSPECT) {
+      f.pass(10);
+    }
+    long leftMillis = f.n2.snapshot().deadInNanos() / 1_000_000;
     f.kill(f.n2);
-    f.pass(2_100);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.verdict()).isEqualTo(SUSPECT);
+    f.pass(leftMillis + 3_100);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
   }
 
   @Test
@@ -287,27 +285,29 @@ class FailureTimingTest {
     f.n1.isFrozen = true;
     f.pass(5_000);
     f.kill(f.n1);
-    f.pass(2_900);
+    // Three seconds to find another node, and three to repeat the report.
+    f.pass(5_900);
     assertThat(f.verdict()).isEqualTo(SUSPECT);
     f.pass(200);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
   @Test
-  void shouldNotRestartTheGraceOfAJobWhenItsSlotMovesAgain() {
+  void shouldNotRestartATimeoutWhenItsSlotMovesAgain() {
     f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
     f.pass(9_000);
     f.kill(f.n1);
     f.pass(8_000);
+    long leftMillis = f.n2.snapshot().deadInNanos() / 1_000_000;
     f.adopt(Placement.giveUp(f.view, "n2", 0, Set.of("n3")));
-    f.pass(2_800);
+    f.pass(leftMillis + 800);
     assertThat(f.verdicts()).doesNotContain(DEAD);
     f.pass(400);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
   @Test
-  void shouldNotRestartTheGraceOfAJobWhenTheAnswerToAHandoverIsLate() {
+  void shouldNotRestartATimeoutWhenTheAnswerToAHandoverIsLate() {
     f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
     f.pass(9_000);
     f.kill(f.n1);
@@ -316,7 +316,8 @@ class FailureTimingTest {
     f.adopt(Placement.giveUp(f.view, "n2", 0, Set.of("n3")));
     f.pass(3_100);
     f.heal();
-    f.pass(4_000);
+    // Three seconds were observed after the first takeover, and nine are left.
+    f.pass(1_000 + 9_100);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
@@ -405,15 +406,15 @@ class FailureTimingTest {
   }
 
   @Test
-  void shouldNotExcuseASecondBeatOfAJobWhenItsNextOwnerDies() {
+  void shouldNotExcuseASecondBeatWhenItsNextOwnerDies() {
     f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
     f.pass(9_900);
     f.silenceOfDeadNanos = SECOND / 10;
     f.kill(f.n1);
-    f.pass(10_500);
-    assertThat(f.verdict()).isEqualTo(ALIVE);
+    f.pass(13_500);
+    assertThat(f.verdict()).isEqualTo(SUSPECT);
     f.kill(f.n2);
-    f.pass(3_200);
+    f.pass(3_000 + 2_100);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 

@@ -12,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import io.phial.core.owner.ClusterFixture.Connection;
+import io.phial.core.registry.BlindCause;
+import io.phial.core.registry.Blindness;
 import io.phial.core.report.Reply;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
@@ -40,14 +42,24 @@ class HeldVerdictsTest {
   }
 
   @Test
-  void shouldHoldNoLongerThanFifteenSeconds() {
+  void shouldTellOfAStreamThatStaysSilentAndJudgeTheOthersFifteenSecondsLate() {
+    String other = ClusterFixture.id(1);
     Connection client = f.n3.connect(tcp(1));
     f.everySecond(30, client::beat);
     f.n3.isFrozen = true;
-    f.pass(15_000);
+    f.pass(20_000);
+    f.n1.register(udp(other, 1));
+    f.pass(40_000);
     assertThat(f.verdicts()).containsExactly(ALIVE);
-    f.pass(11_000);
-    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+    assertThat(f.verdicts(other)).containsExactly(ALIVE, SUSPECT, DEAD);
+    assertThat(f.n1.owner.shard().blindness(f.now))
+        .containsExactly(new Blindness(BlindCause.LATE_REPORTS, 1, true));
+
+    f.kill(f.n3);
+    f.pass(3_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.pass(10_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
     assertThat(f.lastEvent().isPartial()).isTrue();
   }
 

@@ -62,7 +62,7 @@ class TakeoverTest {
     f.n3.connect(tcp(1)).close();
     f.kill(f.n1);
     f.n3.connect(tcp(1));
-    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, UNKNOWN, ALIVE);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, ALIVE);
   }
 
   @Test
@@ -230,7 +230,7 @@ class TakeoverTest {
   @Test
   void shouldReportADeathThoughItsSlotKeepsMoving() {
     f.n3.register(udp(1));
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 4; i++) {
       f.pass(2_500);
       f.adopt(f.drained());
       f.pass(2_500);
@@ -331,6 +331,6 @@ class TakeoverTest {
     f.pass(100);
     assertThat(f.n1.owner.isLoading()).isFalse();
     assertThat(f.verdicts()).containsExactly(ALIVE);
-    assertThat(f.n1.verdict(other)).isEqualTo(UNKNOWN);
+    assertThat(f.n1.verdict(other)).isEqualTo(SUSPECT);
   }
 }

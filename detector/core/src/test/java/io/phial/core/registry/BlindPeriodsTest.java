@@ -273,7 +273,7 @@ class BlindPeriodsTest {
     int row = timeout(10);
     f.pass(7 * SECOND);
     f.shard.blind().onNodeLost(f.now);
-    assertDeadIn(row, 3 + 6);
+    assertDeadIn(row, 3 + 3);
     assertThat(f.shard.isOutOfSight(row)).isTrue();
     assertThat(f.last().reason()).contains("no beat received since");
   }
@@ -290,7 +290,13 @@ class BlindPeriodsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10000, 10000, 15, 25", "120, 61, 15, 25", "120, 60, 3, 9", "9000, 3000, 3, 9", "19, 19, 3, 9"})
+  @CsvSource({
+    "10000, 10000, 15, 25",
+    "120, 61, 15, 25",
+    "120, 60, 3, 9",
+    "9000, 3000, 3, 9",
+    "19, 19, 3, 9"
+  })
   void shouldDelayOnlyACrowdAndThenDeclareAllAtOnce(int size, int dying, int notBy, int by) {
     fleet(size);
     beat(3, n -> true);

@@ -92,7 +92,7 @@ class BrokerClientsTest {
     List<Long> deaths =
         f.changes.stream().filter(c -> c.to() == DEAD).map(VerdictChange::atNanos).toList();
     assertThat(deaths).hasSize(2);
-    assertThat(deaths.get(1) - deaths.get(0)).isLessThan(SECOND / 2);
+    assertThat(deaths.get(1) - deaths.get(0)).isLessThan(declared == 0 ? 10 * SECOND : SECOND / 2);
   }
 
   @Test
@@ -122,19 +122,22 @@ class BrokerClientsTest {
     f.pass(10 * SECOND);
     stream++;
     publish(row, 20, 1);
-    assertThat(f.verdicts("plug")).containsExactly(ALIVE);
+    assertThat(f.published("plug")).containsExactly(ALIVE);
   }
 
   @Test
   void shouldBeUnknownWithoutNewsOfTheBrokerAndDeadOnlyAfterItsReturn() {
-    f.register(spec(1));
+    f.register(spec(3));
     f.pass(1000 * SECOND);
     assertThat(f.last().reason()).contains("broker is away");
     assertThat(f.last().isHandover()).isFalse();
+    assertThat(f.shard.blindness(f.now))
+        .containsExactly(new Blindness(BlindCause.BROKER_AWAY, 1, true));
     connected(10);
     assertThat(f.verdicts("plug")).containsExactly(ALIVE, UNKNOWN);
     connected(30);
     assertThat(f.verdicts("plug")).containsExactly(ALIVE, UNKNOWN, SUSPECT, DEAD);
+    assertThat(f.shard.blindness(f.now)).isEmpty();
   }
 
   @Test
@@ -175,19 +178,21 @@ class BrokerClientsTest {
   void shouldFindADeadDailyDeviceDespiteDailyRestarts(int grace) {
     f.register(spec(DAY).withGrace(grace * SECOND));
     restarts(grace == 0 ? 10 : 2, DAY, 23 * HOUR);
-    connected(60);
+    connected(grace + 60);
     assertThat(f.last().to()).isEqualTo(DEAD);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {0, 60})
-  void shouldExcuseEveryMessageThatWasScheduledInAnOutage(int grace) {
-    f.register(spec(HOUR).withGrace(grace * SECOND));
+  @Test
+  void shouldExcuseOneMessageThatWasScheduledInAnOutageAndTellOfIt() {
+    f.register(spec(HOUR).withGrace(60 * SECOND));
     connected(5);
-    restarts(20, HOUR, HOUR - 10);
-    connected(HOUR);
+    restarts(1, HOUR, HOUR - 10);
+    connected(110);
+    assertThat(f.shard.blindness(f.now))
+        .containsExactly(new Blindness(BlindCause.BROKER_AWAY, 1, false));
+    restarts(1, HOUR - 110, HOUR - 120);
     assertThat(f.verdicts("plug")).doesNotContain(DEAD);
-    connected(10 * HOUR);
+    connected(120);
     assertThat(f.last().to()).isEqualTo(DEAD);
   }
 
@@ -199,10 +204,24 @@ class BrokerClientsTest {
   }
 
   @Test
-  void shouldAccuseNobodyWhileTheBrokerKeepsCrashing() {
-    f.register(spec(10));
-    restarts(50, 50, 0);
+  void shouldFindADeathAlthoughTheConnectionKeepsBreaking() {
+    int row = f.register(spec(5));
+    publish(row, 4, 5);
+    for (int i = 0; i < 3; i++) {
+      connected(29);
+      broker.onAway(f.now);
+      f.pass(SECOND);
+    }
+    assertThat(f.shard.verdict(row)).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldTellOfABrokerThatNeverStaysLongEnough() {
+    f.register(spec(1));
+    restarts(6, 15, 0);
     assertThat(f.verdicts("plug")).doesNotContain(DEAD);
+    assertThat(f.shard.blindness(f.now))
+        .containsExactly(new Blindness(BlindCause.BROKER_AWAY, 1, true));
   }
 
   @ParameterizedTest

@@ -74,6 +74,7 @@ class CeilingTest {
     long interval = intervalSeconds * SECOND;
     shard.broker().enable(fixture.now);
     shard.broker().onConnected(1, fixture.now);
+    fixture.pass(10 * MILLI);
     int row =
         fixture.register(
             new ClientSpec("plug", 0, 0, Transport.UDP, interval, false)
@@ -108,9 +109,11 @@ class CeilingTest {
   @Test
   void shouldCountNeitherQuietTimeNorAStallOfTheShard() {
     int row = register("a", "derived", SECOND);
+    long usualNanos = shard.snapshot(row, fixture.now).deadInNanos();
     shard.onQuiet(row, -1, fixture.now + 500 * SECOND, fixture.now);
+    fixture.pass(505 * SECOND);
     fixture.stall(60 * SECOND);
-    assertThat(secondsUntilDead(row)).isBetween(599.0, 602.0);
+    assertThat(secondsUntilDead(row)).isCloseTo(usualNanos / 1e9 - 5, within(0.1));
   }
 
   @Test

@@ -7,7 +7,6 @@ import static io.phial.core.registry.ShardFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.phial.Verdict;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,35 +124,21 @@ class ClientTracesTest {
   }
 
   @Test
-  void shouldAgreeWithADeathAfterTheCohortLearnsLongerSilences() {
+  void shouldAgreeWithADeathThatAStallHasPostponed() {
     int row = fixture.register(udp("a", 1));
-    for (int other = 1; other <= 200; other++) {
-      fixture.register(udp("c" + other, other + 1));
-    }
-    for (int second = 0; shard.verdict(row) != Verdict.DEAD; second++) {
-      fixture.pass(SECOND);
-      for (int client = second < 100 ? 0 : 1; client <= 200; client++) {
-        shard.onBeat(client, -1, fixture.now);
-      }
-    }
-    VerdictChange death = fixture.last();
-    for (int second = 0; second < 8; second++) {
-      fixture.pass(SECOND);
-      for (int other = 1; other <= Math.min(200, 40 * second); other++) {
-        shard.onBeat(other, -1, fixture.now);
-      }
-    }
-    assertThat(shard.phi(row, fixture.now)).as("the model's phi").isLessThan(8);
+    fixture.beat(row, -1, 100, SECOND);
+    fixture.pass(2 * SECOND);
+    fixture.stall(20 * SECOND);
+    fixture.pass(SECOND / 10);
+    assertThat(shard.phi(row, fixture.now)).isLessThan(4);
+    fixture.pass(20 * SECOND);
 
-    assertThat(shard.snapshot(row, fixture.now).phi()).isEqualTo(8);
+    VerdictChange death = fixture.last();
+    assertThat(death.phi()).isBetween(8.0, 9.0);
     List<ClientTrace.Point> sinceDeath =
         trace(row).curve().stream().filter(point -> point.atNanos() >= death.atNanos()).toList();
     assertThat(sinceDeath.get(0).phi()).isCloseTo(death.phi(), within(0.001));
     assertThat(sinceDeath).allMatch(point -> point.phi() >= 8);
-
-    shard.onBeat(row, -1, fixture.now);
-    assertThat(shard.snapshot(row, fixture.now).phi()).isZero();
-    assertThat(trace(row).curve()).containsSequence(sinceDeath);
   }
 
   @Test

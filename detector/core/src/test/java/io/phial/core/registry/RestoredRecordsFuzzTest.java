@@ -49,7 +49,8 @@ class RestoredRecordsFuzzTest {
         now += SECOND;
         assertThat(shard.phi(row, now)).isFinite().isNotNegative();
         shard.onBeat(row, second, now);
-        assertThat(shard.snapshot(row, now).spec().intervalNanos()).isPositive();
+        ClientSpec spec = shard.snapshot(row, now).spec();
+        assertThat(spec.intervalNanos()).isGreaterThanOrEqualTo(spec.isJob() ? 0 : 1);
       }
       shard.record(row, "n2", now, 9_000);
     } finally {

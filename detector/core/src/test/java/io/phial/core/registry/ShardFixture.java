@@ -84,6 +84,14 @@ final class ShardFixture {
     return changes.stream().filter(c -> c.id().equals(id)).map(VerdictChange::to).toList();
   }
 
+  /** Leaves out the changes that are not published. */
+  List<Verdict> published(String id) {
+    return changes.stream()
+        .filter(c -> c.id().equals(id) && !c.isHandover())
+        .map(VerdictChange::to)
+        .toList();
+  }
+
   VerdictChange last() {
     return changes.get(changes.size() - 1);
   }

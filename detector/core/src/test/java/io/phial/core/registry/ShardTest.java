@@ -288,7 +288,7 @@ class ShardTest {
       }
       assertThat(g.verdicts("a")).containsExactly(ALIVE);
       assertThat(g.verdicts("b")).containsExactly(ALIVE);
-      
+
       assertThat((double) g.shard.snapshot(row, g.now).suspectInNanos()).isLessThan(1.1 * before);
     }
   }
@@ -299,7 +299,7 @@ class ShardTest {
     f.beat(row, 1, 30, SECOND);
     f.stall(10 * SECOND);
     f.pass(15 * SECOND);
-    assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);
+    assertThat(f.published("a")).containsExactly(ALIVE, SUSPECT, DEAD);
   }
 
   @Test
@@ -333,7 +333,7 @@ class ShardTest {
     f.shard.blind().impaired(false, f.now);
     f.pass(SECOND / 2);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, UNKNOWN, ALIVE);
- assertThat(f.verdicts("c")).containsExactly(ALIVE, SUSPECT, ALIVE);
+    assertThat(f.verdicts("c")).containsExactly(ALIVE, SUSPECT, ALIVE);
     assertThat(f.verdicts("b")).containsExactly(ALIVE, SUSPECT);
     assertThat(f.verdicts("tcp:1")).containsExactly(ALIVE, DEAD);
   }

@@ -20,14 +20,14 @@ class TakeoverTest {
   }
 
   @Test
-  void shouldRestoreAsUnknownWithAFullGrace() {
+  void shouldRestoreAsUnknownWithTimeToReturn() {
     ClientRecord record = recordAfter(ShardFixture.udp("a", 77), 100);
-    int row = f.shard.restore(record, 2 * SECOND, f.now, 0);
+    int row = f.shard.restore(record, 5 * SECOND, f.now, 0);
     assertThat(f.last().from()).isEqualTo(ALIVE);
     assertThat(f.last().to()).isEqualTo(UNKNOWN);
     assertThat(f.last().evidence()).isEqualTo(Evidence.TAKEOVER);
     assertThat(f.shard.rowOfSession(77)).isEqualTo(row);
-    f.pass(7 * SECOND - SECOND / 10);
+    f.pass(6 * SECOND);
     assertThat(f.last().to()).isEqualTo(UNKNOWN);
     f.shard.onBeat(row, 300, f.now);
     assertThat(f.last().to()).isEqualTo(ALIVE);
@@ -36,27 +36,22 @@ class TakeoverTest {
   }
 
   @Test
-  void shouldConvictAnUnheardClientOnlyAfterItsGraceHere() {
-    f.shard.restore(recordAfter(ShardFixture.udp("a", 77), 100), 0, f.now, 0);
+  void shouldGiveAnUnheardClientItsWholeDeadlineAfterItsTimeToReturn() {
+    ClientRecord record = recordAfter(ShardFixture.udp("a", 77), 100);
+    long deadlineNanos = old.shard.snapshot(0, old.now).deadlineNanos();
+    f.shard.restore(record, 3 * SECOND, f.now, 1_060_000);
     long start = f.now;
     f.pass(60 * SECOND);
     assertThat(f.verdicts("a")).containsExactly(UNKNOWN, SUSPECT, DEAD);
-    assertThat(f.last().atNanos() - start).isGreaterThanOrEqualTo(10 * SECOND);
+    assertThat(f.last().atNanos() - start - 3 * SECOND - deadlineNanos).isBetween(0L, SECOND / 50);
   }
 
   @Test
-  void shouldSpreadTheGracesEvenly() {
-    for (int n = 0; n < 1_000; n++) {
-      ClientRecord record =
-          new ClientRecord(ShardFixture.udp("c" + n, n + 1), "n1", ALIVE, 0, new byte[0]);
-      f.shard.restore(record, 10 * SECOND, f.now, 0);
-    }
-    long start = f.now;
-    f.pass(60 * SECOND);
+  void shouldSpreadTheTimesToReturnEvenly() {
     long[] tenths = new long[10];
-    f.changes.stream()
-        .filter(c -> c.to() == SUSPECT)
-        .forEach(c -> tenths[(int) Math.min(9, (c.atNanos() - start - 7 * SECOND) / SECOND)]++);
+    for (int n = 0; n < 1_000; n++) {
+      tenths[(int) (PhaseSpreader.ofId("c" + n, 10 * SECOND - 1) / SECOND)]++;
+    }
     assertThat(java.util.Arrays.stream(tenths)).allMatch(count -> count > 50 && count < 170);
   }
 
