@@ -9,7 +9,7 @@ public enum Verdict {
   /** The client has been silent for unusually long but may still recover. */
   SUSPECT,
   /**
-   * The client stayed silent past its grace period, disconnected without a goodbye, or was reported
+   * The client stayed silent past its deadline, disconnected without a goodbye, or was reported
    * gone. It stays DEAD until it beats again.
    */
   DEAD,

@@ -407,9 +407,8 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sets the failure domain, such as a rack, site or availability zone. When many clients in a
-     * zone fall silent together, a network fault is the likely cause. They become SUSPECT as usual,
-     * but DEAD is delayed.
+     * Sets the failure domain, such as a rack, site or availability zone. Alerts and the API show
+     * it.
      *
      * @throws IllegalArgumentException when it is not 1 to 64 of A-Z, a-z, 0-9 and . _ -
      */

@@ -443,10 +443,7 @@ final class ClientJudge {
     if (lookNanos - nowNanos <= 0) {
       lookNanos =
           Deadlines.earlier(deadlines.dueNanos(row, next(verdict)), nowNanos + POSTPONED_NANOS);
-      boolean isOverdue =
-          deadlines.postponedNanos(row) >= Shard.PATIENCE_NANOS
-              && deadlines.dueNanos(row, Verdict.DEAD) - nowNanos > 0;
-      cause = isOverdue ? mainCause(row) : null;
+      cause = deadlines.isPostponedTooLong(row) ? mainCause(row) : null;
     } else if (verdict == Verdict.ALIVE && !isJob(row)) {
       long lastNanos = Deadlines.later(clients.lastArrivalNanos(row), nowNanos);
       lookNanos = Deadlines.earlier(lookNanos, lastNanos + clients.intervalNanos(row));

@@ -21,6 +21,9 @@ final class Deadlines {
   /** A client whose first beats got no answer leaves again within this time. */
   private static final long SETTLED_NANOS = 2 * SECOND;
 
+  /** How long a restored client may stay unheard before that is worth an alert. */
+  private static final long FIRST_REPORTS_NANOS = 10 * SECOND;
+
   private final ClientTable clients;
   private final BlindPeriods periods;
   private final ShardClock clock;
@@ -223,15 +226,22 @@ final class Deadlines {
             : dueNanos);
   }
 
-  /**
-   * Returns for how long a client's DEAD has been waiting; negative before its deadline. A healthy
-   * client's record is old at a takeover, and its age is no such wait.
-   */
-  long postponedNanos(int row) {
+  /** Returns whether a client's DEAD has been waiting so long that people must be told. */
+  boolean isPostponedTooLong(int row) {
+    long nowNanos = clock.nowNanos();
+    long nanos = nowNanos - deadlineNanos(row, Verdict.DEAD);
+    if (nanos < Shard.PATIENCE_NANOS || dueNanos(row, Verdict.DEAD) - nowNanos <= 0) {
+      return false;
+    }
     Absence absence = clients.absenceIfAny(row);
-    boolean isRecordOld = absence != null && !blindTime(row).has(BlindCause.RESTART);
-    long nanos = clock.nowNanos() - deadlineNanos(row, Verdict.DEAD);
-    return absence != null && isRecordOld ? nanos - absence.unsavedNanos : nanos;
+    if (absence == null || absence.period == null) {
+      return true;
+    } else if (blindTime(row).has(BlindCause.RESTART) || clients.jobs().contains(row)) {
+      // After a long downtime every deadline has passed, and most clients are about to report.
+      return nowNanos - absence.period.causeEndNanos() >= FIRST_REPORTS_NANOS;
+    }
+    // A healthy client's record is old at a takeover, and its age is no such wait.
+    return nanos - absence.unsavedNanos >= Shard.PATIENCE_NANOS;
   }
 
   /** Returns phi at an instant of the present silence. Blind time does not raise it. */

@@ -178,6 +178,17 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldLetClientsReturnFromALongDowntimeBeforeItTells() {
+    restart(timeout(10), 600);
+    f.shard.blind().onClusterRestart(0, f.now);
+    f.pass(9 * SECOND);
+    assertThat(f.shard.blindness(f.now)).isEmpty();
+    f.pass(2 * SECOND);
+    assertThat(f.shard.blindness(f.now))
+        .containsExactly(new Blindness(BlindCause.RESTART, 1, false));
+  }
+
+  @Test
   void shouldSumAllCausesAndNameTheMainOne() {
     int row = timeout(10);
     f.pass(9 * SECOND);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.node.owner.ShardsFixture;
-import io.vertx.core.Future;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +17,7 @@ class SoleSurvivorCheckTest {
   private int members = 1;
   private long now = Long.MAX_VALUE - 4 * SECOND;
   private final SoleSurvivorCheck soleSurvivor =
-      new SoleSurvivorCheck("n1", nanos -> Future.succeededFuture(true), () -> members, () -> deaf);
+      new SoleSurvivorCheck("n1", () -> members, () -> deaf);
 
   private static Member member(String id) {
     return new Member(
@@ -26,10 +25,10 @@ class SoleSurvivorCheckTest {
   }
 
   /** Advances time without messages from any other node. */
-  private void pass(int seconds, boolean hearsClients) {
+  private void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
       now += SECOND;
-      soleSurvivor.onStep(true, hearsClients, now);
+      soleSurvivor.onStep(true, now);
     }
   }
 
@@ -38,53 +37,42 @@ class SoleSurvivorCheckTest {
   }
 
   @Test
-  void shouldGoOnAloneWhenOnlyClientsAreHeard() {
-    pass(5, true);
+  void shouldGoOnAloneWhenTheStoreHasLostTheOthersToo() {
+    pass(5);
     assertThat(isFit()).as("it may pass").isFalse();
-    pass(1, true);
+    pass(1);
     assertThat(isFit()).isTrue();
     assertThat(soleSurvivor.seen(deaf).majority()).isFalse();
     assertThat(soleSurvivor.seen(deaf).members())
         .extracting(Member::state)
         .containsExactly(MemberState.ALIVE, MemberState.UNREACHABLE, MemberState.UNREACHABLE);
-    pass(58, false);
-    assertThat(isFit()).as("some beat rarely").isTrue();
-    pass(3, false);
-    assertThat(isFit()).as("now it is deaf").isFalse();
-  }
-
-  @Test
-  void shouldJudgeNobodyWhenItIsDeaf() {
-    pass(2, true);
-    pass(100, false);
-    assertThat(isFit()).as("the beats were sent before").isFalse();
   }
 
   @Test
   void shouldJudgeNobodyWhileTheStoreReachesOthers() {
     members = 2;
-    pass(100, true);
+    pass(100);
     assertThat(isFit()).isFalse();
     members = 0;
-    pass(100, true);
+    pass(100);
     assertThat(isFit()).as("the store is away and knows nothing").isFalse();
   }
 
   @Test
   void shouldBeginAnewAfterAStall() {
-    pass(4, true);
+    pass(4);
     now += 60 * SECOND;
-    pass(5, true);
+    pass(5);
     assertThat(isFit()).isFalse();
   }
 
   @Test
   void shouldNotBeAloneOnceAnotherNodeIsHeard() {
-    pass(10, true);
+    pass(10);
     assertThat(isFit()).isTrue();
     GossipLoop.Snapshot hears = new GossipLoop.Snapshot(deaf.members(), true, true, 1);
     assertThat(soleSurvivor.seen(hears)).isSameAs(hears);
-    soleSurvivor.onStep(false, true, now + SECOND);
+    soleSurvivor.onStep(false, now + SECOND);
     assertThat(isFit()).isFalse();
   }
 }
