@@ -30,6 +30,11 @@ final class AlertRules {
   /** The next node evaluates the alerts when it has not been asked for this long. */
   private static final long FAILOVER_MILLIS = 30_000;
 
+  /** After a restart of all nodes, they wait this long for their clients. */
+  private static final long RESTART_MILLIS = 60_000;
+
+  private static final int CROWD_MIN = 20;
+
   /** A message may cross a verdict by this much. */
   private static final long CROSSING_MILLIS = 4_000;
 
@@ -153,8 +158,13 @@ final class AlertRules {
     for (Fate fate : fates.values()) {
       for (Fate.Period wait : fate.waitsForDead()) {
         // The broker explains nothing about a client that does not use it.
-        boolean isDevice = Devices.isDevice(fate.id());
-        mustExplain(fate.id(), "not DEAD", wait, notice -> isDevice || !isAboutBroker(notice));
+        Predicate<Notice> fits =
+            notice ->
+                notice.kind() == Kind.BLIND
+                    && (Devices.isDevice(fate.id()) || !isAboutBroker(notice));
+        // The node that hears a client in a minority reaches no receiver. The others miss the node.
+        boolean isCutOff = fate.isCutOff(wait.fromMillis(), wait.fromMillis() + PROMISE_MILLIS);
+        mustExplain(fate.id(), "not DEAD", wait, isCutOff ? n -> n.kind().isAboutPhial() : fits);
       }
     }
     for (Absence absence : history.absences()) {
@@ -166,7 +176,7 @@ final class AlertRules {
   private void mustExplain(String id, String what, Fate.Period wait, Predicate<Notice> fits) {
     long limitMillis = limitMillis(wait.fromMillis(), PROMISE_MILLIS);
     if (limitMillis < Math.min(wait.untilMillis(), endMillis)
-        && openAt(limitMillis, fits.and(notice -> notice.kind().isAboutPhial())).isEmpty()) {
+        && openAt(limitMillis, fits).isEmpty()) {
       String when = " at " + seconds(limitMillis) + ", after a deadline at ";
       find(Rule.PROMISE, id, what + when + seconds(wait.fromMillis()) + ", and no alert says why");
     }
@@ -178,7 +188,7 @@ final class AlertRules {
     for (Notice notice : notices) {
       Notice before = notice.isOpen() ? open.put(notice.key(), notice) : open.remove(notice.key());
       boolean isNew = before == null || notice.key().isEmpty() || notice.count() > before.count();
-      if (isNew && notice.news() != News.RESOLVED && reader != Reader.LIST) {
+      if (isNew && notice.news() != News.CLOSED && reader != Reader.LIST) {
         lackOfCause(notice, sinceMillis(notice.atMillis(), reader.boundMillis), notice.atMillis())
             .ifPresent(why -> find(Rule.FALSE_ALARMS, idOf(notice), why + ", but " + told(notice)));
       }
@@ -229,32 +239,52 @@ final class AlertRules {
   }
 
   private boolean hasFault(Notice notice, long fromMillis, long untilMillis) {
-    if (isAboutBroker(notice)) {
-      // A verdict that the broker has held up may take its own deadline to come.
-      long sinceMillis = fromMillis - Devices.RETURN_MILLIS - Checker.BOUND_MILLIS;
-      return !history.outages(sinceMillis, untilMillis).isEmpty()
-          || history.absences().stream()
-              .anyMatch(
-                  away -> away.beginMillis() <= untilMillis && sinceMillis <= away.endMillis());
+    if (notice.kind() == Kind.BLIND) {
+      // Its cause may be as old as a postponed verdict, but something must still postpone that.
+      return mayBeBlind(fromMillis, untilMillis) && hasHappened(notice.subject(), untilMillis);
     }
-    if (history.isLossy()) {
-      return true;
-    }
-    if (notice.key().startsWith("node:")) {
-      return history.outages(fromMillis, untilMillis).stream()
-          .anyMatch(outage -> maySeemLost(notice.subject(), outage));
-    }
-    return !history.outages(fromMillis - Checker.BOUND_MILLIS, untilMillis).isEmpty();
+    boolean isLostNode = notice.key().startsWith("node:");
+    return history.isLossy()
+        || history.outages(fromMillis, untilMillis).stream()
+            .anyMatch(outage -> !isLostNode || maySeemLost(notice.subject(), outage));
+  }
+
+  private boolean mayBeBlind(long fromMillis, long untilMillis) {
+    long sinceMillis = fromMillis - Devices.RETURN_MILLIS - Checker.BOUND_MILLIS;
+    return history.isLossy()
+        || !history.outages(sinceMillis, untilMillis).isEmpty()
+        || hasRestarted(sinceMillis - RESTART_MILLIS, untilMillis)
+        || history.absences().stream().anyMatch(away -> away.overlaps(sinceMillis, untilMillis));
+  }
+
+  private boolean hasHappened(String cause, long untilMillis) {
+    boolean hasNodeFailed = history.isLossy() || !history.outages(0, untilMillis).isEmpty();
+    return switch (cause) {
+      case "restart" -> hasRestarted(0, untilMillis);
+      // Every node that fails may have had the connection to the broker.
+      case "broker-away" ->
+          hasNodeFailed || history.absences().stream().anyMatch(it -> it.overlaps(0, untilMillis));
+      case "crowd" ->
+          fates.values().stream().filter(fate -> fate.mayHaveFailed(0, untilMillis)).count()
+              >= CROWD_MIN;
+      default -> hasNodeFailed;
+    };
+  }
+
+  private boolean hasRestarted(long fromMillis, long untilMillis) {
+    return history.outages(fromMillis, untilMillis).stream()
+        .anyMatch(outage -> outage.fault().kind().isRestartOfAll());
   }
 
   private static boolean maySeemLost(String node, Outage outage) {
     NodeFault fault = outage.fault();
     return node.equals(Backend.name(fault.node()))
+        || fault.kind().isRestartOfAll()
         || (fault.kind() == NodeFault.Kind.CUT && node.equals(Backend.name(fault.peer())));
   }
 
   private static boolean isAboutBroker(Notice notice) {
-    return notice.kind().isAboutPhial() && notice.reason().contains("broker");
+    return notice.kind() == Kind.BLIND && notice.subject().equals("broker-away");
   }
 
   /** Returns by when this reader must know of something. */
@@ -263,8 +293,15 @@ final class AlertRules {
   }
 
   private long limitMillis(long fromMillis, long boundMillis) {
-    boolean isCalm = history.outages(fromMillis, fromMillis + boundMillis).isEmpty();
-    return fromMillis + boundMillis + (isCalm ? 0 : FAILOVER_MILLIS);
+    List<Outage> outages = history.outages(fromMillis, fromMillis + boundMillis);
+    long limitMillis = fromMillis + boundMillis + (outages.isEmpty() ? 0 : FAILOVER_MILLIS);
+    // While no node runs, only the watchdog can tell.
+    for (Outage outage : history.outages(fromMillis, limitMillis)) {
+      if (outage.fault().kind().isRestartOfAll()) {
+        limitMillis = Math.max(limitMillis, outage.endMillis() + boundMillis);
+      }
+    }
+    return limitMillis;
   }
 
   /** Returns how old the cause of a message may be. No alert closes during a fault. */

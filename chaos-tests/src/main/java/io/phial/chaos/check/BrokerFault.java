@@ -21,6 +21,10 @@ public enum BrokerFault {
 
   /** A time in which the broker does not run. */
   public record Absence(long beginMillis, long endMillis) {
+    boolean overlaps(long fromMillis, long untilMillis) {
+      return beginMillis <= untilMillis && fromMillis <= endMillis;
+    }
+
     @Override
     public String toString() {
       return "the broker is away until " + History.seconds(endMillis);

@@ -2,9 +2,11 @@ package io.phial.chaos.check;
 
 import io.phial.chaos.check.History.Act;
 import io.phial.chaos.check.History.Event;
+import io.phial.chaos.check.History.Outage;
 import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,10 @@ final class Fate {
 
   /** From its third crash on, a client keeps restarting, for longer than any run lasts. */
   private static final int CRASHES_OF_A_LOOP = 3;
+
+  /** Without an incarnation, the nodes cannot tell a new connection from a restart. */
+  private static final Set<Action> ENDS_OF_RUNS =
+      Set.of(Action.CRASH, Action.FAILURE, Action.HANG, Action.MOVE);
 
   private static final long SAMPLE_MILLIS = 1_000;
   private static final String DEAD = "DEAD";
@@ -62,15 +68,31 @@ final class Fate {
                 .filter(event -> !event.is(DEAD))
                 .mapToLong(Event::atMillis)
                 .reduce(nextActMillis(fromMillis), Math::min);
-        deaths.add(new Period(fromMillis, untilMillis));
+        deaths.add(new Period(knownMillis(events.get(i)), untilMillis));
       }
     }
     return deaths;
   }
 
-  /** Returns when a job was DEAD. That must be told even if the next run succeeds at once. */
+  /** Returns from when a node that reaches the receivers can know of an event. */
+  private long knownMillis(Event event) {
+    return history.outages(event.atMillis(), event.atMillis()).stream()
+        .filter(
+            it -> it.fault().kind() == NodeFault.Kind.PARTITION && event.isBy(it.fault().node()))
+        .mapToLong(Outage::endMillis)
+        .reduce(event.atMillis(), Math::max);
+  }
+
+  /** Returns when a run has failed. That must be told even if the next run succeeds at once. */
   List<Long> failedRunsMillis() {
-    return List.of();
+    return events.stream()
+        .filter(event -> isJob() && event.is(DEAD) && event.reason().contains(Link.FAILURE_REASON))
+        .map(this::knownMillis)
+        .toList();
+  }
+
+  boolean isCutOff(long fromMillis, long untilMillis) {
+    return truth.isCutOff(fromMillis, untilMillis);
   }
 
   /** Returns the periods from a deadline to the DEAD, or to the client's next act. */
@@ -96,17 +118,18 @@ final class Fate {
   boolean mayHaveFailed(long fromMillis, long untilMillis) {
     long crashes =
         acts.stream()
-            .filter(act -> act.beginMillis() <= untilMillis && act.action() == Action.START)
+            .filter(act -> act.beginMillis() <= untilMillis && ENDS_OF_RUNS.contains(act.action()))
             .count();
     boolean isExpected = acts.get(0).action() == Action.EXPECT;
-    return crashes >= CRASHES_OF_A_LOOP
+    return (crashes >= CRASHES_OF_A_LOOP && !isJob())
+        || isCutOff(fromMillis, untilMillis)
         || LongStream.iterate(untilMillis, at -> at >= fromMillis, at -> at - SAMPLE_MILLIS)
             .anyMatch(at -> truth.isTrue(DEAD, at) || (isExpected && truth.isTrue(LEFT, at)));
   }
 
   /** True if the client must count for its group throughout a period. */
   boolean isSurelyLive(long fromMillis, long untilMillis) {
-    return !isJob() && truth.isSurelyLive(fromMillis, untilMillis);
+    return truth.isSurelyLive(fromMillis, untilMillis);
   }
 
   /** Returns the periods in which the nodes knew that too few members of a group are live. */
@@ -114,7 +137,8 @@ final class Fate {
     TreeSet<Long> changes = new TreeSet<>(List.of(fromMillis));
     for (Fate member : members) {
       member.acts.forEach(act -> changes.add(act.beginMillis()));
-      member.events.forEach(event -> changes.add(event.atMillis()));
+      member.events.forEach(
+          event -> changes.addAll(List.of(event.atMillis(), member.knownMillis(event))));
     }
     List<Period> periods = new ArrayList<>();
     long sinceMillis = -1;
@@ -133,9 +157,11 @@ final class Fate {
     return periods;
   }
 
-  /** True if the client has not started, or is DEAD or LEFT and has done nothing since. */
+  /**
+   * True if the client is a job, has not started, or is DEAD or LEFT and has done nothing since.
+   */
   private boolean isGone(long atMillis) {
-    if (acts.get(0).beginMillis() > atMillis) {
+    if (acts.get(0).beginMillis() > atMillis || isJob()) {
       return true;
     }
     Event last = lastEventAt(atMillis);
@@ -143,6 +169,7 @@ final class Fate {
     return last != null
         && (last.is(DEAD) || last.is(LEFT))
         && last.atMillis() >= act.beginMillis()
+        && knownMillis(last) <= atMillis
         && !act.action().isBeating();
   }
 

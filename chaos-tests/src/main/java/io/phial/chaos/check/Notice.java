@@ -58,7 +58,7 @@ public record Notice(
     /** The alert is open. */
     OPEN,
     /** It has closed. */
-    RESOLVED,
+    CLOSED,
     /** It opened and closed before the reader heard of it. */
     MISSED
   }
@@ -91,7 +91,7 @@ public record Notice(
 
   @Override
   public String toString() {
-    String why = news == News.RESOLVED || reason.isEmpty() ? "" : ": " + reason;
+    String why = news == News.CLOSED || reason.isEmpty() ? "" : ": " + reason;
     return news + " " + kind + " " + (subject.isEmpty() ? "*" : subject) + why;
   }
 }

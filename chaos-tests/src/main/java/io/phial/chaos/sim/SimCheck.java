@@ -11,6 +11,7 @@ import io.phial.chaos.check.History;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.NodeFault;
 import io.phial.chaos.check.Protocol;
+import io.phial.chaos.check.Receivers;
 import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
 import io.phial.chaos.check.Timing;
@@ -47,6 +48,7 @@ public final class SimCheck implements Backend {
 
   final SimCluster cluster;
   final History history;
+  final Receivers receivers;
   final SimBroker broker = new SimBroker(this);
 
   private final Run.Plan plan;
@@ -74,6 +76,7 @@ public final class SimCheck implements Backend {
     cluster = new SimCluster(~plan.seed(), MemberOptions.defaults(), Network.Profile.LAN, 1);
     time = cluster.time;
     history = new History(lossShare > 0);
+    receivers = new Receivers(history);
     store =
         new SimStore.Shared(STORE_LATENCIES.get(cluster.random.nextInt(STORE_LATENCIES.size())));
   }
@@ -127,6 +130,7 @@ public final class SimCheck implements Backend {
           verdicts.put(client, verdict.name());
         }
       }
+      history.addAlertList(process.alerts.list());
       history.add(
           new History.Snapshot(
               process.node.index, nowMillis(), verdicts, process.events.journal()));

@@ -1,5 +1,6 @@
 package io.phial.chaos.sim;
 
+import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.registry.ClientRecord;
 import java.util.Collection;
 import java.util.HashSet;
@@ -11,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One node's data directory, as {@code WarmRestart} uses it. A write is never lost or torn. */
 final class SimDisk {
+  @Nullable Stamped alerts;
+
   private final Map<String, ClientRecord> records = new TreeMap<>();
   private final Set<String> journal = new HashSet<>();
 

@@ -109,6 +109,10 @@ final class SimEvents {
     return List.copyOf(journal.values());
   }
 
+  int count() {
+    return journal.size();
+  }
+
   void publish(String id, PastVerdict verdict, boolean isOutOfSight) {
     Entry entry = entry(id, verdict, isOutOfSight);
     unsent.add(entry);

@@ -6,11 +6,16 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.Link.Kind;
 import io.phial.chaos.check.Story;
+import io.phial.core.alert.Survey;
+import io.phial.core.health.Expected;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.Shard;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -25,7 +30,10 @@ import java.util.stream.Collectors;
 final class SimExpectations {
   private static final long BRIDGE_MILLIS = 30_000;
 
+  record Counts(List<Survey.Group> groups, boolean isPartial) {}
+
   private final SimProcess process;
+  private final Set<String> wereMet = new HashSet<>();
 
   /** The last change of each id, as far as this node has read it. */
   private Map<String, Kind> copy = Map.of();
@@ -55,13 +63,18 @@ final class SimExpectations {
   }
 
   private void tellShards() {
+    Expected all = expected();
     for (SimShard shard : process.shards) {
       Set<String> ids =
-          copy.keySet().stream()
-              .filter(id -> copy.get(id) == Kind.EXPECT)
+          all.clients().stream()
               .filter(id -> process.shardOf(Slots.slotOf(id)).equals(shard))
               .collect(Collectors.toCollection(TreeSet::new));
-      shard.run((owner, now) -> owner.expect(ids, Map.of(), Story.WITHIN_MILLIS * MILLI, now));
+      shard.run(
+          (owner, now) -> {
+            owner.expect(ids, Map.of(), all.withinNanos(), now);
+            shard.health.expect(all);
+            shard.health.sweep(now);
+          });
     }
   }
 
@@ -83,8 +96,27 @@ final class SimExpectations {
             });
   }
 
-  /** Counts the live members of all groups on the nodes that answer. */
+  Expected expected() {
+    return new Expected(ids(Kind.EXPECT), ids(Kind.GROUP), Story.WITHIN_MILLIS * MILLI);
+  }
+
+  private Set<String> ids(Kind kind) {
+    return copy.keySet().stream()
+        .filter(id -> copy.get(id) == kind)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Returns which groups are met, as the API does. */
   History.Count count() {
+    Counts counts = counts();
+    Map<String, Boolean> met = new HashMap<>();
+    counts.groups.forEach(group -> met.put(group.id(), group.live() >= group.min()));
+    long nowMillis = process.run.nowMillis();
+    return new History.Count(process.node.index, nowMillis, nowMillis, counts.isPartial, met);
+  }
+
+  /** Counts the live members of all groups on the nodes that answer. */
+  Counts counts() {
     boolean isPartial = !wasRead || !process.store.isUsable() || process.isPartial(false);
     Map<String, Integer> live = new HashMap<>();
     int slots = 0;
@@ -114,10 +146,16 @@ final class SimExpectations {
     } else if (nowMillis - completeMillis < BRIDGE_MILLIS) {
       complete.forEach((id, members) -> live.merge(id, members, Math::max));
     }
-    Map<String, Boolean> met = new HashMap<>();
-    copy.keySet().stream()
-        .filter(id -> copy.get(id) == Kind.GROUP)
-        .forEach(id -> met.put(id, live.getOrDefault(id, 0) >= Story.GROUP_MIN));
-    return new History.Count(process.node.index, nowMillis, nowMillis, isPartial, met);
+    List<Survey.Group> groups = new ArrayList<>();
+    for (String id : ids(Kind.GROUP)) {
+      int members = live.getOrDefault(id, 0);
+      if (!isPartial && members >= Story.GROUP_MIN) {
+        wereMet.add(id);
+      }
+      groups.add(
+          new Survey.Group(
+              id, id + "/", Story.GROUP_MIN, members, wereMet.contains(id), isPartial));
+    }
+    return new Counts(groups, isPartial);
   }
 }

@@ -49,6 +49,7 @@ final class SimProcess {
   final SimEvents events;
   final SimRouting routing;
   final SimExpectations expectations;
+  final SimAlerts alerts;
   final List<SimShard> shards;
   final Set<SimConnection> connections = new LinkedHashSet<>();
 
@@ -93,6 +94,7 @@ final class SimProcess {
     expectations = new SimExpectations(this);
     slots = new SlotOwners(id);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
+    alerts = new SimAlerts(this);
     connector = new SimConnector(this);
     store.start().onSuccess(joined -> join());
   }
@@ -101,6 +103,7 @@ final class SimProcess {
     node.start(birth);
     events.read();
     store.restore(disk.recordsFor(store.shared()));
+    alerts.start();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
     inbox.every(CHECKPOINT_NANOS, this::checkpoint);
@@ -130,7 +133,7 @@ final class SimProcess {
 
   /** Whether the node reaches the clients' side, where the broker and the receivers are too. */
   boolean reachesClients() {
-    return true;
+    return run.cutOffNode().orElse(-1) != node.index;
   }
 
   SimShard shardOf(int slot) {
@@ -322,6 +325,7 @@ final class SimProcess {
 
   /** Like SIGTERM. Completes when the process has ended. */
   Future<Void> stop() {
+    Future<?> alertsSaved = alerts.stop();
     snapshot();
     isDraining = true;
     shards.forEach(SimShard::checkpoint);
@@ -329,6 +333,7 @@ final class SimProcess {
     viewLoop.later(300 * MILLI, () -> views.drain(drained));
     return drained
         .future()
+        .compose(done -> alertsSaved)
         .compose(done -> timer(MILLI))
         .compose(
             done -> {

@@ -2,6 +2,7 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
+import io.phial.core.alert.FailureScan;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
@@ -37,6 +38,7 @@ final class SimShard implements Owner.Actions {
 
   final Owner owner;
   final ClientHealth health;
+  final FailureScan failures;
 
   private final SimProcess process;
   private final Inbox.Source queue;
@@ -58,6 +60,7 @@ final class SimShard implements Owner.Actions {
             id -> histories.getOrDefault(id, List.of()),
             this::payloadOf,
             dropped -> {});
+    failures = new FailureScan(owner.shard(), health, SimProcess.SHARDS);
     owner.impaired(true, horizonNanos);
     process.inbox.every(OPTIONS.tickNanos(), this::tick);
   }
@@ -152,6 +155,7 @@ final class SimShard implements Owner.Actions {
       PastVerdict verdict =
           new PastVerdict(atMillis, change.to(), change.evidence(), change.reason());
       remember(change.id(), List.of(), List.of(verdict));
+      health.onVerdict(change, incarnation, nowNanos);
       process.events.publish(change.id(), verdict, isPartial);
     }
   }
@@ -191,8 +195,14 @@ final class SimShard implements Owner.Actions {
   @Override
   public Reply.@Nullable Refused register(
       ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    health.onRegistering(spec, nowNanos);
     int row = owner.shard().register(spec, nowNanos);
     return row == Shard.NONE ? new Reply.Refused("full", 1_000) : null;
+  }
+
+  @Override
+  public void onQuiet(String id) {
+    health.onQuiet(id);
   }
 
   @Override

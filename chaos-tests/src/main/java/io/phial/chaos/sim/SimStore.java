@@ -4,6 +4,7 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.chaos.check.Link;
+import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
@@ -44,6 +45,7 @@ final class SimStore implements ClusterStore {
     final List<SimEvents.Entry> log = new ArrayList<>();
     final Map<String, Link.Kind> expectations = new TreeMap<>();
     boolean isAway;
+    @Nullable Stamped alerts;
 
     private final long latencyNanos;
     private final Map<String, byte[]> records = new TreeMap<>();
@@ -70,6 +72,7 @@ final class SimStore implements ClusterStore {
       copy.log.addAll(log);
       copy.records.putAll(records);
       copy.view = view;
+      copy.alerts = alerts;
       return copy;
     }
   }
@@ -117,6 +120,11 @@ final class SimStore implements ClusterStore {
 
   private boolean isMember() {
     return equals(shared.members.get(process.id));
+  }
+
+  /** Whether two nodes find each other on the event bus. */
+  boolean isSharedWith(SimStore other) {
+    return isMember() && other.isMember() && shared.equals(other.shared) && !shared.isAway;
   }
 
   private boolean reachesAll() {
@@ -169,7 +177,7 @@ final class SimStore implements ClusterStore {
   }
 
   /** As {@link #call}, but fails after the timeout. The operation may still take effect. */
-  private <T> Future<T> callInTime(Supplier<T> operation) {
+  <T> Future<T> callInTime(Supplier<T> operation) {
     if (!isJoined) {
       return Future.failedFuture("not joined");
     }

@@ -253,7 +253,7 @@ public final class CheckCommand implements Callable<Integer> {
     try (Cluster cluster = Cluster.open(Backend.NODES, "n", isolation, directory)) {
       allowClockSteps(cluster, kinds, out);
       String host = ownAddress(cluster);
-      try (Receivers receivers = new Receivers(host, history);
+      try (ReceiverServer receivers = new ReceiverServer(host, history);
           Mosquitto broker = hasBroker ? new Mosquitto(cluster, host, directory, history) : null;
           ProcessBackend backend =
               new ProcessBackend(
@@ -273,7 +273,7 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private Nodes nodes(
-      Cluster cluster, Path directory, Receivers receivers, @Nullable Mosquitto broker)
+      Cluster cluster, Path directory, ReceiverServer receivers, @Nullable Mosquitto broker)
       throws IOException {
     List<String> all = new ArrayList<>(receivers.nodeSettings(directory));
     all.addAll(broker == null ? List.of() : broker.nodeSettings());

@@ -239,7 +239,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
     if (page.path("partial").asBoolean() || page.path("total").asInt() != verdicts.size()) {
       throw new IOException("its list of clients is partial");
     }
-    List<Notice> alerts = Receivers.listed(nodes.ask(member, "/v1/alerts"), atMillis);
+    List<Notice> alerts = ReceiverServer.listed(nodes.ask(member, "/v1/alerts"), atMillis);
     List<Event> log = new ArrayList<>();
     for (String line : nodes.eventLog(member)) {
       if (line.startsWith("{\"missed\"")) {

@@ -149,7 +149,16 @@ public final class AlertTable {
       long dueAtMillis,
       long steadyAtMillis,
       long unlistedAtMillis,
-      boolean isRetired) {}
+      boolean isRetired) {
+    /**
+     * Returns whether it is open, unless only a node that was cut off has seen its clients fail.
+     */
+    public boolean isListed() {
+      boolean isRefuted =
+          alert.kind().isAboutClients() && alert.basis() == Basis.UNCONFIRMED && clients.isEmpty();
+      return alert.isOpen() && alert.openedAtMillis() != 0 && !isRefuted;
+    }
+  }
 
   private static final class Entry {
     final String key;

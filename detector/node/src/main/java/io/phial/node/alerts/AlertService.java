@@ -212,16 +212,7 @@ public final class AlertService {
   }
 
   private Stream<Row> open() {
-    return evaluator.copy().rows().stream()
-        .filter(row -> row.alert().isOpen() && row.alert().openedAtMillis() != 0)
-        .filter(row -> !isRefuted(row));
-  }
-
-  /** Whether only a node that was cut off has seen these clients fail. */
-  private static boolean isRefuted(Row row) {
-    return row.alert().kind().isAboutClients()
-        && row.alert().basis() == Alert.Basis.UNCONFIRMED
-        && row.clients().isEmpty();
+    return evaluator.copy().rows().stream().filter(Row::isListed);
   }
 
   // During a mass death, a copy is too large for an event loop.

@@ -1,0 +1,287 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.SECOND;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.chaos.check.Notice;
+import io.phial.chaos.check.Receivers;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertCopy;
+import io.phial.core.alert.AlertCopy.Stamped;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.Findings;
+import io.phial.core.alert.Problem;
+import io.phial.core.alert.Survey;
+import io.phial.core.alert.Survey.Answer;
+import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.alert.Survey.Question;
+import io.phial.core.placement.Slots;
+import io.phial.node.alerts.AlertEvaluator;
+import io.phial.node.alerts.Delivery;
+import io.phial.node.config.ConfigException;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Receiver;
+import io.phial.node.owner.Shards;
+import io.phial.node.sockets.HttpReceiver;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the real {@link AlertEvaluator} and {@link Delivery} of one node, as {@code AlertService}
+ * and {@code ClusterSurvey} do. Requests between nodes need the store.
+ */
+final class SimAlerts implements AlertEvaluator.Port {
+  private static final long TIMEOUT_NANOS = 2 * SECOND;
+  private static final long RECEIVER_TIMEOUT_NANOS = 8 * SECOND;
+
+  private static final NodeConfig CONFIG = config();
+
+  private final SimProcess process;
+  private final AlertEvaluator evaluator;
+  private Future<?> turn = Future.succeededFuture();
+  private boolean isStopping;
+
+  SimAlerts(SimProcess process) {
+    this.process = process;
+    var delivery = new Delivery(CONFIG, this::post, () -> "http://page", new SimpleMeterRegistry());
+    evaluator = new AlertEvaluator(process.id, Notice.CLOSE_AFTER_MILLIS, false, delivery, this);
+    if (process.disk.alerts != null) {
+      evaluator.load(process.disk.alerts);
+    }
+  }
+
+  private static NodeConfig config() {
+    String receivers = String.join(",", Receivers.at("http://receiver"));
+    try {
+      return ConfigLoader.load(null, Map.of("PHIAL_ALERTS_RECEIVERS", receivers), Map.of())
+          .config();
+    } catch (ConfigException e) {
+      throw new IllegalStateException("the simulator's receivers are not valid", e);
+    }
+  }
+
+  void start() {
+    evaluator.start();
+    process.inbox.every(SECOND, () -> turn = turn.isComplete() && !isStopping ? nextTurn() : turn);
+  }
+
+  private Future<?> nextTurn() {
+    boolean wasEvaluating = evaluator.isEvaluating();
+    Future<?> next = evaluator.turn();
+    if (wasEvaluating != evaluator.isEvaluating()) {
+      process.log(wasEvaluating ? "no longer evaluates the alerts" : "evaluates the alerts");
+    }
+    return next.onFailure(
+        cause -> {
+          if (cause instanceof RuntimeException) {
+            process.run.history.clusterFailed(process.id + " cannot update the alerts: " + cause);
+          }
+        });
+  }
+
+  Future<?> stop() {
+    isStopping = true;
+    return turn.transform(done -> limited(evaluator.settled()))
+        .transform(done -> limited(evaluator.stop()))
+        .otherwiseEmpty();
+  }
+
+  /** Returns the open alerts, as the API does. */
+  List<Notice> list() {
+    long nowMillis = process.run.nowMillis();
+    return evaluator.copy().rows().stream()
+        .filter(AlertTable.Row::isListed)
+        .map(row -> Notice.of(Notice.Reader.LIST, nowMillis, Notice.News.OPEN, row.alert()))
+        .toList();
+  }
+
+  private Future<HttpReceiver.Answer> post(Receiver receiver, String body) {
+    Promise<HttpReceiver.Answer> answer = Promise.promise();
+    if (process.reachesClients()) {
+      process.log("tells the " + receiver.name());
+      process.run.receivers.onRequest(
+          receiver.url().uri().getPath(), body, process.run.nowMillis());
+      process.inbox.later(SECOND / 10, () -> answer.complete(new HttpReceiver.Answer(200, "", 0)));
+    } else {
+      process.inbox.later(
+          RECEIVER_TIMEOUT_NANOS, () -> answer.complete(new HttpReceiver.Answer(0, "timeout", 0)));
+    }
+    return answer.future();
+  }
+
+  /** Calls another node over the event bus. */
+  private <T> Future<T> request(String node, Function<SimAlerts, T> handler) {
+    Promise<T> reply = Promise.promise();
+    SimProcess other = process.run.process(node);
+    Network network = process.cluster.network;
+    if (other != null
+        && process.store.isSharedWith(other.store)
+        && !network.isBlocked(process.node, other.node)) {
+      other.inbox.later(
+          network.segmentNanos(process.node, other.node),
+          () -> {
+            T value = handler.apply(other.alerts);
+            if (!network.isBlocked(process.node, other.node)) {
+              long backNanos = network.segmentNanos(other.node, process.node);
+              process.inbox.later(backNanos, () -> reply.tryComplete(value));
+            }
+          });
+    }
+    return limited(reply.future());
+  }
+
+  private <T> Future<T> limited(Future<T> work) {
+    Promise<T> result = Promise.promise();
+    work.onComplete(result::tryComplete, result::tryFail);
+    process.inbox.later(TIMEOUT_NANOS, () -> result.tryFail(new TimeoutException()));
+    return result.future();
+  }
+
+  @Override
+  public Future<Survey> ask(Question question) {
+    List<Future<Answer>> answers = new ArrayList<>();
+    answers.add(Future.succeededFuture(answer(question)));
+    for (String peer : peers()) {
+      answers.add(request(peer, other -> other.onQuestion(question)));
+    }
+    return Future.join(answers)
+        .otherwiseEmpty()
+        .map(done -> sum(answers.stream().map(Future::result).filter(Objects::nonNull).toList()));
+  }
+
+  private Answer onQuestion(Question question) {
+    evaluator.onQuestion(question);
+    return answer(question);
+  }
+
+  private Answer answer(Question question) {
+    List<Findings> found = new ArrayList<>();
+    for (SimShard shard : process.shards) {
+      found.add(shard.failures.find(question.interest(), process.clock()));
+      while (shard.failures.isScanning()) {
+        shard.failures.scanMore(process.clock());
+      }
+    }
+    int slots =
+        process.shards.stream()
+            .mapToInt(shard -> shard.owner.loadedSlots())
+            .reduce(Shards::steadySlots)
+            .orElse(0);
+    List<String> noStore = process.store.isUsable() ? List.of() : List.of("cannot reach the store");
+    return new Answer(
+        process.id,
+        evaluator.copy().version(),
+        slots,
+        process.epochMillis(),
+        Findings.sum(found),
+        Problem.Cause.STORE_AWAY.of(noStore),
+        List.of());
+  }
+
+  private Survey sum(List<Answer> answers) {
+    List<String> silent = new ArrayList<>(peers());
+    answers.forEach(answer -> silent.remove(answer.node()));
+    SimExpectations.Counts counts = process.expectations.counts();
+    boolean isPartial =
+        counts.isPartial() || answers.stream().mapToInt(Answer::slots).sum() != Slots.COUNT;
+    Coverage seen = isPartial ? Coverage.PARTIAL : Coverage.WHOLE;
+    return new Survey(
+        process.id,
+        answers,
+        silent,
+        counts.groups(),
+        process.gossip().members(),
+        process.expectations.expected(),
+        id -> false,
+        process.gossip().majority() ? seen : Coverage.MINORITY);
+  }
+
+  @Override
+  public long nowNanos() {
+    return process.clock();
+  }
+
+  @Override
+  public long epochMillis() {
+    return process.epochMillis();
+  }
+
+  @Override
+  public List<String> peers() {
+    return process.nodesAsked().stream().filter(id -> !id.equals(process.id)).sorted().toList();
+  }
+
+  @Override
+  public long eventCount() {
+    return process.events.count();
+  }
+
+  @Override
+  public boolean isBlind() {
+    return process.shards.stream()
+        .anyMatch(shard -> !shard.owner.shard().blindness(process.clock()).isEmpty());
+  }
+
+  @Override
+  public void wake(String node) {
+    request(
+        node,
+        other -> {
+          other.evaluator.onWake();
+          return true;
+        });
+  }
+
+  @Override
+  public Future<Stamped> fetch(String node, @Nullable AlertCopy handedOver) {
+    return request(node, other -> other.evaluator.onFetch(handedOver));
+  }
+
+  @Override
+  public Future<Optional<Stamped>> readStore() {
+    return limited(process.store.call(() -> Optional.ofNullable(process.store.shared().alerts)));
+  }
+
+  @Override
+  public Future<?> writeStore(Stamped copy) {
+    return process.store.callInTime(
+        () -> {
+          SimStore.Shared store = process.store.shared();
+          if (store.alerts == null || store.alerts.copy().version() < copy.copy().version()) {
+            store.alerts = copy;
+          }
+          return true;
+        });
+  }
+
+  @Override
+  public Future<?> writeDisk(Stamped copy) {
+    process.disk.alerts = copy;
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public Predicate<Alert> muted(List<AlertTable.Row> rows) {
+    return alert -> false;
+  }
+
+  @Override
+  public <T> Future<T> compute(Callable<T> work) {
+    try {
+      return Future.succeededFuture(work.call());
+    } catch (Exception e) {
+      return Future.failedFuture(e);
+    }
+  }
+}
