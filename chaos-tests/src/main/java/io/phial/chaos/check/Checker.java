@@ -34,6 +34,9 @@ public final class Checker {
   /** A statement this close to a fault may be lost, unless it was acknowledged. */
   private static final long NEAR_MILLIS = 3_000;
 
+  /** How long a client may take to connect again. */
+  private static final long RECONNECT_MILLIS = 3_000;
+
   /** The news of an expectation reaches the owner within this time. */
   private static final long SPREAD_MILLIS = 3_000;
 
@@ -265,7 +268,8 @@ public final class Checker {
 
   /** True unless the nodes have acknowledged a later act that ends the verdict of this one. */
   private boolean stillHolds(int index, long fromMillis, long atMillis) {
-    for (Act next : acts.subList(index + 1, acts.size())) {
+    int first = acts.get(index).action() == Action.MOVE ? index : index + 1;
+    for (Act next : acts.subList(first, acts.size())) {
       // A further start does not extend the time that a run has.
       boolean isSameWait = next.action() == Action.RUN && acts.get(index).action() == Action.RUN;
       if (next.isAcknowledged() && !isSameWait) {
@@ -279,7 +283,8 @@ public final class Checker {
   private long deadFrom(Act act) {
     long silenceEndMillis = act.beginMillis() + act.step().silenceMillis();
     return switch (act.action()) {
-      case START, RESUME, MOVE, ROAM, GROUP -> NEVER;
+      case START, RESUME, ROAM, GROUP -> NEVER;
+      case MOVE -> isLostOnTheWay(act) ? act.beginMillis() + RECONNECT_MILLIS : NEVER;
       case CRASH, HANG -> isCalm(act) ? deadlines.earliestMillis(act) : act.beginMillis();
       case FAILURE -> act.beginMillis();
       case GOODBYE, FORGET -> mustHold(act) ? NEVER : act.beginMillis();
@@ -288,6 +293,13 @@ public final class Checker {
       case JOB -> act.step().timing().isCron() ? cronDeadFrom(act) : silenceEndMillis;
       case RUN, EXPECT -> silenceEndMillis;
     };
+  }
+
+  /** True if the client closed its connection, and a partition kept it from opening the next. */
+  private boolean isLostOnTheWay(Act move) {
+    return move.endMillis() - move.beginMillis() >= RECONNECT_MILLIS
+        && acts.get(acts.indexOf(move) - 1).step().protocol().isConnected()
+        && partitions(move.beginMillis(), move.endMillis()).findAny().isPresent();
   }
 
   /** The next full minute may come at once, all the more if a clock steps. */
@@ -370,7 +382,7 @@ public final class Checker {
     } else if (last != null
         && (last.is(DEAD) || last.is(LEFT))
         && isTrue(last.verdict(), last.atMillis())) {
-      find(Rule.ACCURACY, "still " + last.verdict() + " at " + seconds(limitMillis));
+      find(Rule.ACCURACY, actAt(last.atMillis()), limitMillis, "still " + last.verdict() + " at " + seconds(limitMillis));
     }
   }
 
@@ -540,7 +552,7 @@ public final class Checker {
     }
     if (!listed.equals(last == null ? UNLISTED : last.verdict())) {
       String logged = last == null ? "no event" : last.verdict() + " as the last event";
-      find(Rule.AGREEMENT, act, endMillis, text + ", whose log has " + logged);
+      find(Rule.AGREEMENT, last == null ? act : actAt(last.atMillis()), endMillis, text + ", whose log has " + logged);
     }
     Set<String> expected = isKnownAfter(acts.size() - 1) ? finalVerdicts(act) : Set.of();
     if (!expected.isEmpty() && !expected.contains(listed)) {

@@ -63,7 +63,7 @@ public final class History {
   }
 
   /** A beat that a node has acknowledged. */
-  record Beat(long sentMillis, long answeredMillis) {}
+  record Beat(int node, long sentMillis, long answeredMillis) {}
 
   /** A fault, from its injection until the cluster was whole again. */
   public record Outage(NodeFault fault, long beginMillis, long endMillis) {

@@ -16,6 +16,12 @@ final class LostState {
   /** A node's snapshot is written every 10 s, from rows that may be another 10 s old. */
   private static final long SNAPSHOT_AGE_MILLIS = 20_000;
 
+  /** In a cluster, a statement is acknowledged without waiting for the disk. */
+  private static final long JOURNAL_MILLIS = 1_000;
+
+  /** A node that stops goes on judging while it hands over its slots. */
+  private static final long STOP_MILLIS = 6_000;
+
   private final History history;
   private final String id;
   private final List<Event> events;
@@ -34,29 +40,41 @@ final class LostState {
   }
 
   private Optional<String> evidence(Outage outage, Act act, long atMillis) {
-    NodeFault fault = outage.fault();
-    long beginMillis = outage.beginMillis();
-    if (fault.kind() == NodeFault.Kind.PARTITION && atMillis >= outage.healedMillis()) {
-      boolean isKnownThere =
-          (act.isAcknowledged() && act.node() == fault.node() && act.endMillis() >= beginMillis)
-              || events.stream()
-                  .anyMatch(
-                      e -> e.isBy(fault.node()) && outage.overlaps(e.atMillis(), e.atMillis()));
-      if (isKnownThere && Story.isWithMinority(id)) {
-        return Optional.of("the minority dropped its records at " + seconds(outage.healedMillis()));
-      }
-    } else if (fault.kind().isRestartOfAll()) {
-      boolean isKill = fault.kind() == NodeFault.Kind.KILL_ALL;
-      long savedMillis = beginMillis - (isKill ? SNAPSHOT_AGE_MILLIS : 0);
-      // A statement goes to the disk at once, but not before it is acknowledged.
-      boolean isOnDisk = act.action().isStatement() && act.endMillis() < beginMillis - 1_000;
-      if (!isOnDisk
-          && events.stream()
-              .anyMatch(
-                  e -> e.atMillis() >= savedMillis && e.atMillis() <= outage.healedMillis())) {
-        return Optional.of("it changed after the last snapshot before " + seconds(beginMillis));
-      }
+    NodeFault.Kind kind = outage.fault().kind();
+    if (kind == NodeFault.Kind.PARTITION && wasLastWithMinority(outage, act, atMillis)) {
+      return Optional.of("only the minority knew, until " + seconds(outage.healedMillis()));
+    } else if (kind.isRestartOfAll() && hasChangedAfterSnapshot(outage, act)) {
+      return Optional.of("it changed after the last snapshot before " + seconds(outage.beginMillis()));
     }
     return Optional.empty();
+  }
+
+  /** The minority drops its records and its unsent reports when the partition heals. */
+  private boolean wasLastWithMinority(Outage partition, Act act, long atMillis) {
+    int node = partition.fault().node();
+    long fromMillis = partition.beginMillis();
+    boolean isStatedThere =
+        act.isAcknowledged() && act.node() == node && partition.overlaps(act.endMillis(), act.endMillis());
+    boolean isLastHeardThere =
+        history.beats(id).stream()
+            .filter(beat -> beat.answeredMillis() <= atMillis)
+            .reduce((a, b) -> b)
+            .filter(beat -> beat.node() == node && beat.answeredMillis() >= fromMillis)
+            .filter(beat -> beat.answeredMillis() <= partition.endMillis())
+            .isPresent();
+    return Story.isWithMinority(id)
+        && atMillis >= partition.healedMillis()
+        && (isStatedThere || isLastHeardThere);
+  }
+
+  /** A node that stops takes its last snapshot first. A statement goes to the disk at once. */
+  private boolean hasChangedAfterSnapshot(Outage restart, Act act) {
+    boolean isKill = restart.fault().kind() == NodeFault.Kind.KILL_ALL;
+    long savedMillis = restart.beginMillis() - (isKill ? SNAPSHOT_AGE_MILLIS : 0);
+    boolean isOnDisk =
+        act.action().isStatement() && act.endMillis() < restart.beginMillis() - JOURNAL_MILLIS;
+    long endedMillis = restart.beginMillis() + (isKill ? 0 : STOP_MILLIS);
+    return !isOnDisk
+        && events.stream().anyMatch(e -> e.atMillis() >= savedMillis && e.atMillis() <= endedMillis);
   }
 }

@@ -210,7 +210,7 @@ final class Player {
             if (awaited == attempt) {
               awaited = 0;
               if (outcome == Outcome.ACKNOWLEDGED && message.kind() == Kind.BEAT) {
-                history.add(id, new History.Beat(sentMillis, backend.nowMillis()));
+                history.add(id, new History.Beat(target, sentMillis, backend.nowMillis()));
               }
               onOutcome(target, outcome);
             }

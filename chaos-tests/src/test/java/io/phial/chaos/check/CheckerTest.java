@@ -413,7 +413,7 @@ class CheckerTest {
 
     Client beats(int from, int until) {
       for (long at = from; at <= until; at++) {
-        history.add(id, new History.Beat(at * 1_000, at * 1_000));
+        history.add(id, new History.Beat(0, at * 1_000, at * 1_000));
       }
       return this;
     }
