@@ -181,7 +181,7 @@ public final class Checker {
             .filter(act -> act.beginMillis() <= untilMillis)
             .dropWhile(act -> act.action() == Action.EXPECT || act.action() == Action.FORGET)
             .toList();
-    if (begun.isEmpty()) {
+    if (begun.isEmpty() || isJob()) {
       return true;
     }
     Act act = begun.get(begun.size() - 1);

@@ -14,6 +14,7 @@ import io.phial.core.registry.ServiceCounts;
 import io.phial.core.registry.Shard;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.SoleSurvivorCheck;
 import io.phial.node.view.SlotOwners;
 import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Future;
@@ -67,6 +68,8 @@ final class SimProcess {
   final ServiceCounts services = ServiceCounts.ofOneThread();
   private boolean isInMinority;
   private final List<MemberEvent> memberEvents = new ArrayList<>();
+  private final SoleSurvivorCheck survivor;
+  private GossipLoop.Snapshot heard = GossipLoop.Snapshot.NONE;
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
   private long gossipNanos;
   private long pausingVersion;
@@ -92,6 +95,7 @@ final class SimProcess {
     routing = new SimRouting(this);
     shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
     expectations = new SimExpectations(this);
+    survivor = new SoleSurvivorCheck(id, store::members, () -> heard);
     slots = new SlotOwners(id);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
@@ -106,6 +110,7 @@ final class SimProcess {
     alerts.start();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
+    inbox.every(SECOND, () -> survivor.onStep(heard.deaf(), clock()));
     inbox.every(CHECKPOINT_NANOS, this::checkpoint);
   }
 
@@ -184,19 +189,20 @@ final class SimProcess {
     Membership members = node.membership;
     if (memberEvents.isEmpty()
         && members.pausingVersion() == pausingVersion
-        && members.isImpaired() == gossip.impaired()
-        && members.hasMajority() == gossip.majority()
+        && members.isImpaired() == heard.impaired() && members.isDeaf() == heard.deaf()
+        && members.hasMajority() == heard.majority()
         && cluster.time.now() - gossipNanos < SECOND) {
       return;
     }
     gossipNanos = cluster.time.now();
     pausingVersion = members.pausingVersion();
-    gossip =
+    heard =
         new GossipLoop.Snapshot(
             members.members(node.clock()),
             members.isImpaired(),
             members.hasMajority(),
-            members.incarnation());
+            members.incarnation(), members.isDeaf(), false);
+    gossip = survivor.seen(heard);
     memberEvents.forEach(this::handle);
     memberEvents.clear();
     pauseOrResume();

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * side of a partition: it judges jobs and the services that it still hears, and is blind to the
  * others. It accuses no node.
  */
-final class SoleSurvivorCheck {
+public final class SoleSurvivorCheck {
   private static final Logger LOG = LoggerFactory.getLogger(SoleSurvivorCheck.class);
   private static final long STEP_MILLIS = 1_000;
   private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(STEP_MILLIS);
@@ -39,7 +39,7 @@ final class SoleSurvivorCheck {
    * @param members how many nodes share the store, this one included
    * @param gossip supplies the unadjusted membership snapshot
    */
-  SoleSurvivorCheck(String selfId, IntSupplier members, Supplier<GossipLoop.Snapshot> gossip) {
+  public SoleSurvivorCheck(String selfId, IntSupplier members, Supplier<GossipLoop.Snapshot> gossip) {
 
     this.selfId = selfId;
 
@@ -53,11 +53,11 @@ final class SoleSurvivorCheck {
   }
 
   /**
-   * Updates the state from the latest observation.
+   * Updates the state from the latest observation. The simulator calls it instead of {@code start}.
    *
    * @param isDeaf no other node is heard
    */
-  synchronized void onStep(boolean isDeaf, long nowNanos) {
+  public synchronized void onStep(boolean isDeaf, long nowNanos) {
     if (!deaf || nowNanos - steppedNanos > STALL_NANOS) {
       deafSinceNanos = nowNanos;
     }
@@ -76,7 +76,7 @@ final class SoleSurvivorCheck {
   }
 
   /** Returns the snapshot, adjusted if this node is the sole survivor. Thread-safe. */
-  GossipLoop.Snapshot seen(GossipLoop.Snapshot now) {
+  public GossipLoop.Snapshot seen(GossipLoop.Snapshot now) {
     return alone && now.deaf() ? now.cutOff(selfId) : now;
   }
 }
