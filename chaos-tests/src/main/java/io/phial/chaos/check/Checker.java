@@ -14,6 +14,7 @@ import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,8 @@ public final class Checker {
   private final Deadlines deadlines;
   private final Delays delays;
   private final LostState lostState;
+
+  private final Map<Act, Long> limits = new IdentityHashMap<>();
 
   /** The first finding of each rule. */
   private final Map<Rule, String> findings = new EnumMap<>(Rule.class);
@@ -171,7 +174,8 @@ public final class Checker {
         && !isCutOff(fromMillis - BOUND_MILLIS, untilMillis)
         && between(fromMillis, untilMillis + CROSSING_MILLIS, isOver).isEmpty()
         && !isTrue(DEAD, untilMillis)
-        && !isTrue(LEFT, untilMillis);
+        && !isTrue(LEFT, untilMillis)
+        && lostState(actAt(last.atMillis()), untilMillis).isEmpty();
   }
 
   /** True if the client must not count for its group at any time in a period. */
@@ -201,9 +205,15 @@ public final class Checker {
 
   /** Returns by when the silence that begins with an act must be reported. */
   private long limitMillis(Act act) {
+    return limits.computeIfAbsent(act, this::computeLimitMillis);
+  }
+
+  private long computeLimitMillis(Act act) {
     Timing timing = act.step().timing();
-    if (act.action() == Action.EXPECT || timing.isCron()) {
-      return limitOfWaitMillis(act);
+    if (act.action() == Action.EXPECT) {
+      return limitOfExpectedMillis(act);
+    } else if (timing.isCron()) {
+      return limitOfCronMillis(act);
     } else if (timing.isJob() || (act.action() == Action.FAILURE && act.isAcknowledged())) {
       return delays.limitMillis(deadlineMillis(act));
     }
@@ -218,19 +228,30 @@ public final class Checker {
     return Devices.isDevice(id) ? Devices.limitMillis(history, fromMillis, limit) : limit;
   }
 
-  /**
-   * The wait for an expected client begins again with each new owner, and that for the next time of
-   * a cron expression when the clock has stepped.
-   */
-  private long limitOfWaitMillis(Act act) {
-    long waitMillis = deadlineMillis(act) - act.endMillis();
-    long limit = delays.limitMillis(deadlineMillis(act) + SPREAD_MILLIS);
+  /** The wait begins again with each new owner. The client may be a device behind the broker. */
+  private long limitOfExpectedMillis(Act act) {
+    long waitMillis = act.step().silenceMillis() + SPREAD_MILLIS;
+    long fromMillis = act.endMillis();
     for (Outage outage : history.outages(act.beginMillis(), NEVER)) {
-      boolean restarts =
-          act.action() == Action.EXPECT || outage.fault().kind() == NodeFault.Kind.CLOCK;
-      if (restarts && outage.beginMillis() <= limit) {
-        long fromMillis = delays.limitMillis(outage.endMillis());
-        limit = Math.max(limit, delays.limitMillis(fromMillis + waitMillis + SPREAD_MILLIS));
+      if (outage.beginMillis() <= limitOfWaitMillis(fromMillis, waitMillis)) {
+        fromMillis = Math.max(fromMillis, outage.endMillis());
+      }
+    }
+    return limitOfWaitMillis(fromMillis, waitMillis);
+  }
+
+  private long limitOfWaitMillis(long fromMillis, long waitMillis) {
+    long limit = delays.limitMillis(fromMillis, fromMillis, fromMillis + waitMillis, 0);
+    return Devices.limitMillis(history, fromMillis, limit);
+  }
+
+  /** A schedule follows the wall clock, so its next time is certain only once that is right. */
+  private long limitOfCronMillis(Act act) {
+    long waitMillis = deadlineMillis(act) - act.endMillis();
+    long limit = delays.limitMillis(deadlineMillis(act));
+    for (Outage outage : history.outages(act.beginMillis(), NEVER)) {
+      if (outage.fault().kind() == NodeFault.Kind.CLOCK && outage.beginMillis() <= limit) {
+        limit = Math.max(limit, delays.limitMillis(outage.endMillis() + waitMillis));
       }
     }
     return limit;
@@ -382,7 +403,11 @@ public final class Checker {
     } else if (last != null
         && (last.is(DEAD) || last.is(LEFT))
         && isTrue(last.verdict(), last.atMillis())) {
-      find(Rule.ACCURACY, actAt(last.atMillis()), limitMillis, "still " + last.verdict() + " at " + seconds(limitMillis));
+      find(
+          Rule.ACCURACY,
+          actAt(last.atMillis()),
+          limitMillis,
+          "still " + last.verdict() + " at " + seconds(limitMillis));
     }
   }
 
@@ -552,7 +577,11 @@ public final class Checker {
     }
     if (!listed.equals(last == null ? UNLISTED : last.verdict())) {
       String logged = last == null ? "no event" : last.verdict() + " as the last event";
-      find(Rule.AGREEMENT, last == null ? act : actAt(last.atMillis()), endMillis, text + ", whose log has " + logged);
+      Optional<String> evidence = lostState(act, endMillis);
+      if (evidence.isEmpty() && last != null) {
+        evidence = lostState.evidence(last, actAt(last.atMillis()), endMillis);
+      }
+      find(Rule.AGREEMENT, evidence, text + ", whose log has " + logged);
     }
     Set<String> expected = isKnownAfter(acts.size() - 1) ? finalVerdicts(act) : Set.of();
     if (!expected.isEmpty() && !expected.contains(listed)) {
@@ -606,7 +635,10 @@ public final class Checker {
 
   /** Records a finding about an act, unless the nodes had lost their record of it by that time. */
   private void find(Rule rule, Act act, long atMillis, String text) {
-    Optional<String> evidence = lostState(act, atMillis);
+    find(rule, lostState(act, atMillis), text);
+  }
+
+  private void find(Rule rule, Optional<String> evidence, String text) {
     if (evidence.isEmpty()) {
       find(rule, text);
     } else if (losses.isEmpty()) {

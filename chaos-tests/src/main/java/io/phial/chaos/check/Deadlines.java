@@ -3,7 +3,9 @@ package io.phial.chaos.check;
 import io.phial.chaos.check.History.Act;
 import io.phial.chaos.check.History.Beat;
 import io.phial.chaos.check.Story.Action;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Bounds one client's own deadline by what it declared and how it behaved. The figures are the
@@ -32,6 +34,7 @@ final class Deadlines {
 
   private final List<Act> acts;
   private final List<Beat> beats;
+  private final Map<Act, Long> latest = new IdentityHashMap<>();
 
   Deadlines(List<Act> acts, List<Beat> beats) {
     this.acts = acts;
@@ -40,6 +43,15 @@ final class Deadlines {
 
   /** Returns the latest deadline of the silence that begins with an act. */
   long latestMillis(Act act) {
+    Long known = latest.get(act);
+    if (known == null) {
+      known = computeLatestMillis(act);
+      latest.put(act, known);
+    }
+    return known;
+  }
+
+  private long computeLatestMillis(Act act) {
     Timing timing = act.step().timing();
     if (act.action() == Action.EXPECT) {
       return act.dueMillis();

@@ -18,6 +18,9 @@ final class Delays {
   /** After a fault, the time that clients need to find a node, besides one interval. */
   private static final long RETURN_MILLIS = 7_000;
 
+  /** After that, the time that a job has to repeat its report. */
+  private static final long RETRY_MILLIS = 3_000;
+
   /** After a restart of all nodes, clients have this long to come back. */
   private static final long RESTART_MILLIS = 60_000;
 
@@ -36,8 +39,8 @@ final class Delays {
   /** Deaths within this time are together. */
   private static final long TOGETHER_MILLIS = 2_000;
 
-  /** A crowd has fallen silent, and its blind period has passed, within this time. */
-  private static final long CROWD_OVER_MILLIS = 25_000;
+  /** The deadline of the members of a crowd. */
+  private static final long CROWD_DEADLINE_MILLIS = 9_000;
 
   /**
    * A period that may postpone verdicts.
@@ -49,12 +52,13 @@ final class Delays {
 
   private final boolean isLossy;
   private final List<Period> periods = new ArrayList<>();
+  private final List<Period> crowds = new ArrayList<>();
 
   Delays(History history) {
     isLossy = history.isLossy();
     history.outages(0, Long.MAX_VALUE).forEach(outage -> periods.add(periodOf(outage)));
-    addCrowds(history);
     periods.sort(Comparator.comparingLong(Period::beginMillis));
+    addCrowds(history);
   }
 
   private static Period periodOf(Outage outage) {
@@ -87,7 +91,14 @@ final class Delays {
       }
       if (last - first >= CROWD_MIN
           && last - first >= CROWD_SHARE_MIN * beating(clients, atMillis)) {
-        periods.add(new Period(atMillis, atMillis + CROWD_OVER_MILLIS, CROWD_MILLIS, false));
+        // A fault can keep the nodes from noticing the crowd until its deadline has passed.
+        long noticedMillis =
+            afterFaults(
+                atMillis - Story.INTERVAL_MILLIS,
+                Long.MAX_VALUE,
+                atMillis + CROWD_DEADLINE_MILLIS,
+                Story.INTERVAL_MILLIS);
+        crowds.add(new Period(atMillis, noticedMillis + CROWD_MILLIS, CROWD_MILLIS, false));
         first = last - 1;
       }
     }
@@ -109,6 +120,17 @@ final class Delays {
    * @param savedMillis from when its silence was surely in its record
    */
   long limitMillis(long fromMillis, long savedMillis, long deadlineMillis, long intervalMillis) {
+    long limit = afterFaults(fromMillis, savedMillis, deadlineMillis, intervalMillis);
+    boolean isInCrowd =
+        crowds.stream()
+            .anyMatch(crowd -> crowd.beginMillis <= limit && crowd.endMillis >= fromMillis);
+    return isInCrowd
+        ? afterFaults(fromMillis, savedMillis, deadlineMillis + CROWD_MILLIS, intervalMillis)
+        : limit;
+  }
+
+  private long afterFaults(
+      long fromMillis, long savedMillis, long deadlineMillis, long intervalMillis) {
     long limit = deadlineMillis + PUBLISH_MILLIS + (isLossy ? LOSS_MILLIS : 0);
     long countedMillis = fromMillis;
     for (Period period : periods) {
@@ -129,8 +151,9 @@ final class Delays {
   long limitMillis(long dueMillis) {
     long limit = dueMillis + PUBLISH_MILLIS + (isLossy ? LOSS_MILLIS : 0);
     for (Period period : periods) {
-      if (period.beginMillis <= limit && period.endMillis > limit) {
-        limit = Math.min(period.endMillis + PUBLISH_MILLIS, limit + period.millisMax);
+      long endMillis = period.endMillis + RETRY_MILLIS + PUBLISH_MILLIS;
+      if (period.beginMillis <= limit && endMillis > limit) {
+        limit = Math.min(endMillis, limit + period.millisMax);
       }
     }
     return limit;

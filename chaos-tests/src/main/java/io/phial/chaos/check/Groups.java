@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Compares what the nodes said about an expected group with the stories of its members. */
@@ -44,16 +45,6 @@ final class Groups {
       }
       long fromMillis = complete.getOrDefault(count.node(), count).askedMillis() - AGE_MILLIS;
       long untilMillis = count.answeredMillis();
-      long least =
-          members.stream()
-              .filter(m -> m.isSurelyLive(fromMillis, untilMillis))
-              .limit(Story.GROUP_MIN)
-              .count();
-      long most =
-          members.stream()
-              .filter(m -> !m.isSurelyGone(fromMillis, untilMillis))
-              .limit(Story.GROUP_MIN)
-              .count();
       Boolean isMet = count.met().get(group);
       String wrong = "";
       if (isMet == null) {
@@ -62,10 +53,10 @@ final class Groups {
                 && declared.endMillis() + SPREAD_MILLIS < count.askedMillis()
                 && history.outages(count.askedMillis() - SPREAD_MILLIS, untilMillis).isEmpty();
         wrong = isKnown ? "not expected" : "";
-      } else if (isMet && most < Story.GROUP_MIN) {
-        wrong = "met with at most " + most + " live members";
-      } else if (!isMet && least >= Story.GROUP_MIN) {
-        wrong = "not met with at least " + least + " live members";
+      } else if (isMet && !areEnough(members, m -> !m.isSurelyGone(fromMillis, untilMillis))) {
+        wrong = "met with too few live members";
+      } else if (!isMet && areEnough(members, m -> m.isSurelyLive(fromMillis, untilMillis))) {
+        wrong = "not met with enough live members";
       }
       if (!wrong.isEmpty()) {
         String where = " on " + Backend.name(count.node()) + " at " + seconds(untilMillis);
@@ -73,6 +64,10 @@ final class Groups {
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean areEnough(List<Checker> members, Predicate<Checker> counts) {
+    return members.stream().filter(counts).limit(Story.GROUP_MIN).count() == Story.GROUP_MIN;
   }
 
   /** True if the same process has lately given a complete answer in which the group was met. */

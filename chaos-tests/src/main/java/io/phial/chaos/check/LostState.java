@@ -7,6 +7,7 @@ import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.History.Outage;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * Recognises the findings that come from a known limit of what the nodes store. Each needs evidence
@@ -34,27 +35,54 @@ final class LostState {
 
   /** Returns why the nodes no longer knew of an act at some time, if a known limit explains it. */
   Optional<String> evidence(Act act, long atMillis) {
-    return history.outages(act.beginMillis(), atMillis).stream()
-        .flatMap(outage -> evidence(outage, act, atMillis).stream())
-        .findFirst();
-  }
-
-  private Optional<String> evidence(Outage outage, Act act, long atMillis) {
-    NodeFault.Kind kind = outage.fault().kind();
-    if (kind == NodeFault.Kind.PARTITION && wasLastWithMinority(outage, act, atMillis)) {
-      return Optional.of("only the minority knew, until " + seconds(outage.healedMillis()));
-    } else if (kind.isRestartOfAll() && hasChangedAfterSnapshot(outage, act)) {
-      return Optional.of("it changed after the last snapshot before " + seconds(outage.beginMillis()));
+    for (Outage outage : history.outages(0, atMillis)) {
+      NodeFault.Kind kind = outage.fault().kind();
+      boolean isSince = outage.endMillis() >= act.beginMillis();
+      if (kind == NodeFault.Kind.PARTITION
+          && isSince
+          && wasLastWithMinority(outage, act, atMillis)) {
+        return Optional.of("only the minority knew, until " + seconds(outage.healedMillis()));
+      } else if (kind.isRestartOfAll() && isSince && hasChangedAfterSnapshot(outage, act)) {
+        return Optional.of(
+            "it changed after the last snapshot before " + seconds(outage.beginMillis()));
+      } else if (kind == NodeFault.Kind.CLOCK && isMisordered(outage, atMillis)) {
+        return Optional.of("its next owner ordered its verdicts by a clock that had stepped");
+      }
     }
     return Optional.empty();
   }
 
+  /** As above, for an event that the act has caused, and that is still the last in some log. */
+  Optional<String> evidence(Event last, Act act, long atMillis) {
+    return history.outages(last.atMillis(), last.atMillis()).stream()
+        .filter(it -> it.fault().kind() == NodeFault.Kind.PARTITION && last.isBy(it.fault().node()))
+        .findFirst()
+        .map(it -> "only the minority knew, until " + seconds(it.healedMillis()))
+        .or(() -> evidence(act, atMillis));
+  }
+
+  /** A takeover merges the stored verdicts with the event log by their times of day. */
+  private boolean isMisordered(Outage step, long atMillis) {
+    return !history.outages(step.endMillis() + 1, atMillis).isEmpty()
+        && events.stream()
+            .filter(e -> step.overlaps(e.atMillis(), e.atMillis()))
+            .anyMatch(
+                e ->
+                    IntStream.range(0, Backend.NODES)
+                        .anyMatch(n -> e.isBy(n) && step.fault().hits(n)));
+  }
+
   /** The minority drops its records and its unsent reports when the partition heals. */
   private boolean wasLastWithMinority(Outage partition, Act act, long atMillis) {
+    if (!Story.isWithMinority(id) || atMillis < partition.healedMillis()) {
+      return false;
+    }
     int node = partition.fault().node();
     long fromMillis = partition.beginMillis();
     boolean isStatedThere =
-        act.isAcknowledged() && act.node() == node && partition.overlaps(act.endMillis(), act.endMillis());
+        act.isAcknowledged()
+            && act.node() == node
+            && partition.overlaps(act.endMillis(), act.endMillis());
     boolean isLastHeardThere =
         history.beats(id).stream()
             .filter(beat -> beat.answeredMillis() <= atMillis)
@@ -62,19 +90,24 @@ final class LostState {
             .filter(beat -> beat.node() == node && beat.answeredMillis() >= fromMillis)
             .filter(beat -> beat.answeredMillis() <= partition.endMillis())
             .isPresent();
-    return Story.isWithMinority(id)
-        && atMillis >= partition.healedMillis()
-        && (isStatedThere || isLastHeardThere);
+    return isStatedThere || isLastHeardThere;
   }
 
   /** A node that stops takes its last snapshot first. A statement goes to the disk at once. */
   private boolean hasChangedAfterSnapshot(Outage restart, Act act) {
     boolean isKill = restart.fault().kind() == NodeFault.Kind.KILL_ALL;
     long savedMillis = restart.beginMillis() - (isKill ? SNAPSHOT_AGE_MILLIS : 0);
-    boolean isOnDisk =
-        act.action().isStatement() && act.endMillis() < restart.beginMillis() - JOURNAL_MILLIS;
     long endedMillis = restart.beginMillis() + (isKill ? 0 : STOP_MILLIS);
-    return !isOnDisk
-        && events.stream().anyMatch(e -> e.atMillis() >= savedMillis && e.atMillis() <= endedMillis);
+    boolean isOnDisk =
+        act.action().isStatement()
+            && !act.action().isByOperator()
+            && act.endMillis() < restart.beginMillis() - JOURNAL_MILLIS;
+    long fromMillis = isOnDisk ? Math.max(savedMillis, act.endMillis() + 1) : savedMillis;
+    boolean isStatedMeanwhile =
+        act.action().isStatement()
+            && act.beginMillis() <= endedMillis
+            && act.endMillis() >= restart.beginMillis() - JOURNAL_MILLIS;
+    return isStatedMeanwhile
+        || events.stream().anyMatch(e -> e.atMillis() >= fromMillis && e.atMillis() <= endedMillis);
   }
 }

@@ -14,7 +14,10 @@ final class Scheduler {
     }
   }
 
-  private final PriorityQueue<Event> queue = new PriorityQueue<>();
+  /** Most events are hops that are due at once. In a small queue of their own, they cost less. */
+  private final PriorityQueue<Event> soon = new PriorityQueue<>();
+
+  private final PriorityQueue<Event> timers = new PriorityQueue<>();
   private long nowNanos;
   private long scheduled;
 
@@ -28,21 +31,29 @@ final class Scheduler {
 
   /** Returns how many events have run. */
   long events() {
-    return scheduled - queue.size();
+    return scheduled - soon.size() - timers.size();
   }
 
   void later(long nanos, Runnable action) {
-    queue.add(new Event(nowNanos + nanos, scheduled++, action));
+    (nanos < 20 * MILLI ? soon : timers).add(new Event(nowNanos + nanos, scheduled++, action));
   }
 
   /** Advances the clock and runs the events that become due. */
   void run(double seconds) {
     long endNanos = nowNanos + nanos(seconds);
-    while (!queue.isEmpty() && queue.element().atNanos <= endNanos) {
+    for (var queue = first();
+        !queue.isEmpty() && queue.element().atNanos <= endNanos;
+        queue = first()) {
       Event event = queue.remove();
       nowNanos = event.atNanos;
       event.action.run();
     }
     nowNanos = endNanos;
+  }
+
+  private PriorityQueue<Event> first() {
+    boolean isSoonFirst =
+        timers.isEmpty() || (!soon.isEmpty() && soon.element().compareTo(timers.element()) < 0);
+    return isSoonFirst ? soon : timers;
   }
 }

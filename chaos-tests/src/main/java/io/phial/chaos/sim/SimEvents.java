@@ -132,6 +132,9 @@ final class SimEvents {
 
   void onOwnDeath() {
     unsent.clear();
+    newest.values().stream()
+        .filter(entry -> entry.verdict.verdict() == Verdict.SUSPECT)
+        .forEach(entry -> unconfirmed.put(entry.id, ticks));
     position = 0; // it may have read a log of its own
   }
 

@@ -189,7 +189,8 @@ final class SimProcess {
     Membership members = node.membership;
     if (memberEvents.isEmpty()
         && members.pausingVersion() == pausingVersion
-        && members.isImpaired() == heard.impaired() && members.isDeaf() == heard.deaf()
+        && members.isImpaired() == heard.impaired()
+        && members.isDeaf() == heard.deaf()
         && members.hasMajority() == heard.majority()
         && cluster.time.now() - gossipNanos < SECOND) {
       return;
@@ -201,7 +202,9 @@ final class SimProcess {
             members.members(node.clock()),
             members.isImpaired(),
             members.hasMajority(),
-            members.incarnation(), members.isDeaf(), false);
+            members.incarnation(),
+            members.isDeaf(),
+            false);
     gossip = survivor.seen(heard);
     memberEvents.forEach(this::handle);
     memberEvents.clear();

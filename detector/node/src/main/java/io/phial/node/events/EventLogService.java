@@ -50,6 +50,7 @@ public final class EventLogService {
   private final MembershipSource gossip;
   private final SlotOwners slotOwners;
   private final MeterRegistry meters;
+  private final AtomicBoolean wasDeclaredDead = new AtomicBoolean();
   private final EventJournal journal;
   private final Vertx vertx;
   private final Context loop;
@@ -271,6 +272,7 @@ public final class EventLogService {
 
   /** Discards pending events, because this node was declared dead. */
   public void onOwnDeath() {
+    wasDeclaredDead.set(true);
     floods.clear();
     outbox.fence();
     broadcast.clear();
@@ -309,6 +311,9 @@ public final class EventLogService {
       nodes.reconcile(now.members(), System.nanoTime(), System.currentTimeMillis());
     }
 
+    if (wasDeclaredDead.getAndSet(false)) {
+      repair.onOwnDeath();
+    }
     repair.tick(isUsable && !isStalled && !now.impaired() && !isPartial(false));
   }
 

@@ -37,6 +37,7 @@ final class StaleVerdictRepair {
   private final Counter overflows;
   private final Map<String, Lookup> unconfirmed = new LinkedHashMap<>();
   private long position;
+  private boolean isDoubting;
   private long ticks;
   private int wholeTicks;
   private Future<Void> round = Future.succeededFuture();
@@ -82,6 +83,17 @@ final class StaleVerdictRepair {
     for (Lookup next : due) {
       round = round.transform(before -> check(next));
     }
+  }
+
+  /**
+   * Doubts the suspicions in the journal, because this node was declared dead. It may have raised
+   * some before it noticed the partition, and their owners never learn of them.
+   */
+  void onOwnDeath() {
+    isDoubting = true;
+    position = 0;
+    readJournal();
+    isDoubting = false;
   }
 
   private Future<Void> check(Lookup asked) {
@@ -134,7 +146,10 @@ final class StaleVerdictRepair {
       return;
     }
     unconfirmed.remove(event.id());
-    boolean isUnsure = item.late() || (event.origin() != null && event.origin().partial());
+    boolean isUnsure =
+        item.late()
+            || (event.origin() != null && event.origin().partial())
+            || (isDoubting && event.to().equals("SUSPECT"));
     if (!isUnsure || event.to().equals(ALIVE)) {
       return;
     }

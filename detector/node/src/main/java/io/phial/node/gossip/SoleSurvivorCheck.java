@@ -39,7 +39,8 @@ public final class SoleSurvivorCheck {
    * @param members how many nodes share the store, this one included
    * @param gossip supplies the unadjusted membership snapshot
    */
-  public SoleSurvivorCheck(String selfId, IntSupplier members, Supplier<GossipLoop.Snapshot> gossip) {
+  public SoleSurvivorCheck(
+      String selfId, IntSupplier members, Supplier<GossipLoop.Snapshot> gossip) {
 
     this.selfId = selfId;
 

@@ -35,6 +35,17 @@ class StaleVerdictRepairTest {
   }
 
   @Test
+  void shouldCorrectASuspicionFromBeforeThisNodeWasDeclaredDead() {
+    tell("a", "SUSPECT", false);
+    tell("b", "DEAD", false);
+    tenTicks(true);
+    assertThat(corrections).isEmpty();
+    repair.onOwnDeath();
+    tenTicks(true);
+    assertThat(corrections).containsExactly("a SUSPECT ALIVE");
+  }
+
+  @Test
   void shouldLeaveAConfirmedDeathToItsJudge() {
     tell("a", "DEAD", true);
     answer = Future.succeededFuture(present("DEAD"));
