@@ -35,6 +35,13 @@ groups:
           summary: Node {{ $labels.instance }} cannot judge other nodes.
           description: It keeps pausing or hears no peers. Check its CPU limit and its gossip port.
 
+      - alert: PhialCannotTell
+        expr: max by (job, namespace) (phial_alerts_open{job="phial", kind="BLIND"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Phial cannot tell whether some clients are alive, or could not until a moment ago.
+          description: Run `phial alerts` to see the cause.
+
       - alert: PhialGroupBelowMinimum
         expr: max by (job, namespace, group) (phial_group_spare_members{job="phial"}) < 0
         for: 1m

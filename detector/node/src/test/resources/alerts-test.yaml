@@ -30,6 +30,8 @@ tests:
         values: 0 0 1+1x30
       - series: phial_mistakes_promised_total{job="phial", verdict="DEAD"}
         values: 0+0.01x32
+      - series: phial_alerts_open{job="phial", kind="BLIND"}
+        values: 0 0 1x30
       - series: phial_group_spare_members{job="phial", group="shop/web"}
         values: 0 0 -1x30
       - series: phial_client_verdicts_total{job="phial", to="DEAD"}
@@ -45,6 +47,7 @@ tests:
           - {labels: '{alertname="PhialNodeDown"}', value: 1}
           - {labels: '{alertname="PhialNodeUnreachable"}', value: 1}
           - {labels: '{alertname="PhialNodeImpaired"}', value: 1}
+          - {labels: '{alertname="PhialCannotTell"}', value: 1}
           - {labels: '{alertname="PhialGroupBelowMinimum"}', value: 1}
           - {labels: '{alertname="PhialNodeMisconfigured"}', value: 1}
           - {labels: '{alertname="PhialNodeOverloaded"}', value: 1}

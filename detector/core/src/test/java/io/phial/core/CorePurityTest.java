@@ -115,7 +115,8 @@ class CorePurityTest {
         layer("registry", "member", "report", "routing", "owner"),
         layer("member", "registry", "report", "routing", "owner"),
         layer("report", "member", "routing", "owner"),
-        layer("routing", "owner"));
+        layer("routing", "owner"),
+        layer("health", "alert", "member", "report", "routing", "owner"));
   }
 
   private static DynamicTest layer(String from, String... banned) {

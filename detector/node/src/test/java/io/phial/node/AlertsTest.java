@@ -168,7 +168,7 @@ class AlertsTest {
   void shouldNotMissAFailedRunThatASuccessFollowsAtOnce() throws Exception {
     settings.put("alerts.close-after", "1h");
     PhialNode node = start("n1");
-    beat(node, "backup", "interval=1h&grace=1h&exit=0", "disk\0full");
+    beat(node, "backup", "interval=1h&grace=1h&run=start", "disk\0full");
     report(node, "backup", "broken");
     beat(node, "backup", "interval=1h&grace=1h&exit=0", "fine");
     assertThat(untilOpen(node, "client:backup").toString()).contains("broken", "disk full");

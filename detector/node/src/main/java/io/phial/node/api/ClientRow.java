@@ -3,10 +3,12 @@ package io.phial.node.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.Transport;
 import io.phial.core.health.Health;
+import io.phial.core.registry.BlindCause;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.PastVerdict;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +32,10 @@ import org.jspecify.annotations.Nullable;
  * @param zone its failure domain; null if it has named none
  * @param reason one sentence that explains the verdict
  * @param suspectInMs time until SUSPECT if the client stays silent; negative if overdue but
- *     deferred; null in lists and for DEAD or LEFT clients
+ *     deferred; null in lists, for DEAD or LEFT clients, and if no verdict is due
  * @param deadInMs time until DEAD, with the same special values
+ * @param deadlineMs the silence that it is allowed by itself; null in lists and if it has none
+ * @param blind what postpones its DEAD; null in lists and if nothing does
  * @param partial true if an unreachable node may have newer information; null in lists
  * @param protocol the protocol of its beats; null if unknown
  * @param profile the name of its profile; null in lists and when it has none
@@ -63,6 +67,8 @@ public record ClientRow(
     String reason,
     @Nullable Long suspectInMs,
     @Nullable Long deadInMs,
+    @Nullable Long deadlineMs,
+    @Nullable Blind blind,
     @Nullable Boolean partial,
     @Nullable String protocol,
     @Nullable String profile,
@@ -73,6 +79,18 @@ public record ClientRow(
     @Nullable List<String> duplicateAddresses) {
   /** A full page of longer logs would not fit into a message between nodes. */
   private static final int LISTED_LOG_CHARS_MAX = 256;
+
+  /** The blind time of a client's present silence; see the schema {@code BlindTime}. */
+  public record Blind(long ms, List<BlindCause> causes, String reason) {
+    static Blind of(ClientSnapshot client) {
+      return new Blind(
+          NumberRounding.millis(client.blindNanos()),
+          client.blindCauses(),
+          client.blindCauses().stream()
+              .map(BlindCause::text)
+              .collect(Collectors.joining(", and ")));
+    }
+  }
 
   /** Checks the required fields, since a row may come from another node. */
   public ClientRow {
@@ -88,7 +106,7 @@ public record ClientRow(
       List<PastVerdict> history,
       Health health,
       String reason) {
-    boolean over = client.verdict().isOver();
+    boolean isDue = !client.verdict().isOver() && client.deadInNanos() != Long.MAX_VALUE;
     return new ClientRow(
         client.spec().id(),
         client.spec().isJob() ? "job" : "service",
@@ -109,8 +127,10 @@ public record ClientRow(
         client.spec().machine().isEmpty() ? null : client.spec().machine(),
         client.spec().zone().isEmpty() ? null : client.spec().zone(),
         reason,
-        over ? null : (Long) NumberRounding.millis(client.suspectInNanos()),
-        over ? null : (Long) NumberRounding.millis(client.deadInNanos()),
+        isDue ? (Long) NumberRounding.millis(client.suspectInNanos()) : null,
+        isDue ? (Long) NumberRounding.millis(client.deadInNanos()) : null,
+        client.deadlineNanos() < 0 ? null : (Long) NumberRounding.millis(client.deadlineNanos()),
+        client.blindCauses().isEmpty() ? null : Blind.of(client),
         null,
         null,
         null,
@@ -152,6 +172,8 @@ public record ClientRow(
         reason,
         suspectInMs,
         deadInMs,
+        deadlineMs,
+        blind,
         isPartial,
         newProtocol,
         newProfile,
@@ -182,6 +204,8 @@ public record ClientRow(
         machine,
         zone,
         reason,
+        null,
+        null,
         null,
         null,
         null,

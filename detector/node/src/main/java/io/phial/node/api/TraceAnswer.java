@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param suspectPhi the client's threshold for SUSPECT
  * @param deadPhi the client's threshold for DEAD
  * @param suspectAt when it becomes SUSPECT if it stays silent; null if it is SUSPECT, DEAD or LEFT
- * @param deadAt when it becomes DEAD if it stays silent; null if it is DEAD or LEFT
+ * @param deadAt when it becomes DEAD if it stays silent; null if it is DEAD or LEFT, or has no
+ *     deadline
  * @param graceMs how late a job may be; null for other clients
  */
 public record TraceAnswer(
@@ -44,7 +45,7 @@ public record TraceAnswer(
       phi.add(List.of(at, NumberRounding.rounded(point.phi())));
     }
     long now = phi.get(phi.size() - 1).get(0).longValue();
-    boolean over = client.verdict() == Verdict.DEAD || client.verdict() == Verdict.LEFT;
+    boolean over = client.verdict().isOver() || client.deadInNanos() == Long.MAX_VALUE;
     boolean suspected = over || client.verdict() == Verdict.SUSPECT;
     boolean hasGrace = client.spec().graceNanos() > 0;
     return new TraceAnswer(

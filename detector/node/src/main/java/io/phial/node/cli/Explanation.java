@@ -27,19 +27,29 @@ final class Explanation {
 
   private static void addClient(Map<String, String> paragraphs, Fields client) {
     paragraphs.put("next", nextForClient(client));
-    paragraphs.put(
-        "interval",
-        (client.text("intervalReason").startsWith("cron ")
-                ? "At most %s between runs (%s)."
-                : "One beat every %s (%s).")
-            .formatted(client.duration("intervalMs"), client.text("intervalReason")));
+    if (client.has("deadlineMs")) {
+      paragraphs.put("deadline", deadline(client));
+    }
+    if (client.has("blind")) {
+      Fields blind = client.object("blind");
+      paragraphs.put(
+          "blind",
+          "DEAD comes %s later, because %s.".formatted(blind.duration("ms"), blind.text("reason")));
+    }
+    if (!isJob(client) || client.has("deadlineMs")) {
+      paragraphs.put(
+          "interval",
+          (isJob(client) ? "At most %s between runs (%s)." : "One beat every %s (%s).")
+              .formatted(client.duration("intervalMs"), client.text("intervalReason")));
+    }
     paragraphs.put(
         "beats",
-        "Node %s monitors it%s. It has been silent for %s."
+        "Node %s monitors this %s%s. It has been silent for %s."
             .formatted(
                 client.text("home"),
+                isJob(client) ? "job" : "service",
                 // Only the node that took a job's last report knows its protocol.
-                client.has("graceMs") && !client.has("protocol")
+                isJob(client) && !client.has("protocol")
                     ? ""
                     : " over " + ClientsCommand.protocol(client),
                 client.duration("silenceMs")));
@@ -59,19 +69,36 @@ final class Explanation {
     }
   }
 
+  private static boolean isJob(Fields client) {
+    return client.text("kind").equals("job");
+  }
+
+  private static String deadline(Fields client) {
+    String deadline = client.duration("deadlineMs");
+    String grace = client.duration("graceMs");
+    if (isJob(client)) {
+      return "%s after its last report, by its schedule and a grace of %s."
+          .formatted(deadline, grace);
+    }
+    return client.has("graceMs")
+        ? "%s of silence, by its fixed timeout with a grace of %s.".formatted(deadline, grace)
+        : deadline + " of silence, by its own history.";
+  }
+
   private static String nextForClient(Fields client) {
     String verdict = client.text("verdict");
-    if (verdict.equals("DEAD") || verdict.equals("LEFT")) {
-      return "It becomes ALIVE "
-          + (client.has("graceMs") ? "when a run succeeds" : "if it returns")
-          + ". Otherwise Phial forgets it after clients.dead-retention."
-          + " A DEAD job stays for 30 days, and an expected client until `phial forget`.";
+    if (verdict.equals("DEAD") && isJob(client)) {
+      return "It becomes ALIVE when a run succeeds. It stays listed until then, or until `phial forget`.";
+    } else if (verdict.equals("DEAD") || verdict.equals("LEFT")) {
+      return "It becomes ALIVE if it returns. Otherwise Phial forgets it after"
+          + " clients.dead-retention, unless it is expected.";
+    } else if (!client.has("deadInMs")) {
+      return "It has no schedule, so only a failed run makes it DEAD.";
     }
-    String beat = verdict.equals("ALIVE") ? "" : "One beat makes it ALIVE. ";
+    String sign = isJob(client) ? "A successful run" : "One beat";
+    String beat = verdict.equals("ALIVE") ? "" : sign + " makes it ALIVE. ";
     if (client.number("deadInMs") < 0) {
-      return beat
-          + "Its deadline has passed, but the node postpones DEAD while the silence may"
-          + " have another cause, such as a network failure.";
+      return beat + "Its deadline has passed, so it is about to become DEAD.";
     }
     String suspect = client.duration("suspectInMs");
     return beat
@@ -79,7 +106,7 @@ final class Explanation {
         + (suspect.isEmpty() ? "" : "SUSPECT in " + suspect + " and ")
         + "DEAD in "
         + client.duration("deadInMs")
-        + ".";
+        + (client.has("blind") ? ", or later if the blind time goes on." : ".");
   }
 
   private static void addNode(Map<String, String> paragraphs, Fields node, Fields cluster) {

@@ -128,13 +128,34 @@ Client:
       format: int64
       description: >-
         The time until SUSPECT if it stays silent, negative if overdue. Not in lists, and not for
-        DEAD or LEFT clients.
-    deadInMs: {type: integer, format: int64, description: "Like `suspectInMs`, until DEAD."}
+        DEAD or LEFT clients, or for a job without a schedule.
+    deadInMs: {type: integer, format: int64, description: "Like `suspectInMs`, until DEAD. It includes the blind time so far."}
+    deadlineMs:
+      type: integer
+      format: int64
+      description: >-
+        The silence after which it is DEAD, without any blind time. Not in lists, and not for a job
+        without a schedule.
+    blind: {$ref: '#/BlindTime', description: Present while blind time postpones its DEAD. Not in lists.}
     partial: {type: boolean, description: A node out of reach may know better. Not in lists.}
     history:
       type: array
       items: {$ref: '#/PastVerdict'}
       description: The last five verdicts, oldest first. Not in lists.
+
+BlindTime:
+  description: The time in which the node may not have heard a client.
+  type: object
+  required: [ms, causes, reason]
+  properties:
+    ms: {type: integer, format: int64, description: How much later the DEAD comes. It grows while a cause lasts.}
+    causes:
+      type: array
+      items:
+        type: string
+        enum: [STALL, LATE_REPORTS, ADMISSION, IMPAIRED, TAKEOVER, NODE_LOST, PARTITION, RESTART, BROKER_AWAY, CROWD]
+      description: The main cause first.
+    reason: {type: string, description: The causes in words.}
 
 PastVerdict:
   description: One of a client's last verdicts.

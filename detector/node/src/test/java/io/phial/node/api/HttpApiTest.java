@@ -101,7 +101,10 @@ class HttpApiTest {
     assertThat(keys(answer.path("clients").get(0)))
         .containsExactly(
             "id",
+            "kind",
             "verdict",
+            "health",
+            "failing",
             "phi",
             "transport",
             "intervalMs",
@@ -148,7 +151,8 @@ class HttpApiTest {
   void shouldExplainAClient() throws Exception {
     JsonNode client = json("/v1/clients/tcp:127.0.0.1:5000?local=false");
 
-    assertThat(keys(client)).endsWith("suspectInMs", "deadInMs", "intervalReason", "history");
+    assertThat(keys(client))
+        .endsWith("suspectInMs", "deadInMs", "deadlineMs", "intervalReason", "history");
     assertThat(client.path("suspectInMs").longValue()).isEqualTo(1500);
     assertThat(client.path("deadInMs").longValue()).isEqualTo(-3);
     assertThat(json("/v1/clients/b%2F1").path("id").textValue()).isEqualTo("b/1");

@@ -366,7 +366,7 @@ class QueryCommandsTest {
   @CsvSource({
     "ALIVE, 300000, 5400000, 0, becomes SUSPECT in 5m and DEAD in 1h30m.",
     "SUSPECT, -1, 2500, 3, becomes DEAD in 2.5s.",
-    "SUSPECT, -1, -1, 3, postpones DEAD",
+    "SUSPECT, -1, -1, 3, about to become DEAD",
     "DEAD, -1, -1, 4, forgets it",
     "LEFT, -1, -1, 5, forgets it",
     "UNKNOWN, 1, 2, 6, One beat makes it ALIVE."
@@ -381,8 +381,25 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldExplainTheDeadlineAndTheBlindTime() throws IOException {
+    var blind = Map.of("ms", 30_000, "reason", "the MQTT broker was away");
+    serveClient(
+        Map.of(
+            "id", "x", "verdict", "UNKNOWN", "deadInMs", 9, "deadlineMs", 5_500, "blind", blind));
+    assertThat(phial.run("explain", api(), "x")).isZero();
+    assertThat(phial.out.toString())
+        .contains("5.5s of silence", "DEAD comes 30s later, because the MQTT broker was away.");
+  }
+
+  @Test
+  void shouldFailTheCheckOfALiveClientThatKeepsRestarting() throws IOException {
+    serveClient(Map.of("id", "x", "verdict", "ALIVE", "health", "RESTARTING", "failing", true));
+    assertThat(phial.run("check", api(), "-q", "x")).isEqualTo(4);
+  }
+
+  @Test
   void shouldNotGuessTheProtocolOfAJob() throws IOException {
-    serveClient(Map.of("id", "x", "verdict", "DEAD", "graceMs", 1000, "transport", "UDP"));
+    serveClient(Map.of("id", "x", "verdict", "DEAD", "kind", "job", "transport", "UDP"));
     assertThat(phial.run("explain", api(), "x")).isZero();
     assertThat(phial.out.toString()).contains("when a run succeeds").doesNotContain("UDP");
   }

@@ -74,8 +74,9 @@ export class ClientDetail {
       ...head,
       warning(senders && `Two senders use this id: ${senders}. Give each its own id.`),
       warning(client.partial && "A node that is out of reach may know better."),
+      warning(blindText(client)),
       tiles(client),
-      this.#trace && !cronOf(client) && this.#chartCard(this.#trace),
+      this.#trace && hasChart(client) && this.#chartCard(this.#trace),
       this.slot,
       h(
         "div.columns",
@@ -86,11 +87,11 @@ export class ClientDetail {
   }
 
   #chartCard({ since, graceMs }) {
-    const job = `This is a job: a deadline with ${duration(graceMs)} of grace decides, not phi.`;
+    const fixed = `A fixed deadline with ${duration(graceMs)} of grace decides, not phi.`;
     return card(
       {
         title: "Suspicion (phi)",
-        about: graceMs ? job : PHI_EXPLAINED,
+        about: graceMs ? fixed : PHI_EXPLAINED,
         action: choice("Time span", SPANS, this.#spanMs, (spanMs) => this.#draw(spanMs)),
       },
       this.#chart.element,
@@ -108,24 +109,32 @@ export class ClientDetail {
 
 const cronOf = ({ intervalReason }) => intervalReason?.match(/^cron .*/)?.[0];
 
+const hasChart = (client) => !cronOf(client) && client.deadlineMs != null;
+
+const blindText = ({ blind }) =>
+  blind && `Blind time: DEAD comes ${duration(blind.ms)} later, because ${blind.reason}.`;
+
 function tiles(client) {
+  const isJob = client.kind === "job";
   const interval = duration(client.intervalMs);
   const tile = (label, value, note) =>
     h("div.card.tile", h("span", label), h("strong", value), h("small.muted", note));
-  const deadline = (label, ms) =>
-    tile(label, ms < 0 ? "Passed" : duration(ms), ms == null ? "no deadline" : "if no beat comes");
+  const rhythm = cronOf(client) ?? `${isJob ? "runs" : "beats"} every ${interval}`;
+  const hasDeadline = client.deadlineMs != null;
+  const { deadInMs, blind } = client;
+  const unless = blind ? "with the blind time so far" : `if no ${isJob ? "run" : "beat"} comes`;
   return h(
     "div.tiles",
     client.graceMs
-      ? tile("Grace", duration(client.graceMs), "how late a run may be")
+      ? tile("Grace", duration(client.graceMs), `how late a ${isJob ? "run" : "beat"} may be`)
       : tile("Phi now", phi(client.phi), "rises with silence"),
-    tile("Silent for", duration(client.silenceMs), cronOf(client) ?? `beats every ${interval}`),
-    deadline("Suspect in", client.suspectInMs),
-    deadline("Dead in", client.deadInMs),
+    tile("Silent for", duration(client.silenceMs), hasDeadline ? rhythm : "has no schedule"),
+    tile("Deadline", duration(client.deadlineMs), hasDeadline ? "of silence" : "none"),
+    tile("Dead in", deadInMs < 0 ? "Passed" : duration(deadInMs), deadInMs == null ? "" : unless),
   );
 }
 
-function historyCard({ id, graceMs, history = [] }) {
+function historyCard({ id, kind, history = [] }) {
   const row = ({ at, verdict: state, reason }) =>
     h(
       "li",
@@ -135,7 +144,7 @@ function historyCard({ id, graceMs, history = [] }) {
       h("span.reason", reason),
     );
   return card(
-    { title: graceMs ? "Last runs and verdicts" : "Last verdicts" },
+    { title: kind === "job" ? "Last runs and verdicts" : "Last verdicts" },
     history.length ? h("ol.history", history.map(row).reverse()) : empty("No changes recorded."),
   );
 }
@@ -143,9 +152,11 @@ function historyCard({ id, graceMs, history = [] }) {
 function intervalCard(client) {
   const cron = cronOf(client);
   const facts = {
+    Kind: client.kind,
+    Health: client.health.toLowerCase().replaceAll("_", " "),
     Schedule: cron,
-    Interval: !cron && duration(client.intervalMs),
-    "Why this interval": !cron && client.intervalReason,
+    Interval: hasChart(client) && duration(client.intervalMs),
+    "Why this interval": hasChart(client) && client.intervalReason,
     Received: `${number(client.beats)} since it registered`,
     "Beats lost recently": percent(client.lossRate),
     Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),

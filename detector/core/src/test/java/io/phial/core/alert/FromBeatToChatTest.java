@@ -1,0 +1,391 @@
+package io.phial.core.alert;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.Transport;
+import io.phial.Verdict;
+import io.phial.core.alert.Alert.Ending;
+import io.phial.core.alert.Alert.Kind;
+import io.phial.core.alert.Notifier.News;
+import io.phial.core.alert.Notifier.Notice;
+import io.phial.core.alert.Survey.Coverage;
+import io.phial.core.health.ClientHealth;
+import io.phial.core.health.Expected;
+import io.phial.core.health.Health;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Schedule;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.VerdictChange;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.FailedCheck;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs a real shard, its scan, the survey, the alert table and a chat, in virtual time. */
+class FromBeatToChatTest {
+  private static final int STEADY_SECONDS = 60;
+  private static final int WITHIN_SECONDS = 20;
+  private static final long EPOCH_MILLIS = 1_000_000_000_000L;
+
+  private final Map<String, List<PastVerdict>> histories = new HashMap<>();
+  private final Set<String> beating = new LinkedHashSet<>();
+  private final Set<String> hanging = new HashSet<>();
+  private final Map<String, Integer> minimums = new HashMap<>();
+  private final Set<String> expectedClients = new HashSet<>();
+  private final Set<String> wereMet = new HashSet<>();
+  private final List<Notice> heard = new ArrayList<>();
+  private final Shard shard = new Shard(ShardOptions.defaults(), (row, to) -> onVerdict(to), 0);
+  private final ClientHealth health =
+      new ClientHealth(
+          shard, id -> histories.getOrDefault(id, List.of()), id -> new byte[0], dropped -> {});
+  private final FailureScan scan = new FailureScan(shard, health, 1);
+  private final AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
+  private final Notifier chat = new Notifier(false, 0, false, Notifier.State.EMPTY);
+  private Coverage coverage = Coverage.WHOLE;
+  private boolean isChatAway;
+  private boolean canTell;
+  private long nowNanos;
+
+  FromBeatToChatTest() {
+    shard.timeOfDay(nanos -> EPOCH_MILLIS + nanos / MILLI);
+  }
+
+  private long nowMillis() {
+    return EPOCH_MILLIS + nowNanos / MILLI;
+  }
+
+  private void onVerdict(VerdictChange change) {
+    var past = new PastVerdict(nowMillis(), change.to(), change.evidence(), change.reason());
+    histories.computeIfAbsent(change.id(), first -> new ArrayList<>()).add(past);
+    health.onVerdict(change, 1, nowNanos);
+  }
+
+  private static ClientSpec spec(String id) {
+    return new ClientSpec(id, 0, 1, Transport.TCP, SECOND, false);
+  }
+
+  private void start(String... ids) {
+    for (String id : ids) {
+      shard.register(spec(id), nowNanos);
+      beating.add(id);
+    }
+  }
+
+  private void fail(String id, String reason) {
+    beating.remove(id);
+    shard.onGone(shard.rowOf(id), reason, nowNanos);
+  }
+
+  private void runJob(String id, int everySeconds) {
+    var schedule = new Schedule("", "", everySeconds * SECOND, 5 * SECOND, 0);
+    int row = shard.declareJob(ClientSpec.of(id).withSchedule(schedule), nowNanos);
+    shard.runs().onSuccess(row, nowNanos);
+  }
+
+  private Health healthOf(String id) {
+    return health.of(shard.rowOf(id), id, nowNanos);
+  }
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      for (int tick = 0; tick < 20; tick++) {
+        nowNanos += 50 * MILLI;
+        shard.onTick(nowNanos);
+      }
+      beating.forEach(id -> shard.onBeat(shard.rowOf(id), -1, nowNanos));
+      for (String id : nowNanos % (10 * SECOND) == 0 ? hanging : Set.<String>of()) {
+        var check = new FailedCheck(FailedCheck.State.SILENT, 0, "no answer on port 80");
+        shard.onProbeFailed(spec(id), check, nowNanos);
+        health.onFailedCheck(id, nowNanos);
+      }
+      health.expect(new Expected(expectedClients, minimums.keySet(), WITHIN_SECONDS * SECOND));
+      health.sweep(nowNanos);
+      Survey survey = survey();
+      canTell = survey.canTell();
+      table.step(survey.present(), nowMillis());
+      tellChat();
+    }
+  }
+
+  private Survey survey() {
+    Findings found = scan.find(table.interest(), nowNanos);
+    while (scan.isScanning()) {
+      scan.scanMore(nowNanos);
+    }
+    List<Survey.Group> groups = new ArrayList<>();
+    minimums.forEach(
+        (id, min) -> {
+          int live = liveMembers(id);
+          if (live >= min) {
+            wereMet.add(id);
+          }
+          groups.add(new Survey.Group(id, id + "/", min, live, wereMet.contains(id), false));
+        });
+    var answer = new Survey.Answer("n1", 0, 0, nowMillis(), found, List.of(), List.of());
+    return new Survey(
+        "n1",
+        List.of(answer),
+        List.of(),
+        groups,
+        List.of(),
+        health.expected(),
+        id -> false,
+        coverage);
+  }
+
+  private int liveMembers(String group) {
+    int[] live = {0};
+    shard.forEachRow(
+        row -> {
+          String id = shard.id(row);
+          live[0] +=
+              ClientIds.hasPrefix(id, group) && health.isLiveMember(row, id, nowNanos) ? 1 : 0;
+        });
+    return live[0];
+  }
+
+  private void tellChat() {
+    List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis());
+    if (!notices.isEmpty() && isChatAway) {
+      chat.onFailed(0, nowMillis());
+    } else if (!notices.isEmpty()) {
+      heard.addAll(notices);
+      chat.onAccepted(nowMillis());
+    }
+    table.dropClosed(chat::isSettled, nowMillis());
+  }
+
+  private List<String> news() {
+    return heard.stream().map(notice -> notice.news() + " " + notice.alert().key()).toList();
+  }
+
+  private Alert last() {
+    return heard.get(heard.size() - 1).alert();
+  }
+
+  private void cutOff(boolean isCutOff) {
+    shard.blind().minority(isCutOff, nowNanos);
+    coverage = isCutOff ? Coverage.MINORITY : Coverage.WHOLE;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldTellOfTenThousandDeathsWithinAMinute(boolean hasMinimum) {
+    start(IntStream.range(0, 10_000).mapToObj(i -> "web/" + i).toArray(String[]::new));
+    if (hasMinimum) {
+      minimums.put("web", 2);
+    }
+    pass(10);
+    beating.clear();
+    pass(45);
+
+    assertThat(news()).containsExactly(hasMinimum ? "OPENED group:web" : "OPENED many:web/");
+    assertThat(last().reason()).contains("10000");
+  }
+
+  @Test
+  void shouldNameTheMembersThatFailedLast() {
+    start("web/a", "web/b", "web/c", "web/d", "web/e", "web/f");
+    minimums.put("web", 2);
+    for (String name : List.of("a", "b", "c", "d", "e")) {
+      pass(2);
+      fail("web/" + name, "disk " + name + " is full");
+    }
+    pass(15);
+
+    assertThat(news()).containsExactly("OPENED group:web");
+    assertThat(last().reason()).endsWith("1 of 2 members are live; 5 failing");
+    assertThat(last().members()).map(Alert.Member::id).containsExactly("web/e", "web/d", "web/c");
+    assertThat(last().members().get(0).reason()).contains("disk e is full");
+  }
+
+  @Test
+  void shouldNotLetAJobHideTheDeathOfTheOnlyServer() {
+    start("api/web");
+    runJob("api/cleanup", 3_600);
+    minimums.put("api", 1);
+    pass(5);
+    beating.clear();
+    pass(30);
+
+    assertThat(news()).containsExactly("OPENED group:api");
+  }
+
+  @Test
+  void shouldWarnOfAMemberThatHangsButNotOfOneThatIsGone() {
+    start("web/a", "web/hangs", "web/deleted");
+    minimums.put("web", 1);
+    pass(5);
+    beating.retainAll(Set.of("web/a"));
+    hanging.addAll(Set.of("web/hangs", "web/deleted"));
+    pass(30);
+    hanging.remove("web/deleted");
+    pass(30);
+
+    assertThat(healthOf("web/hangs")).isEqualTo(Health.CHECKS_FAIL);
+    assertThat(news()).containsExactly("OPENED client:web/hangs");
+    assertThat(last().isWarning()).isTrue();
+
+    hanging.clear();
+    start("web/hangs");
+    pass(STEADY_SECONDS + 10);
+    assertThat(news()).endsWith("CLOSED client:web/hangs");
+    assertThat(last().ending()).isEqualTo(Ending.RECOVERED);
+  }
+
+  @Test
+  void shouldGiveAFullAlertForAHangingClientWithoutAMinimum() {
+    start("web/a");
+    pass(5);
+    beating.clear();
+    hanging.add("web/a");
+    pass(90);
+
+    assertThat(table.alerts()).singleElement().matches(alert -> !alert.isWarning());
+  }
+
+  @Test
+  void shouldNotCallADeadClientRecoveredWhenOthersMeetANewMinimum() {
+    start("plug/a", "plug/b");
+    fail("plug/a", "burnt");
+    pass(15);
+    minimums.put("plug", 1);
+    pass(2 * STEADY_SECONDS);
+    assertThat(news()).containsExactly("OPENED client:plug/a");
+
+    shard.drop(shard.rowOf("plug/a"));
+    pass(STEADY_SECONDS + 10);
+    assertThat(last().ending()).isEqualTo(Ending.LEFT_TO_MINIMUM);
+  }
+
+  @Test
+  void shouldSayWhoIsStillDeadWhenAGroupHasItsMinimumAgain() {
+    start("web/old");
+    minimums.put("web", 1);
+    pass(2);
+    fail("web/old", "out of memory");
+    pass(15);
+    start("web/new");
+    pass(STEADY_SECONDS + 10);
+
+    assertThat(last().ending()).isEqualTo(Ending.MINIMUM_MET);
+    assertThat(last().members()).map(Alert.Member::id).containsExactly("web/old");
+  }
+
+  @Test
+  void shouldNotCallAForgottenGroupOrClientRecovered() {
+    start("db");
+    minimums.put("web", 1);
+    fail("db", "burnt");
+    pass(WITHIN_SECONDS + 30);
+    minimums.clear();
+    shard.onGoodbye(shard.rowOf("db"), nowNanos);
+    pass(1);
+    table.retire(List.of("client:db"), "db", nowMillis());
+    pass(STEADY_SECONDS + 40);
+
+    assertThat(heard)
+        .filteredOn(notice -> notice.news() == News.CLOSED)
+        .map(notice -> notice.alert().ending())
+        .containsExactly(Ending.FORGOTTEN, Ending.FORGOTTEN);
+  }
+
+  @Test
+  void shouldWaitForAnExpectedClientAfterItsGoodbye() {
+    start("db");
+    expectedClients.add("db");
+    beating.clear();
+    shard.onGoodbye(shard.rowOf("db"), nowNanos);
+    pass(WITHIN_SECONDS - 1);
+    assertThat(healthOf("db")).isEqualTo(Health.AWAY);
+    pass(15);
+
+    assertThat(healthOf("db")).isEqualTo(Health.STAYS_AWAY);
+    assertThat(last().reason()).startsWith("is expected, but has left");
+  }
+
+  @Test
+  void shouldTellOfBlindTimeWithinAMinuteWhateverElseHappens() {
+    shard.broker().enable(nowNanos);
+    shard.broker().onAway(nowNanos);
+    for (int second = 0; second < 50; second++) {
+      // Other failures keep both the table and the chat busy.
+      start("noise" + second);
+      fail("noise" + second, "crashed");
+      pass(1);
+    }
+
+    assertThat(heard)
+        .map(Notice::alert)
+        .filteredOn(alert -> alert.kind() == Kind.BLIND)
+        .singleElement()
+        .matches(alert -> alert.key().equals("blind:BROKER_AWAY"))
+        .matches(alert -> alert.reason().contains("the MQTT broker was away (on n1)"));
+    assertThat(canTell).isFalse();
+  }
+
+  @Test
+  void shouldSayInAMinorityThatAnotherNodeMayHaveTheRun() {
+    runJob("backup", 30);
+    cutOff(true);
+    pass(50);
+
+    assertThat(heard)
+        .map(Notice::alert)
+        .anyMatch(alert -> alert.reason().startsWith("another node may have this run"));
+  }
+
+  /** The chat may answer again a few seconds before the other nodes do. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 20})
+  void shouldSendOnlyWhatTheWholeClusterConfirmsAfterACut(int secondsUntilRejoined) {
+    List.of("ran", "missed", "failed").forEach(id -> runJob(id, 30));
+    cutOff(true);
+    isChatAway = true;
+    pass(1);
+    shard.runs().onFailure(shard.rowOf("failed"), "exit code 1", nowNanos);
+    pass(89);
+    assertThat(shard.verdict(shard.rowOf("ran"))).isEqualTo(Verdict.DEAD);
+
+    isChatAway = false;
+    for (int i = 0; secondsUntilRejoined > 0 && heard.isEmpty() && i < 60; i++) {
+      pass(1);
+    }
+    pass(secondsUntilRejoined);
+    cutOff(false);
+    runJob("failed", 3_600);
+    pass(3);
+    runJob("ran", 3_600);
+    pass(3 * STEADY_SECONDS);
+
+    assertThat(news())
+        .contains("OPENED client:missed")
+        .anyMatch(line -> line.endsWith("client:failed"))
+        .noneMatch(line -> line.endsWith("client:ran"));
+  }
+
+  @Test
+  void shouldSendWhatItCouldNotIfItStaysCutOff() {
+    runJob("backup", 30);
+    cutOff(true);
+    isChatAway = true;
+    pass(90);
+    isChatAway = false;
+    pass(100);
+
+    assertThat(news()).containsExactly("OPENED blind:PARTITION", "OPENED client:backup");
+  }
+}

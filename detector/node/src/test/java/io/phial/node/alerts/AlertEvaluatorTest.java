@@ -1,0 +1,231 @@
+package io.phial.node.alerts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.Nanos;
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertCopy;
+import io.phial.core.alert.AlertCopy.Stamped;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.Findings;
+import io.phial.core.alert.Survey;
+import io.phial.core.alert.Tally;
+import io.phial.core.health.Expected;
+import io.phial.core.health.Health;
+import io.phial.core.registry.BlindCause;
+import io.phial.core.registry.Blindness;
+import io.phial.node.config.ConfigException;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.sockets.HttpReceiver;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the evaluators of a few nodes in virtual time. */
+class AlertEvaluatorTest {
+  private static final long DAY_MILLIS = 86_400_000;
+
+  private final Map<String, Node> nodes = new TreeMap<>();
+  private final Map<String, Health> clients = new HashMap<>();
+  private final List<String> chat = new ArrayList<>();
+  private long seconds;
+  private long events;
+
+  private final class Node implements AlertEvaluator.Port {
+    final String id;
+    final AlertEvaluator evaluator;
+    long aheadMillis;
+    List<Blindness> blindness = List.of();
+    @Nullable Stamped disk;
+
+    Node(String id, long aheadMillis) throws ConfigException {
+      this.id = id;
+      this.aheadMillis = aheadMillis;
+      var settings = Map.of("PHIAL_ALERTS_RECEIVERS", "chat http://chat/ format=text");
+      var delivery =
+          new Delivery(
+              ConfigLoader.load(null, settings, Map.of()).config(),
+              (receiver, body) -> {
+                body.lines().filter(line -> !line.startsWith("http")).forEach(chat::add);
+                return Future.succeededFuture(new HttpReceiver.Answer(200, "", 0));
+              },
+              () -> "http://page",
+              new SimpleMeterRegistry());
+      evaluator = new AlertEvaluator(id, 300_000, false, delivery, this);
+      evaluator.start();
+      nodes.put(id, this);
+    }
+
+    @Override
+    public long nowNanos() {
+      return seconds * Nanos.SECOND + id.hashCode() * Nanos.SECOND;
+    }
+
+    @Override
+    public long epochMillis() {
+      return 1_000_000_000_000L + seconds * 1_000 + aheadMillis;
+    }
+
+    @Override
+    public List<String> peers() {
+      return nodes.keySet().stream().filter(other -> !other.equals(id)).toList();
+    }
+
+    @Override
+    public long eventCount() {
+      return events;
+    }
+
+    @Override
+    public boolean isBlind() {
+      return !blindness.isEmpty();
+    }
+
+    @Override
+    public Future<Survey> ask(Survey.Question question) {
+      List<Survey.Answer> answers = nodes.values().stream().map(n -> n.answer(question)).toList();
+      return Future.succeededFuture(
+          new Survey(
+              id,
+              answers,
+              List.of(),
+              List.of(),
+              List.of(),
+              Expected.NOTHING,
+              any -> false,
+              Survey.Coverage.WHOLE));
+    }
+
+    private Survey.Answer answer(Survey.Question question) {
+      evaluator.onQuestion(question);
+      Tally tally = new Tally(16);
+      clients.forEach(
+          (client, health) -> {
+            if (health.isFailing()) {
+              tally.add(client, "", true);
+            }
+          });
+      var found = new Findings(tally.counts(), clients, Map.of(), Map.of(), blindness);
+      return new Survey.Answer(id, evaluator.copy().version(), 0, 0, found, List.of(), List.of());
+    }
+
+    @Override
+    public void wake(String node) {
+      nodes.get(node).evaluator.onWake();
+    }
+
+    @Override
+    public Future<Stamped> fetch(String node, @Nullable AlertCopy handedOver) {
+      return Future.succeededFuture(nodes.get(node).evaluator.onFetch(handedOver));
+    }
+
+    @Override
+    public Future<Optional<Stamped>> readStore() {
+      return Future.succeededFuture(Optional.empty());
+    }
+
+    @Override
+    public Future<?> writeStore(Stamped copy) {
+      return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<?> writeDisk(Stamped copy) {
+      disk = copy;
+      return Future.succeededFuture();
+    }
+
+    @Override
+    public Predicate<Alert> muted(List<AlertTable.Row> rows) {
+      return any -> false;
+    }
+
+    @Override
+    public <T> Future<T> compute(Callable<T> work) {
+      try {
+        return Future.succeededFuture(work.call());
+      } catch (Exception e) {
+        throw new AssertionError(e);
+      }
+    }
+  }
+
+  private void set(String id, Health health) {
+    clients.put(id, health);
+    events++;
+  }
+
+  /** Returns the beginnings of the lines that the chat gets in this time. */
+  private List<String> pass(int duration) {
+    chat.clear();
+    for (int i = 0; i < duration; i++) {
+      seconds++;
+      nodes.values().forEach(node -> assertThat(node.evaluator.turn().cause()).isNull());
+    }
+    return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-30 * DAY_MILLIS, -3_000_000, 3_000_000, 30 * DAY_MILLIS})
+  void shouldNeitherDelayNorHastenAnythingWhenTheWallClockSteps(long stepMillis) throws Exception {
+    Node node = new Node("n1", 0);
+    set("stays", Health.DEAD);
+    set("recovers", Health.DEAD);
+    assertThat(pass(10)).hasSize(2);
+    set("recovers", Health.WELL);
+    pass(1);
+
+    node.aheadMillis = stepMillis;
+    set("next", Health.DEAD);
+    assertThat(pass(35)).containsExactly("ALERT: next");
+    assertThat(pass(260)).isEmpty();
+    assertThat(pass(15)).singleElement().asString().startsWith("RESOLVED after 5m");
+    assertThat(node.evaluator.toEpochMillis()).isEqualTo(stepMillis);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-DAY_MILLIS, DAY_MILLIS})
+  void shouldGoOnWithTheSameTimeOnANodeWithAnotherClock(long aheadMillis) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", aheadMillis);
+    set("first", Health.DEAD);
+    assertThat(pass(15)).containsExactly("ALERT: first");
+
+    nodes.remove("n1");
+    set("next", Health.DEAD);
+    assertThat(pass(35)).containsExactly("ALERT: next");
+  }
+
+  @Test
+  void shouldGoOnAfterARestartWithACorrectedClock() throws Exception {
+    Node before = new Node("n1", 3_000_000);
+    set("first", Health.DEAD);
+    pass(15);
+
+    new Node("n1", 0).evaluator.load(before.disk);
+    set("next", Health.DEAD);
+    assertThat(pass(35)).containsExactly("ALERT: next");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void shouldTellOfBlindTimeAtOnceAlthoughAnIdleClusterRarelyAsks(String blind) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    pass(65);
+
+    nodes.get(blind).blindness = List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true));
+    assertThat(pass(4)).containsExactly("ALERT: Phial broker-away");
+  }
+}
