@@ -254,7 +254,7 @@ public final class Owner {
   private boolean mayGetLost(Report report, long nowNanos) {
     boolean isFirstBeat =
         report instanceof Report.Open open
-            ?  !open.from().isAnonymous()
+            ? !open.from().isAnonymous()
             : report instanceof Report.Declaring && !report.isKept();
     if (!isFirstBeat || !isFenced(nowNanos)) {
       return false;
@@ -460,7 +460,7 @@ public final class Owner {
     return nowNanos - sinceNanos >= waitNanos
         && nowNanos - tickNanos < FENCE_NANOS
         && !shard.isSettling()
-        && nowNanos - sinceNanos >= waitNanos + shard.blind().nanosSince(sinceNanos);
+        && nowNanos - shard.blind().endOfWaitNanos(sinceNanos, waitNanos) >= 0;
   }
 
   /** Lists a job at once, so that its record keeps the time from which its first run is due. */

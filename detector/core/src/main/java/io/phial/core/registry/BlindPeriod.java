@@ -24,7 +24,10 @@ record BlindPeriod(
     SILENT_SINCE_CAUSE,
     /** The services that have lost their connection or their node. */
     RECONNECTING,
-    /** The services from stored records that have not settled at a node yet. */
+    /**
+     * The services from stored records that have not settled at a node yet. A long deadline has
+     * room for their search, so such a period adds only what the deadline lacks to reach its end.
+     */
     RETURNING,
     /** The devices behind the MQTT broker that have not been heard since the cause ended. */
     BEHIND_BROKER,

@@ -304,14 +304,14 @@ public final class BlindPeriods {
     return false;
   }
 
-  /** Returns the blind time since an instant for a client that has never been heard. */
-  public long nanosSince(long fromNanos) {
+  /** Returns when a wait of this length for a client that has never been heard is over. */
+  public long endOfWaitNanos(long fromNanos, long waitNanos) {
     BlindTime time = new BlindTime();
     for (int i = 0; i < size(); i++) {
       if (get(i).endsAfter(fromNanos) && get(i).scope() != Scope.UNLISTED) {
         time.add(get(i));
       }
     }
-    return time.nanosSince(fromNanos);
+    return time.plusBlindSince(fromNanos + waitNanos, fromNanos);
   }
 }

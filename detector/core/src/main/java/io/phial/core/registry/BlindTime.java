@@ -4,6 +4,7 @@ import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.registry.Deadlines.earlier;
 import static io.phial.core.registry.Deadlines.later;
 
+import io.phial.core.registry.BlindPeriod.Scope;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -50,9 +51,15 @@ final class BlindTime {
     return excusedNanos;
   }
 
-  /** Returns the blind time from an instant on, including what is known to come. */
-  long nanosSince(long fromNanos) {
-    return nanosBetween(fromNanos, fromNanos + Long.MAX_VALUE / 2);
+  /** Returns a deadline plus the blind time since an instant, including what is known to come. */
+  long plusBlindSince(long deadlineNanos, long fromNanos) {
+    long dueNanos = deadlineNanos + nanosBetween(fromNanos, fromNanos + Long.MAX_VALUE / 2);
+    for (int i = 0; i < periods.size(); i++) {
+      if (periods.get(i).scope() == Scope.RETURNING) {
+        dueNanos = later(dueNanos, periods.get(i).untilNanos());
+      }
+    }
+    return dueNanos;
   }
 
   /** Returns the blind time between two instants. Overlapping periods count once. */
@@ -65,7 +72,9 @@ final class BlindTime {
       BlindPeriod period = periods.get(i);
       long startNanos = later(period.fromNanos(), countedUntilNanos);
       long added = Math.max(0, earlier(period.untilNanos(), untilNanos) - startNanos);
-      if (period.cause() == BlindCause.CROWD) {
+      if (period.scope() == Scope.RETURNING) {
+        continue;
+      } else if (period.cause() == BlindCause.CROWD) {
         added = Math.min(added, crowdNanosLeft);
         crowdNanosLeft -= added;
       }

@@ -115,7 +115,9 @@ final class ClientJudge {
     Absence absence = clients.absenceIfAny(row);
     if (absence != null && deadlines.isReturning(row) && !verdict(row).isOver()) {
       if (deadlines.blindTime(row).has(BlindCause.RESTART)) {
-        long fromNanos = clock.nowNanos() - deadlines.blindNanosUntil(row, clock.nowNanos());
+        // The agent was looking for the cluster, so only from now on does silence count.
+        long fromNanos = absence.period == null ? absence.backNanos : absence.period.fromNanos();
+        fromNanos = Deadlines.earlier(fromNanos, clock.nowNanos());
         absence.period = BlindPeriod.ofOne(BlindCause.RESTART, fromNanos, clock.nowNanos(), 0);
       }
       absence.isReturning = false;

@@ -74,12 +74,12 @@ final class Deadlines {
       silenceNanos = BrokerClients.AWAITED_NANOS;
     }
 
-    long blindNanos = blind.nanosSince(lastNanos + intervalNanos) + blind.excusedNanos();
-    long dueNanos = lastNanos + silenceNanos + blindNanos;
+    long deadlineNanos = lastNanos + silenceNanos + blind.excusedNanos();
+    long dueNanos = blind.plusBlindSince(deadlineNanos, lastNanos + intervalNanos);
     if (clients.is(row, RowFlags.CLOSED)) {
       long closedNanos = clients.absence(row).closedNanos;
       long waitNanos = isDead ? reconnectNanos : 0;
-      return earlier(dueNanos, closedNanos + waitNanos + blind.nanosSince(closedNanos));
+      return earlier(dueNanos, blind.plusBlindSince(closedNanos + waitNanos, closedNanos));
     }
     return dueNanos;
   }

@@ -30,13 +30,20 @@ class ClusterRestartTest {
     f.n1.owner.shard().blind().onClusterRestart(0, f.now);
   }
 
+  private void assertDeadAfter(int seconds) {
+    f.pass(seconds * 1_000L - 200);
+    assertThat(f.verdict()).isEqualTo(UNKNOWN);
+    f.pass(300);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
   private void down(FailedCheck.State state) {
     f.n3.request(new Report.ProbeFailed(tcp(1), Caller.UNKNOWN, new FailedCheck(state, 0, "404")));
   }
 
   @Test
   void shouldWaitAMinute() {
-    f.assertDeadAfterBlind(60_000);
+    assertDeadAfter(60);
   }
 
   @Test
@@ -44,7 +51,7 @@ class ClusterRestartTest {
     f.pass(20_000);
     f.n2.owner.shard().blind().onClusterRestart(20 * SECOND, f.now);
     f.kill(f.n1);
-    f.assertDeadAfterBlind(40_000);
+    assertDeadAfter(40);
   }
 
   @Test

@@ -154,6 +154,15 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldAddOnlyTheDowntimeOfARestartToADeadlineThatOutlastsItsMinute() {
+    int row = timeout(400);
+    f.pass(250 * SECOND);
+    row = restart(row, 10);
+    f.shard.blind().onClusterRestart(0, f.now);
+    assertDeadIn(row, 151);
+  }
+
+  @Test
   void shouldTellOfRestartsThatKeepPostponingAVerdict() {
     int row = timeout(10);
     for (int i = 0; i < 3; i++) {
