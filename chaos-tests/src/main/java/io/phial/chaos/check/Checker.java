@@ -116,7 +116,8 @@ public final class Checker {
       detections.addAll(client.detections);
     }
     for (String group : groups) {
-      Groups.check(history, group, members.getOrDefault(group, List.of())).ifPresent(findings::add);
+      Groups.check(history, group, members.getOrDefault(group, List.of()), losses::add)
+          .ifPresent(findings::add);
     }
     findings.addAll(AlertRules.check(history, fates, endMillis));
     long lastMillis = history.overMillis() - BOUND_MILLIS;
@@ -232,9 +233,11 @@ public final class Checker {
   private long limitOfExpectedMillis(Act act) {
     long waitMillis = act.step().silenceMillis() + SPREAD_MILLIS;
     long fromMillis = act.endMillis();
-    for (Outage outage : history.outages(act.beginMillis(), NEVER)) {
+    for (Outage outage : history.outages(0, NEVER)) {
       if (outage.beginMillis() <= limitOfWaitMillis(fromMillis, waitMillis)) {
-        fromMillis = Math.max(fromMillis, outage.endMillis());
+        boolean isRestart = outage.fault().kind().isRestartOfAll();
+        fromMillis =
+            Math.max(fromMillis, outage.endMillis() + (isRestart ? Delays.RESTART_MILLIS : 0));
       }
     }
     return limitOfWaitMillis(fromMillis, waitMillis);

@@ -22,7 +22,7 @@ final class Delays {
   private static final long RETRY_MILLIS = 3_000;
 
   /** After a restart of all nodes, clients have this long to come back. */
-  private static final long RESTART_MILLIS = 60_000;
+  static final long RESTART_MILLIS = 60_000;
 
   /** What the fault of one node explains at most, however long it lasts. */
   private static final long TAKEOVER_MILLIS_MAX = 20_000;
@@ -50,11 +50,13 @@ final class Delays {
    */
   private record Period(long beginMillis, long endMillis, long millisMax, boolean isAbrupt) {}
 
+  private final History history;
   private final boolean isLossy;
   private final List<Period> periods = new ArrayList<>();
   private final List<Period> crowds = new ArrayList<>();
 
   Delays(History history) {
+    this.history = history;
     isLossy = history.isLossy();
     history.outages(0, Long.MAX_VALUE).forEach(outage -> periods.add(periodOf(outage)));
     periods.sort(Comparator.comparingLong(Period::beginMillis));
@@ -64,13 +66,11 @@ final class Delays {
   private static Period periodOf(Outage outage) {
     long begin = outage.beginMillis();
     long end = outage.endMillis() + RETURN_MILLIS;
-    long restarted = outage.endMillis() + RESTART_MILLIS;
     long unlimited = Integer.MAX_VALUE;
     return switch (outage.fault().kind()) {
       case STOP, JOIN, CLOCK -> new Period(begin, end, TAKEOVER_MILLIS_MAX, false);
-      case PAUSES, PARTITION -> new Period(begin, end, unlimited, true);
-      case STOP_ALL -> new Period(begin, restarted, unlimited, false);
-      case KILL_ALL -> new Period(begin, restarted, unlimited, true);
+      case PAUSES, PARTITION, KILL_ALL -> new Period(begin, end, unlimited, true);
+      case STOP_ALL -> new Period(begin, end, unlimited, false);
       default -> new Period(begin, end, TAKEOVER_MILLIS_MAX, true);
     };
   }
@@ -144,7 +144,27 @@ final class Delays {
       limit += blindMillis + (isLost ? beginMillis - countedMillis : 0);
       countedMillis = beginMillis + blindMillis;
     }
-    return limit;
+    return Math.max(limit, awaitedMillis(fromMillis, limit));
+  }
+
+  /**
+   * Returns the end of the minute after a restart of all nodes, if an owner may not have heard the
+   * client in it. Otherwise returns 0.
+   */
+  private long awaitedMillis(long fromMillis, long limitMillis) {
+    long awaited = 0;
+    for (Outage outage : history.outages(fromMillis - RESTART_MILLIS, limitMillis)) {
+      boolean mayBeUnheard =
+          fromMillis <= outage.endMillis() + RETURN_MILLIS
+              || !history
+                  .outages(
+                      Math.max(outage.endMillis() + 1, fromMillis - RETURN_MILLIS), limitMillis)
+                  .isEmpty();
+      if (outage.fault().kind().isRestartOfAll() && mayBeUnheard) {
+        awaited = limitMillis(outage.endMillis() + RESTART_MILLIS);
+      }
+    }
+    return awaited;
   }
 
   /** Returns by when something must have happened that is due at a time, such as a job's DEAD. */

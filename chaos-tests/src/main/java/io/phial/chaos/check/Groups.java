@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +34,14 @@ final class Groups {
 
   /**
    * Returns the first wrong answer. One that is marked as partial may repeat the last complete one.
+   *
+   * @param onLoss gets an answer that lacks the members on a disk whose node has yet to start
    */
-  static Optional<Finding> check(History history, String group, List<Checker> members) {
+  static Optional<Finding> check(
+      History history, String group, List<Checker> members, Consumer<Finding> onLoss) {
     Act declared = history.acts(group).get(0);
     Map<Integer, Count> complete = new HashMap<>();
+    boolean hasLost = false;
     for (Count count : history.counts()) {
       if (!count.isPartial()) {
         complete.put(count.node(), count);
@@ -60,10 +65,21 @@ final class Groups {
       }
       if (!wrong.isEmpty()) {
         String where = " on " + Backend.name(count.node()) + " at " + seconds(untilMillis);
-        return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
+        if (isMet == null || isMet || !isRestarting(history, fromMillis + AGE_MILLIS)) {
+          return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
+        } else if (!hasLost) {
+          hasLost = true;
+          onLoss.accept(
+              new Finding(Rule.GROUPS, group, wrong + where + "; a disk was still missing"));
+        }
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean isRestarting(History history, long atMillis) {
+    return history.outages(atMillis, atMillis).stream()
+        .anyMatch(it -> it.fault().kind().isRestartOfAll());
   }
 
   private static boolean areEnough(List<Checker> members, Predicate<Checker> counts) {

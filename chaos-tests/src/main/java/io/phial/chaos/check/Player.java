@@ -37,6 +37,10 @@ final class Player {
   private long incarnation;
   private int node;
   private int misses;
+
+  /** How often the client was sent away since its last regular beat. */
+  private int hurried;
+
   private long links;
   private long messages;
   private long attempts;
@@ -145,9 +149,17 @@ final class Player {
   private void onSentAway(long linkNumber, int from) {
     if (linkNumber == links && from == node) {
       node = after(from);
-      if (isBeating && awaited == 0) {
+      // A node that acknowledges a beat and then refuses the client must not make it spin.
+      if (isBeating && awaited == 0 && ++hurried < Backend.NODES) {
         beat(++rhythm);
       }
+    }
+  }
+
+  private void beatRegularly(long ofRhythm) {
+    if (ofRhythm == rhythm) {
+      hurried = 0;
+      beat(ofRhythm);
     }
   }
 
@@ -164,7 +176,8 @@ final class Player {
             onFirstAck = null;
             first.run();
           }
-          backend.later(Math.max(0, dueMillis - backend.nowMillis()), () -> beat(ofRhythm));
+          backend.later(
+              Math.max(0, dueMillis - backend.nowMillis()), () -> beatRegularly(ofRhythm));
         };
     new Delivery(new Message(Kind.BEAT, ++messages, 0), dueMillis, then).attempt(node);
   }

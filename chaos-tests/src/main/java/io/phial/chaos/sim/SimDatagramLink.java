@@ -111,7 +111,8 @@ final class SimDatagramLink implements Link {
 
   private void transmit() {
     Message sent = message;
-    if (session != 0 && sent != null) {
+    // A registration would end the silence, so it goes first.
+    if (session != 0 && sent != null && !(isRegistering && sent.kind() == Kind.QUIET)) {
       Datagram from = new Datagram(session, Tickets.NONE, counter);
       toNode(node, process -> read(process, from, sent));
     }

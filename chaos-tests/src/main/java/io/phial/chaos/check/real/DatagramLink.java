@@ -75,6 +75,9 @@ final class DatagramLink implements Link {
     if (session == null || message == null || waiter == null) {
       return;
     }
+    if (hello != null && message.kind() == Kind.QUIET) {
+      return; // the registration would end the silence, so it goes first
+    }
     int number = session.session();
     byte[] datagram =
         switch (message.kind()) {
