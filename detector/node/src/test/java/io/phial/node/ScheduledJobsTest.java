@@ -129,7 +129,7 @@ class ScheduledJobsTest {
     assertThat(phial("beat --once --id backup --nodes " + node.info().tcp())).isZero();
     assertDeadAfterHours("backup", 25);
 
-    assertThat(phial("forget backup --api http://" + node.info().http())).isZero();
+    assertThat(phial("forget backup --node=" + node.info().http())).isZero();
     untilLast(node, "backup", "LEFT");
   }
 
