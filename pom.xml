@@ -855,6 +855,8 @@
                   <exclude>io.phial.harness.NetLab</exclude>
                   <exclude>io.phial.harness.PortBlock</exclude>
                   <exclude>io.phial.harness.TimelinePage</exclude>
+                  <!-- Removed after 0.1.0; see the changelog. -->
+                  <exclude>io.phial.client.Phial#confirmBeat()</exclude>
                 </excludes>
               </parameter>
             </configuration>

@@ -39,7 +39,8 @@ public interface ConnectionStatusListener {
   /**
    * The client gave up a statement that the cluster did not confirm. It may still take effect.
    *
-   * @param statement "goodbye", "failure", "unhealthy", "quiet", "handover" or "job beat"
+   * @param statement "goodbye", "failure", "unhealthy", "quiet", "handover", "run start" or "run
+   *     end"
    */
   default void onUnconfirmed(String statement, String reason) {}
 }

@@ -8,6 +8,7 @@ import io.phial.Verdict;
 import io.phial.core.member.MemberState;
 import io.phial.core.registry.Evidence;
 import io.phial.node.api.SummaryAnswer;
+import io.phial.node.ingress.BeatUrlParameters;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -55,6 +56,8 @@ class OpenApiPropertyTest {
       List.of("a/../b", "a//b", ".", "..", "/", "a/", "100%", "%2F", "a+b c", "a;b?c#d", "7", "窓");
   private static final List<String> ODD_VALUES =
       List.of("", "-1", "1e3", "null", "0s", "5s\n", "9999999999d", "9".repeat(200), "tcp:1");
+
+  private static final String SERVICE = "example/service";
 
   private static PhialNode node;
   private static OpenAPIContract contract;
@@ -116,15 +119,25 @@ class OpenApiPropertyTest {
         assertThat(send(new Call(name, Map.of("level", "255"), 0))).isEqualTo(409);
         continue;
       }
-      assertThat(send(new Call(name, Map.of(), 8))).as(name).isEqualTo(200);
+      beat(SERVICE);
+      assertThat(send(example(name, Map.of(), 8))).as(name).isEqualTo(200);
       for (Parameter parameter : operation.getParameters()) {
         for (String value : examples(parameter)) {
-          Call call = new Call(name, Map.of(parameter.getName(), value), 0);
+          Call call = example(name, Map.of(parameter.getName(), value), 0);
           assertThat(send(call)).as("%s", call).isEqualTo(200);
         }
       }
       assertThat(send(new Call(name, Map.of("unknown", "1"), 0))).as(name).isEqualTo(400);
     }
+  }
+
+  /** Gives beats and runs ids of their own, because no client changes its kind. */
+  private static Call example(String operation, Map<String, String> parameters, int bodyBytes) {
+    Map<String, String> all = new HashMap<>(parameters);
+    if (operation.matches(".*Beat|sayGoodbye|openSession")) {
+      all.put("id", BeatUrlParameters.isRun(parameters) ? "example/job" : SERVICE);
+    }
+    return new Call(operation, all, bodyBytes);
   }
 
   @Example

@@ -151,6 +151,14 @@ class ScheduledJobsTest {
   void shouldTellAServiceThatItsIdIsAJob(Transport transport) throws Exception {
     put("a", "?interval=24h&exit=3");
     assertThat(put("a", "?quiet=24h")).isEqualTo(409);
+    var session =
+        HttpRequest.newBuilder(URI.create("http://" + node.info().http() + "/v1/sessions?id=a"))
+            .POST(HttpRequest.BodyPublishers.noBody());
+    assertThat(
+            HttpClient.newHttpClient()
+                .send(session.build(), HttpResponse.BodyHandlers.discarding())
+                .statusCode())
+        .isEqualTo(409);
     List<String> refusals = new CopyOnWriteArrayList<>();
     Phial service =
         Phial.builder()

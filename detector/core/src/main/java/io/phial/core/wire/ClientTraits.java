@@ -17,7 +17,7 @@ import java.time.Duration;
  * @param zone failure domain, up to {@value #ZONE_CHARS_MAX} characters from A-Z, a-z, 0-9 and . _
  *     -; empty if unspecified
  * @param machine the host that it runs on, with the bounds of a zone; empty if unspecified
- * @param graceMillis how late a job may be, 10 ms to 31 days; 0 if unspecified
+ * @param graceMillis how late a beat or a run may be, 10 ms to 31 days; 0 if unspecified
  */
 public record ClientTraits(
     String profile, Mode mode, int natLimitSeconds, String zone, String machine, long graceMillis) {

@@ -55,7 +55,7 @@ final class SessionEndpoint {
       answers.later(
           request,
           issuer.register(hello, address, rights.holder()),
-          reply -> answer(request, reply));
+          outcome -> answer(request, outcome));
     } else {
       counters.refused.increment();
       counters.logRefused(hello.id(), address, NEEDS_TLS);
@@ -77,7 +77,8 @@ final class SessionEndpoint {
         0, 0, spec.incarnation(), (int) millis, id, BeatUrlParameters.usage(parameters));
   }
 
-  private void answer(HttpServerRequest request, RegistrationMessage reply) {
+  private void answer(HttpServerRequest request, SessionIssuer.Outcome outcome) {
+    RegistrationMessage reply = outcome.message();
     if (reply instanceof Welcome welcome) {
       counters.registrations.increment();
       answers.send(request, 200, HttpResponses.JSON, Buffer.buffer(SessionRequest.json(welcome)));
@@ -85,7 +86,11 @@ final class SessionEndpoint {
       counters.refused.increment();
       int seconds = Math.max(1, (refused.retryAfterMillis() + 999) / 1000);
       request.response().putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(seconds));
-      answers.error(request, 503, refused.reason() + ", try again");
+      if (outcome.isJob()) {
+        answers.error(request, 409, refused.reason());
+      } else {
+        answers.error(request, 503, refused.reason() + ", try again");
+      }
     }
   }
 }

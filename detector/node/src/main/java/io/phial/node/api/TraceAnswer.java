@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param suspectAt when it becomes SUSPECT if it stays silent; null if it is SUSPECT, DEAD or LEFT
  * @param deadAt when it becomes DEAD if it stays silent; null if it is DEAD or LEFT, or has no
  *     deadline
- * @param graceMs how late a job may be; null for other clients
+ * @param graceMs how late a beat or a run may be; null if phi decides
  */
 public record TraceAnswer(
     long now,

@@ -123,8 +123,8 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
 
   /**
    * True if a client that closes now has no use for the work it waits for. It cannot finish a TLS
-   * handshake any more. A job closes right after its beat, but a client that first waited for the
-   * answer will try again.
+   * handshake any more. A script closes right after its beat, but a client that first waited for
+   * the answer will try again.
    */
   private boolean hasGivenUp() {
     return checksPending > 0

@@ -478,6 +478,7 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/OtherKind'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/summary:
@@ -765,7 +766,7 @@ components:
       content: *problem
     OtherKind:
       description: >-
-        The request does not fit the client's kind. A service has no runs, a job announces no silence,
+        The request does not fit the client's kind. A service has no runs, a job has no silence or session,
         and a job with an operator's schedule takes no goodbye.
       content: *problem
     UnknownClient:

@@ -201,7 +201,7 @@ Trace:
     graceMs:
       type: [integer, 'null']
       format: int64
-      description: The grace of a job, otherwise null.
+      description: The grace of a job or of a service with a fixed timeout, otherwise null.
 
 BeatReply:
   description: Confirms a beat.

@@ -31,6 +31,14 @@ public final class SessionIssuer {
   private final TicketCache tickets;
 
   /**
+   * The answer to a registration.
+   *
+   * @param message a {@link Welcome} or {@link Refused}
+   * @param isJob true if it was refused because its id is a job
+   */
+  public record Outcome(RegistrationMessage message, boolean isJob) {}
+
+  /**
    * Creates the issuer.
    *
    * @param isOpen false under access control, which binds keys to ids
@@ -72,29 +80,31 @@ public final class SessionIssuer {
   /**
    * Registers a client whose token allows it, with a key from the first secret.
    *
-   * @return a {@link Welcome} or {@link Refused}, on any thread
+   * @return the outcome, on any thread
    */
-  public Future<RegistrationMessage> register(Hello hello, String address, String subject) {
+  public Future<Outcome> register(Hello hello, String address, String subject) {
     return register(hello, address, subject, secret());
   }
 
   /** Registers a client under the given secret, so an old key never earns a new one. */
-  Future<RegistrationMessage> register(
+  Future<Outcome> register(
       Hello hello, String address, String subject, SessionMasterSecret secret) {
     ClientSpec declared = spec(hello);
     Reply.Refused tooLong = profiles.refuseDatagrams(declared);
     if (tooLong != null) {
-      return Future.succeededFuture(refusal(hello, tooLong));
+      return Future.succeededFuture(new Outcome(refusal(hello, tooLong), false));
     }
     ClientSpec spec =
         declared.withSession(0, profiles.intervalMillis(declared.intervalNanos()) * MILLI);
     return sink.request(new Report.Register(spec, Caller.of(address, subject)))
         .map(
             reply ->
-                reply instanceof Reply.Applied applied
-                    ? welcome(hello, spec, applied, secret)
-                        .withQuietMillisMax(profiles.quietMillisMax(spec.profile()))
-                    : refusal(hello, reply));
+                new Outcome(
+                    reply instanceof Reply.Applied applied
+                        ? welcome(hello, spec, applied, secret)
+                            .withQuietMillisMax(profiles.quietMillisMax(spec.profile()))
+                        : refusal(hello, reply),
+                    reply.equals(Reply.Refused.IS_JOB)));
   }
 
   private static Refused refusal(Hello hello, Reply reply) {

@@ -169,7 +169,9 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
   private void register(Request request) {
     String address = NetUtil.toSocketAddressString(request.sender());
     Future<RegistrationMessage> decision =
-        issuer.register(request.hello(), address, "", request.secret());
+        issuer
+            .register(request.hello(), address, "", request.secret())
+            .map(SessionIssuer.Outcome::message);
     if (decision.result() instanceof Refused refused) {
       // This rejection was cheap. Refund it, so that one tenant's burst cannot starve the others.
       rate.spend(-1);
