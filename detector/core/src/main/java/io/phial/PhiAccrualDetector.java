@@ -3,10 +3,8 @@ package io.phial;
 import static io.phial.core.Bounds.check;
 import static io.phial.core.Nanos.SECOND;
 
-import io.phial.core.phi.ArrivalModel;
-import io.phial.core.phi.CalibratedModel;
-import io.phial.core.phi.CohortStatistics;
-import io.phial.core.phi.PhiOptions;
+import io.phial.core.phi.PhiModel;
+import io.phial.core.phi.SilenceLimits;
 import java.util.Arrays;
 import java.util.function.LongSupplier;
 
@@ -21,16 +19,12 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 public final class PhiAccrualDetector {
-  private static final double LEARN_PHI = 4;
   private static final long DUPLICATE_NANOS = 5_000_000;
   private static final int GAPS = 31;
-  private static final int CEILING_INTERVALS = 100;
-  private static final long CEILING_NANOS_MIN = 30 * SECOND;
 
   private final double threshold;
   private final LongSupplier nanoClock;
-  private final ArrivalModel model;
-  private final long[] state = new long[ArrivalModel.WORDS];
+  private final long[] state = new long[PhiModel.WORDS];
   private final long[] gapsNanos = new long[GAPS];
   private long gaps;
   private long lastNanos;
@@ -61,10 +55,8 @@ public final class PhiAccrualDetector {
     check(threshold >= 0.5 && threshold <= 16, "threshold", "0.5 to 16", threshold);
     this.threshold = threshold;
     this.nanoClock = nanoClock;
-    PhiOptions options = PhiOptions.defaults().withAnchored(true).withLearnPhi(LEARN_PHI);
-    model = new CalibratedModel(options, new CohortStatistics(options, null));
     lastNanos = nanoClock.getAsLong();
-    model.start(state, 0, SECOND, lastNanos);
+    PhiModel.start(state, 0, SECOND, lastNanos);
   }
 
   /** Records that a heartbeat has just arrived. One within 5 ms of the last counts as its copy. */
@@ -74,7 +66,7 @@ public final class PhiAccrualDetector {
     if (hasHeard && gap < DUPLICATE_NANOS) {
       return;
     }
-    long interval = model.intervalNanos(state, 0);
+    long interval = PhiModel.intervalNanos(state, 0);
     if (!hasHeard || gap >= interval / 4) {
       burstStartNanos = now;
     }
@@ -82,9 +74,9 @@ public final class PhiAccrualDetector {
     boolean counts = hasHeard && (gap >= interval / 4 || now - burstStartNanos > SECOND);
     long measured = counts ? medianAfter(gap) : 0;
     if (measured > 0 && Math.abs(measured - interval) > interval / 10) {
-      model.changeInterval(state, 0, measured, now);
+      PhiModel.changeInterval(state, 0, measured, now);
     }
-    model.onArrival(state, 0, now, 0, model.phi(state, 0, now) < LEARN_PHI);
+    PhiModel.onArrival(state, 0, now, 0);
     lastNanos = now;
     hasHeard = true;
   }
@@ -101,20 +93,24 @@ public final class PhiAccrualDetector {
   }
 
   /**
-   * Returns the suspicion, which is finite and not negative. A live sender reaches phi 2 about once
-   * in 100 beats and phi 3 once in 1,000, after the detector has seen that many.
+   * Returns the suspicion, which is finite and not negative. It estimates -log10 of the probability
+   * that a live sender stays silent this long.
    */
   public synchronized double phi() {
-    return model.phi(state, 0, nanoClock.getAsLong());
+    return PhiModel.phi(state, 0, nanoClock.getAsLong());
   }
 
   /**
-   * Returns whether phi is below the threshold. However bad the network has been, it returns false
-   * after 100 silent intervals, or after 30 s if that is longer.
+   * Returns whether phi is below the threshold, between the floor and the ceiling that nodes apply
+   * to clients. It returns true for 4 silent intervals and at least 2 s. It returns false after 30
+   * silent intervals, or after 30 s if that is longer.
    */
   public synchronized boolean isAvailable() {
     long now = nanoClock.getAsLong();
-    long ceiling = Math.max(CEILING_NANOS_MIN, CEILING_INTERVALS * model.intervalNanos(state, 0));
-    return now - lastNanos < ceiling && model.phi(state, 0, now) < threshold;
+    long interval = PhiModel.intervalNanos(state, 0);
+    long silence = now - lastNanos;
+    return silence < SilenceLimits.floorNanos(interval)
+        || (silence < SilenceLimits.ceilingNanos(interval)
+            && PhiModel.phi(state, 0, now) < threshold);
   }
 }

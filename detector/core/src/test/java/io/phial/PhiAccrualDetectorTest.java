@@ -26,8 +26,8 @@ class PhiAccrualDetectorTest {
   private void assertJudgesBy(long intervalNanos) {
     now += 2 * intervalNanos;
     assertThat(subject.isAvailable()).as("after one lost beat").isTrue();
-    now += 18 * intervalNanos;
-    assertThat(subject.isAvailable()).as("after 20 intervals").isFalse();
+    now += Math.max(19 * intervalNanos, 2 * SECOND);
+    assertThat(subject.isAvailable()).as("after 21 intervals and the floor").isFalse();
     subject.heartbeat();
     assertThat(subject.isAvailable()).isTrue();
   }
@@ -60,7 +60,7 @@ class PhiAccrualDetectorTest {
 
   @Test
   void shouldNotTakeAStallAndItsBurstForTheInterval() {
-    beat(100, SECOND);
+    beat(500, SECOND);
     beat(1, 300 * SECOND);
     beat(299, MILLI);
     assertJudgesBy(SECOND);
@@ -77,6 +77,16 @@ class PhiAccrualDetectorTest {
   }
 
   @Test
+  void shouldWaitForTheFloorWhateverPhiSays() {
+    beat(1000, 50 * MILLI);
+    now += 2 * SECOND - 1;
+    assertThat(subject.phi()).isGreaterThan(8);
+    assertThat(subject.isAvailable()).isTrue();
+    now++;
+    assertThat(subject.isAvailable()).isFalse();
+  }
+
+  @Test
   void shouldNoticeASenderThatNeverBeats() {
     assertJudgesBy(SECOND);
   }
@@ -88,7 +98,7 @@ class PhiAccrualDetectorTest {
       beat(1, random.nextInt(2, 120) * SECOND);
       beat(5, SECOND);
     }
-    now += 100 * SECOND;
+    now += 30 * SECOND;
     assertThat(subject.phi()).isLessThan(8);
     assertThat(subject.isAvailable()).isFalse();
   }

@@ -1,14 +1,11 @@
 package io.phial.chaos.detectors;
 
-import io.phial.core.phi.CalibratedModel;
-import io.phial.core.phi.CohortStatistics;
-import io.phial.core.phi.PhiOptions;
 import java.util.List;
 
 /** The available detectors, with their display names. */
 public enum DetectorKind {
   /** Phial's detector. Its threshold is phi. */
-  CALIBRATED_PHI("calibrated-phi"),
+  PHIAL("phial"),
   /** Hayashibara 2004; the threshold is phi. */
   NORMAL_PHI("normal-phi"),
   /** As Cassandra; the threshold is phi. */
@@ -26,7 +23,7 @@ public enum DetectorKind {
   public static final List<DetectorKind> CLASSIC = List.of(values()).subList(1, values().length);
 
   /** The detectors whose threshold is a phi. */
-  public static final List<DetectorKind> PHI = List.of(CALIBRATED_PHI, NORMAL_PHI, EXPONENTIAL_PHI);
+  public static final List<DetectorKind> PHI = List.of(PHIAL, NORMAL_PHI, EXPONENTIAL_PHI);
 
   private final String label;
 
@@ -39,7 +36,7 @@ public enum DetectorKind {
     return label;
   }
 
-  /** Creates detectors that may share statistics. Not thread-safe. */
+  /** Creates one detector for each sender. */
   @FunctionalInterface
   public interface Fleet {
     /**
@@ -50,15 +47,10 @@ public enum DetectorKind {
     Detector detector(long intervalNanos, long nowNanos);
   }
 
-  /**
-   * Creates a fleet of this kind.
-   *
-   * @param suspectThreshold 0.5 to 16; used only by the calibrated detector, which does not learn
-   *     from suspected clients
-   */
-  public Fleet fleet(double suspectThreshold) {
+  /** Returns the factory of this kind. */
+  public Fleet fleet() {
     return switch (this) {
-      case CALIBRATED_PHI -> calibrated(PhiOptions.defaults().withLearnPhi(suspectThreshold));
+      case PHIAL -> PhialPhi::new;
       case NORMAL_PHI -> NormalPhi::new;
       case EXPONENTIAL_PHI -> ExponentialPhi::new;
       case CHEN -> (interval, now) -> new Chen(interval, now, Detector.WINDOW);
@@ -66,11 +58,6 @@ public enum DetectorKind {
       case TWO_WINDOW -> (interval, now) -> new Chen(interval, now, 1, Detector.WINDOW);
       case FIXED -> (interval, now) -> fixed(now);
     };
-  }
-
-  private static Fleet calibrated(PhiOptions options) {
-    CalibratedModel model = new CalibratedModel(options, new CohortStatistics(options));
-    return (interval, now) -> new CalibratedPhi(model, options.learnPhi(), interval, now);
   }
 
   private static Detector fixed(long nowNanos) {

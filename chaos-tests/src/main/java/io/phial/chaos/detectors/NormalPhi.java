@@ -1,6 +1,5 @@
 package io.phial.chaos.detectors;
 
-import io.phial.core.phi.NormalDistribution;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -3,17 +3,15 @@ package io.phial.chaos.qos;
 import static io.phial.chaos.detectors.DetectorKind.CLASSIC;
 
 import io.phial.chaos.detectors.DetectorKind;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /** The scores on one trace. A curve is one detector's scores at ascending thresholds. */
 record Curves(List<Score> scores) {
-  /** The thresholds at which calibration is checked. */
+  /** The thresholds at which mistakes are compared with 10^-phi. */
   static final double[] PROMISES = {2, 3, 4};
 
   private static final int FINER = 10;
@@ -60,9 +58,5 @@ record Curves(List<Score> scores) {
     double from = scores.get(soonest - 1).threshold();
     double step = (scores.get(soonest).threshold() - from) / FINER;
     return IntStream.range(1, FINER).mapToDouble(i -> from + i * step);
-  }
-
-  static <T> double max(Collection<T> items, ToDoubleFunction<T> value) {
-    return items.stream().mapToDouble(value).max().orElseThrow();
   }
 }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description = {
       "Compares all detectors on the same generated or recorded beats.",
-      "Reports detection time, mistakes, query accuracy and calibration for many thresholds.",
+      "Reports detection time, mistakes and query accuracy for many thresholds.",
       "Progress goes to standard error. docs/qos.md describes the traces and the file format."
     },
     exitCodeListHeading = "Exit codes:%n",

@@ -26,7 +26,7 @@ final class QosPage {
       h1{font-size:1.5rem}h2{font-size:1.15rem}b{margin-right:1.2rem}
       section>svg{width:49%%;min-width:480px}text{font:11px system-ui,sans-serif;fill:#57606a;text-anchor:middle}
       path{stroke:#d8dee4}polyline{fill:none;stroke:currentColor;stroke-width:1.3}circle{fill:currentColor}
-      .CALIBRATED_PHI{color:#d1242f}.CALIBRATED_PHI polyline{stroke-width:2.5}
+      .PHIAL{color:#d1242f}.PHIAL polyline{stroke-width:2.5}
       .NORMAL_PHI{color:#0969da}.EXPONENTIAL_PHI{color:#54aeff}.CHEN{color:#1a7f37}
       .BERTIER{color:#8250df}.TWO_WINDOW{color:#9a6700}.FIXED{color:#6e7781}
       </style></head><body>
@@ -34,7 +34,7 @@ final class QosPage {
       <p>%s. Every detector sees the same beats. A mistake is a gap in which a healthy sender is suspected.
       Detection time runs from a crash right after a beat to the first suspicion.</p>
       <p>The first plot of a trace shows mistakes against detection time; nearer to the lower left is better.
-      The second shows them against the promise; a calibrated detector lies on the diagonal, and the band marks a factor of 3.
+      The second shows them against 10^-phi; an exact detector lies on the diagonal, and the band marks a factor of 3.
       Dots mark phi 2, 3 and 4. Thresholds without mistakes are not drawn.</p>
       <p>%s</p>
       %s</body></html>
@@ -104,7 +104,7 @@ final class QosPage {
     String name = any.trace().replace("&", "&amp;").replace("<", "&lt;");
     return format("<section><h2>%s, %,d beats</h2>\n", name, any.beats())
         + format(PLOT, grid(time, rate), "mean detection time, s", tradeOff)
-        + format(PLOT, grid(promise, rate), "promised mistakes per beat", calibration)
+        + format(PLOT, grid(promise, rate), "10^-phi", calibration)
         + "</section>\n";
   }
 

@@ -15,7 +15,7 @@ final class QosReport {
 
   private QosReport() {}
 
-  /** Formats the comparison at equal mistake rates, followed by the observed calibration. */
+  /** Formats the comparison at equal mistake rates, followed by the mistakes at each phi. */
   static String table(Curves all) {
     Score any = all.scores().get(0);
     StringBuilder out = new StringBuilder(format("\n%s, %d beats: ", any.trace(), any.beats()));
@@ -26,7 +26,7 @@ final class QosReport {
         out.append(all.of(kind).soonest(rate).map(QosReport::row).orElse("      none\n"));
       }
     }
-    out.append("mistakes at phi 2, 3 and 4 as a multiple of the promise");
+    out.append("mistakes at phi 2, 3 and 4 as a multiple of 10^-phi");
     for (DetectorKind kind : DetectorKind.PHI) {
       out.append(format("\n%-16s", kind.label()));
       for (double phi : PROMISES) {

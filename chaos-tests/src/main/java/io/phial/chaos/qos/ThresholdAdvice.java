@@ -1,6 +1,6 @@
 package io.phial.chaos.qos;
 
-import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
+import static io.phial.chaos.detectors.DetectorKind.PHIAL;
 import static io.phial.chaos.qos.QosReport.format;
 
 import io.phial.chaos.detectors.DetectorKind;
@@ -32,13 +32,13 @@ final class ThresholdAdvice {
   }
 
   private static String paragraph(int phi, Curves all) {
-    Score own = all.of(CALIBRATED_PHI).at(phi).orElseThrow();
+    Score own = all.of(PHIAL).at(phi).orElseThrow();
     String role =
         phi == 4 ? " (the default for SUSPECT)" : phi == 8 ? " (the default for DEAD)" : "";
     String promise =
         own.promised() < 1
             ? "The trace is too short to test this threshold."
-            : format("The threshold promises about %,.0f.", own.promised());
+            : format("An exact phi would make about %,.0f.", own.promised());
     Optional<Score> fixed = all.of(DetectorKind.FIXED).soonest(own.mistakeRate());
     Optional<Score> classic = all.classic().soonest(own.mistakeRate());
     return format(

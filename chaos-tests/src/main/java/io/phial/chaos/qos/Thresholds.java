@@ -1,6 +1,6 @@
 package io.phial.chaos.qos;
 
-import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
+import static io.phial.chaos.detectors.DetectorKind.PHIAL;
 import static io.phial.chaos.qos.Curves.PROMISES;
 
 import io.phial.chaos.detectors.DetectorKind;
@@ -24,7 +24,7 @@ final class Thresholds {
    */
   static double[] of(DetectorKind kind, double intervalSeconds) {
     return switch (kind) {
-      case CALIBRATED_PHI -> all(1, steps(0.5, 2, 0.25), steps(2, 4.5, 0.1), steps(4.5, 8.25, 0.5));
+      case PHIAL -> all(1, steps(0.5, 2, 0.25), steps(2, 4.5, 0.1), steps(4.5, 8.25, 0.5));
       case NORMAL_PHI -> all(1, ratios(0.3, 300, 1.04), PROMISES);
       case EXPONENTIAL_PHI ->
           all(

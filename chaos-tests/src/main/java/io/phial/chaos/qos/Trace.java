@@ -1,13 +1,12 @@
 package io.phial.chaos.qos;
 
-import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
+import static io.phial.chaos.detectors.DetectorKind.PHIAL;
 
 import io.phial.chaos.detectors.DetectorKind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
 import java.util.stream.DoubleStream;
 
 /** Beats that can be replayed any number of times. */
@@ -37,26 +36,23 @@ interface Trace {
     return evaluators.stream().flatMap(one -> one.scores(name()).stream()).toList();
   }
 
-  /** Scores Phial at these thresholds, on the beats whose sequence number passes the test. */
-  default List<Score> phialScores(LongPredicate isScored, double... thresholds) {
-    List<Evaluator> evaluators = Evaluator.of(CALIBRATED_PHI, thresholds);
-    evaluators.forEach(evaluator -> evaluator.isScored = isScored);
-    return scores(evaluators);
+  /** Scores Phial at these ascending thresholds. */
+  default List<Score> phialScores(double... thresholds) {
+    return scores(List.of(Evaluator.of(PHIAL, thresholds)));
   }
 
   /** Returns evaluators that try these detectors at all their {@link Thresholds}. */
   default List<Evaluator> evaluators(List<DetectorKind> kinds) {
     return kinds.stream()
-        .flatMap(kind -> Evaluator.of(kind, Thresholds.of(kind, intervalNanos() / 1e9)).stream())
+        .map(kind -> Evaluator.of(kind, Thresholds.of(kind, intervalNanos() / 1e9)))
         .toList();
   }
 
   /** Scores the evaluators, then Phial again at finer thresholds around these mistake rates. */
   default Curves sweep(List<Evaluator> evaluators, double... rates) {
     List<Score> scores = new ArrayList<>(scores(evaluators));
-    DoubleStream finer =
-        DoubleStream.of(rates).flatMap(new Curves(scores).of(CALIBRATED_PHI)::finer);
-    scores.addAll(phialScores(sequence -> true, finer.distinct().toArray()));
+    DoubleStream finer = DoubleStream.of(rates).flatMap(new Curves(scores).of(PHIAL)::finer);
+    scores.addAll(phialScores(finer.distinct().sorted().toArray()));
     scores.sort(Comparator.comparing(Score::detector).thenComparingDouble(Score::threshold));
     return new Curves(scores);
   }

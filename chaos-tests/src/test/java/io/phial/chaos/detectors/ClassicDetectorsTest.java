@@ -46,7 +46,7 @@ class ClassicDetectorsTest {
 
   @Test
   void shouldExpectTheNextArrivalBySequence() {
-    Detector detector = DetectorKind.CHEN.fleet(1).detector(SECOND, 0);
+    Detector detector = DetectorKind.CHEN.fleet().detector(SECOND, 0);
     alternate(detector, 2_000);
     // Lost beats do not move the schedule; they are counted.
     detector.onBeat(2_005, 2_005 * SECOND);
@@ -55,7 +55,7 @@ class ClassicDetectorsTest {
 
   @Test
   void shouldTakeTheLaterOfTheTwoWindows() {
-    Detector detector = DetectorKind.TWO_WINDOW.fleet(1).detector(SECOND, 0);
+    Detector detector = DetectorKind.TWO_WINDOW.fleet().detector(SECOND, 0);
     long last = alternate(detector, 2_000);
     assertThat(last).isEqualTo(2_000_050 * MILLI);
     assertThat(detector.deadlineNanos(0.3)).isCloseTo(2_001_350 * MILLI, within(MILLI / 10));
@@ -76,7 +76,7 @@ class ClassicDetectorsTest {
 
   @Test
   void shouldWaitAFixedTimeSinceTheLastBeat() {
-    Detector detector = DetectorKind.FIXED.fleet(1).detector(SECOND, 0);
+    Detector detector = DetectorKind.FIXED.fleet().detector(SECOND, 0);
     long last = alternate(detector, 10);
     assertThat(detector.deadlineNanos(2.5) - last).isEqualTo(2_500 * MILLI);
   }
@@ -84,13 +84,13 @@ class ClassicDetectorsTest {
   @Test
   void shouldStartAfreshWithAnAnnouncedInterval() {
     for (DetectorKind kind : DetectorKind.values()) {
-      Detector detector = kind.fleet(3).detector(SECOND, 0);
+      Detector detector = kind.fleet().detector(SECOND, 0);
       long last = alternate(detector, 500);
       detector.onInterval(30 * SECOND);
       long deadline = detector.deadlineNanos(3) - last;
       boolean knowsIntervals =
           switch (kind) {
-            case CALIBRATED_PHI, CHEN, BERTIER, TWO_WINDOW -> true;
+            case PHIAL, CHEN, BERTIER, TWO_WINDOW -> true;
             case NORMAL_PHI, EXPONENTIAL_PHI, FIXED -> false;
           };
       assertThat(deadline > 30 * SECOND).as(kind.label()).isEqualTo(knowsIntervals);
@@ -114,7 +114,7 @@ class ClassicDetectorsTest {
   void shouldInvertTheNormalTailEverywhere() {
     for (double phi = 1e-6; phi < 1e6; phi *= 1.0173) {
       double y = NormalPhi.quantile(phi);
-      double back = -io.phial.core.phi.NormalDistribution.logSurvival(y) / Math.log(10);
+      double back = -NormalDistribution.logSurvival(y) / Math.log(10);
       assertThat(back).isCloseTo(phi, within(1e-8 * Math.max(1, phi)));
     }
   }

@@ -54,7 +54,7 @@ class DetectorPropertyTest {
       @ForAll @IntRange(max = 60) int beats,
       @ForAll @LongRange(min = 1_000_000, max = 86_400_000_000_000L) long interval,
       @ForAll @LongRange(min = -1L << 61, max = 1L << 61) long seed) {
-    Detector detector = kind.fleet(3).detector(interval, seed);
+    Detector detector = kind.fleet().detector(interval, seed);
     long last = feed(detector, gaps, beats, interval, seed);
     long before = 0;
     for (double threshold = 0.2; threshold <= 40; threshold *= 1.3) {
@@ -69,7 +69,7 @@ class DetectorPropertyTest {
       @ForAll DetectorKind kind,
       @ForAll Gaps gaps,
       @ForAll @IntRange(min = 1, max = 60) int beats) {
-    Detector detector = kind.fleet(3).detector(SECOND, 7);
+    Detector detector = kind.fleet().detector(SECOND, 7);
     long last = feed(detector, gaps, beats, SECOND, 7);
     long deadline = detector.deadlineNanos(3);
     detector.onBeat(7, last + SECOND / 2);
@@ -82,7 +82,7 @@ class DetectorPropertyTest {
     // 68 constant gaps between 50 minutes and a day make the naive variance negative.
     for (int n = 0; n < 68; n++) {
       long gap = 3_000 * SECOND + n * (DAY - 3_000 * SECOND) / 67 + n;
-      Detector detector = kind.fleet(3).detector(gap, 0);
+      Detector detector = kind.fleet().detector(gap, 0);
       long now = 0;
       for (int beat = 1; beat <= 2_500; beat++) {
         now += gap;

@@ -4,7 +4,6 @@ import static io.phial.chaos.qos.Schedule.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.phial.chaos.detectors.Detector;
 import io.phial.chaos.detectors.DetectorKind;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -19,7 +18,7 @@ class EvaluatorTest {
 
   @Test
   void shouldMeasureAsChenDefinesIt() {
-    Evaluator evaluator = Evaluator.of(DetectorKind.FIXED, 1.5, 3).get(0);
+    Evaluator evaluator = Evaluator.of(DetectorKind.FIXED, 1.5, 3);
     add(evaluator, 1, 1_000, 1_010);
     add(evaluator, 2, 2_000, 2_010);
     add(evaluator, 4, 4_000, 4_210); // a gap of 2.2 s: 0.7 s too long
@@ -38,30 +37,6 @@ class EvaluatorTest {
     assertThat(first.detectionP99Ms()).isCloseTo(1_710, within(1_710 * 0.016));
     assertThat(scores.get(1).mistakes()).isZero();
     assertThat(scores.get(1).queryAccuracy()).isEqualTo(1);
-  }
-
-  @Test
-  void shouldTakeBackNoSuspicionForWhatIsLearnedLater() {
-    long[] silenceMillis = {1_500};
-    Detector detector =
-        new Detector(0) {
-          @Override
-          public long deadlineNanos(double threshold) {
-            return lastNanos() + silenceMillis[0] * MILLI;
-          }
-        };
-    Evaluator evaluator = new Evaluator("shared", (interval, now) -> detector, true, 1);
-    add(evaluator, 1, 1_000, 1_000);
-    add(evaluator, 2, 2_000, 2_000);
-    silenceMillis[0] = 3_000; // in time
-    add(evaluator, 3, 3_000, 4_000);
-    add(evaluator, 3, 3_000, 7_500); // stale, but time has passed
-    silenceMillis[0] = 9_000; // too late: it was suspected at 7 s
-    add(evaluator, 4, 4_000, 8_000);
-    Score score = evaluator.scores("t").get(0);
-    assertThat(score.beats()).isEqualTo(3);
-    assertThat(score.mistakes()).isEqualTo(1);
-    assertThat(score.mistakeDurationMeanMs()).isCloseTo(1_000, within(1e-6));
   }
 
   @Test

@@ -56,7 +56,7 @@ record NfdS(double delta, double loss) {
     // The clocks are synchronised, so the detector knows when beat 0 is sent.
     long[] firstSentNanos = new long[1];
     Evaluator evaluator =
-        new Evaluator("nfd-s", (interval, now) -> detector(firstSentNanos[0], now), false, deltas);
+        new Evaluator("nfd-s", (interval, now) -> detector(firstSentNanos[0], now), deltas);
     // LAN stands for an exact clock with one beat per second.
     new GeneratedTrace(TraceKind.LAN, seed, 1, beats, client -> network)
         .replay(

@@ -61,7 +61,7 @@ class QosCommandTest {
     }
     assertThat(detectors)
         .containsExactlyInAnyOrder(
-            "calibrated-phi", "normal-phi", "exponential-phi", "chen", "bertier", "2w-fd", "fixed");
+            "phial", "normal-phi", "exponential-phi", "chen", "bertier", "2w-fd", "fixed");
   }
 
   @Test
@@ -75,7 +75,7 @@ class QosCommandTest {
     Path page = directory.resolve("page.html");
     String table = run("--trace=" + file, "--details", "--html=" + page);
     assertThat(exit).isZero();
-    assertThat(table).contains("wifi.csv, 299 beats", "calibrated-phi", "2w-fd");
+    assertThat(table).contains("wifi.csv, 299 beats", "phial", "2w-fd");
     assertThat(run("--trace=" + file))
         .contains(
             "wifi.csv. Gaps between beats: 299. Senders, including restarts: 1. Usual interval: 200 ms.",

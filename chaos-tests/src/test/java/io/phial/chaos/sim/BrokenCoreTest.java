@@ -27,7 +27,6 @@ class BrokenCoreTest {
       textBlock =
           """
           no vouching | member/NodeJudge | return best; | return -1; | flip-flop-link | wrongNodeSuspicions
-          outages learned | phi/CalibratedModel | nowNanos - lastNanos <= limit | true | storm | victim at 55 s: suspected
           no stall guard for clients | registry/PauseAwareClock | nowNanos - dueNanos > stallNanos | false | frozen-node | wrongClient
           no stall guard for nodes | member/Membership | gap = nowNanos - lastInputNanos | gap = 0 | frozen-pair | wrongNodeSuspicions
           """)

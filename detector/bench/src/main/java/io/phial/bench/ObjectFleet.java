@@ -1,6 +1,5 @@
 package io.phial.bench;
 
-import io.phial.core.phi.PhiOptions;
 import io.phial.core.phi.SingleSubjectPhi;
 import java.util.Arrays;
 import java.util.Map;
@@ -52,9 +51,9 @@ final class ObjectFleet<D> implements Fleet {
     long[] sequence = new long[1];
     return new ObjectFleet<>(
         1,
-        () -> new SingleSubjectPhi(PhiOptions.defaults(), SECOND, SECOND),
+        () -> new SingleSubjectPhi(SECOND, SECOND),
         (estimate, nanos, laterNanos) -> {
-          estimate.onBeat(++sequence[0], nanos, true);
+          estimate.onBeat(++sequence[0], nanos);
           return estimate.phi(laterNanos);
         });
   }

@@ -13,7 +13,7 @@ import static io.phial.core.Bounds.check;
  * @param observers maximum observers per node, 2 to 16, typically 4 to 8. Higher values tolerate
  *     more impaired observers but cost more
  * @param suspectPhi the phi at which an observer accuses. Lower values accuse sooner but make more
- *     mistakes: about one per 10^phi beats, as measured up to phi 4
+ *     mistakes: roughly one per 10^phi beats on a network that loses beats
  * @param unreachablePhi the fused phi at which a node becomes UNREACHABLE; about twice {@code
  *     suspectPhi}
  * @param stabilityNanos how long a node must be UNREACHABLE before it is DEAD. A shorter pause
@@ -105,6 +105,11 @@ public record MemberOptions(
   /** Cap on one observer's contribution to the fused phi when there are several observers. */
   public double observerPhiMax() {
     return 0.8 * unreachablePhi;
+  }
+
+  /** A silence that reaches this phi is an outage, and an observer learns nothing from it. */
+  double outagePhi() {
+    return 2 * unreachablePhi;
   }
 
   /** Maximum votes kept per node. Votes from further observers are dropped. */

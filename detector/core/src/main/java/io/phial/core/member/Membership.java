@@ -288,11 +288,12 @@ public final class Membership {
     }
     assignments.lookAtOnce(peer, nowNanos);
     long silence = peer.silenceNanos(nowNanos);
-    boolean learn = peer.state == MemberState.ALIVE && peer.phi(nowNanos) < options.suspectPhi();
     // A pause at either end says nothing about the network. Learning it would hide the next one.
     boolean paused =
         health.isDraining(nowNanos) || beat.health() == LocalHealth.Ill.RECOVERING.code;
-    watch.onBeat(beat.sequence(), nowNanos, learn, paused);
+    // Neither does an outage, such as a partition that has healed.
+    boolean wasAway = peer.phi(nowNanos) >= options.outagePhi();
+    watch.onBeat(beat.sequence(), nowNanos, paused || wasAway);
     heartbeats.echo(peer, echoWanted);
     news.tellEpitaph(peer);
     if (!peer.observed) {

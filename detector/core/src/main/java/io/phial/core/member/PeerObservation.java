@@ -1,6 +1,5 @@
 package io.phial.core.member;
 
-import io.phial.core.phi.PhiOptions;
 import io.phial.core.phi.SingleSubjectPhi;
 import io.phial.core.wire.Rumour;
 import java.util.List;
@@ -14,10 +13,6 @@ import org.jspecify.annotations.Nullable;
 final class PeerObservation {
   private static final double LOSS_DECAY = 1 / 32.0;
   private static final int LOST_MAX = 8;
-  // The estimate covers about an hour of beats.
-  private static final int MEMORY_BEATS = 10_000;
-  // Scheduling noise of a busy machine.
-  private static final long DEVIATION_NANOS_MIN = 20_000_000;
 
   /** How many times to notify a returning node that it was declared dead. */
   static final int EPITAPHS = 5;
@@ -90,15 +85,7 @@ final class PeerObservation {
       current.restart(options.intervalNanos(), nowNanos);
       return;
     }
-    PhiOptions phi =
-        new PhiOptions(
-            false,
-            Math.min(DEVIATION_NANOS_MIN, options.intervalNanos() / 10),
-            options.suspectPhi(),
-            MEMORY_BEATS,
-            0.005,
-            0.15);
-    estimate = new SingleSubjectPhi(phi, options.intervalNanos(), nowNanos);
+    estimate = new SingleSubjectPhi(options.intervalNanos(), nowNanos);
   }
 
   void unobserve() {
@@ -153,7 +140,7 @@ final class PeerObservation {
   }
 
   /** Takes a newer beat into account. */
-  void onBeat(long newSequence, long nowNanos, boolean learn, boolean queued) {
+  void onBeat(long newSequence, long nowNanos, boolean queued) {
     if (sequence >= 0) {
       long lost = Math.min(newSequence - sequence - 1, LOST_MAX);
       for (long i = 0; i < lost; i++) {
@@ -170,7 +157,7 @@ final class PeerObservation {
       if (queued) {
         current.onQueuedBeat(newSequence, nowNanos);
       } else {
-        current.onBeat(newSequence, nowNanos, learn);
+        current.onBeat(newSequence, nowNanos);
       }
     }
   }

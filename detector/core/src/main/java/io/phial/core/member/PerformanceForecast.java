@@ -2,9 +2,13 @@ package io.phial.core.member;
 
 import static io.phial.core.Bounds.check;
 
+import io.phial.core.phi.SingleSubjectPhi;
+import java.util.SplittableRandom;
+
 /**
- * Predicts a cluster's detection times, error rates and bandwidth from its membership settings. The
- * simulator verifies these closed-form estimates.
+ * Predicts a cluster's detection times, error rates and bandwidth from its membership settings. It
+ * feeds an observer's model with a fixed series of lossy beats, so the same settings always give
+ * the same forecast. The simulator verifies these estimates.
  *
  * @param expectedUnreachableMillis mean time from a hang to UNREACHABLE at every other node, ms
  * @param expectedDeadMillis mean time from a hang to DEAD at every other node, ms; infinite for two
@@ -25,12 +29,6 @@ public record PerformanceForecast(
     double bytesPerSecondPerNode) {
   private static final double MILLI = 1e6;
 
-  /** How late a beat must be, in intervals, until its loss counts in full. */
-  private static final double LATENESS = 0.1;
-
-  /** Minimum assumed loss rate, even if no loss was observed. */
-  private static final double LOSS_SEEN_MIN = 0.005;
-
   private static final double YEAR_SECONDS = 365.25 * 86_400;
 
   /**
@@ -49,7 +47,8 @@ public record PerformanceForecast(
         nodes);
     check(loss >= 0 && loss <= 0.5, "loss", "0 to 0.5", loss);
     int observers = Math.min(nodes - 1, options.observers());
-    double unreachable = unreachableNanos(observers, options, loss);
+    Observer inQuorum = Observer.of(eachPhi(observers, options), options, loss);
+    double unreachable = unreachableNanos(inQuorum, options, loss);
     double dead =
         nodes == 2
             ? Double.POSITIVE_INFINITY
@@ -60,17 +59,16 @@ public record PerformanceForecast(
     return new PerformanceForecast(
         unreachable / MILLI,
         dead / MILLI,
-        beatsPerYear * observers * (1 - loss) * run(options.suspectPhi(), options, loss),
-        beatsPerYear * agreed(observers, options, loss),
+        beatsPerYear
+            * observers
+            * (1 - loss)
+            * Observer.of(options.suspectPhi(), options, loss).mistakeChance(),
+        beatsPerYear * agreed(observers, inQuorum, loss),
         bytes(nodes, observers, options));
   }
 
-  private static double unreachableNanos(int observers, MemberOptions options, double loss) {
-    double silence =
-        Math.max(
-            (double) options.unreachableSilenceNanosMin(),
-            (missedBeats(observers, options, loss) + LATENESS) * options.intervalNanos()
-                + options.latenessNanosMax());
+  private static double unreachableNanos(Observer each, MemberOptions options, double loss) {
+    double silence = Math.max((double) options.unreachableSilenceNanosMin(), each.silenceNanos());
     return silence - ageNanos(options, loss) + lagNanos(options);
   }
 
@@ -84,50 +82,58 @@ public record PerformanceForecast(
     return options.tickNanos() / 2.0;
   }
 
-  /** How many beats in a row must be missing before observers accuse and their phi adds up. */
-  private static int missedBeats(int observers, MemberOptions options, double loss) {
-    return (int) Math.ceil(eachPhi(observers, options) / phiPerBeat(loss));
-  }
-
-  /** What each missing beat adds to phi. */
-  private static double phiPerBeat(double loss) {
-    return -Math.log10(Math.max(loss, LOSS_SEEN_MIN));
-  }
-
   /** The phi that each observer in a minimal quorum must reach. */
   private static double eachPhi(int observers, MemberOptions options) {
     return Math.max(options.suspectPhi(), options.unreachablePhi() / NodeJudge.needed(observers));
   }
 
-  /** Probability of losing enough consecutive beats for an observer to reach this phi. */
-  private static double run(double phi, MemberOptions options, double loss) {
-    int beats = (int) Math.ceil(1.0 * options.suspectSilenceNanosMin() / options.intervalNanos());
-    double sum = 0;
-    double before = 0;
-    while (before < 1) {
-      double enough = enough(phi, beats, Math.max(loss, LOSS_SEEN_MIN));
-      sum += (enough - before) * Math.pow(loss, beats);
-      before = enough;
-      beats++;
-    }
-    return sum;
-  }
-
   /**
-   * Fraction of gaps in which this many missed beats reach phi. If the threshold lies between two
-   * plateaus, a random draw decides (see docs/how-it-works/phi.md).
+   * What one observer does at a threshold once it has learned the loss.
+   *
+   * @param silenceNanos the mean silence after which it accuses
+   * @param mistakeChance the probability that loss causes such a silence after a beat
    */
-  private static double enough(double phi, int beats, double loss) {
-    double threshold = Math.pow(10, -phi) / Math.pow(loss, beats);
-    return Math.max(0, Math.min(1, (threshold - loss) / (1 - loss)));
+  private record Observer(double silenceNanos, double mistakeChance) {
+    private static final int LEARNING_GAPS = 2_000;
+    private static final int GAPS = 200_000;
+
+    static Observer of(double phi, MemberOptions options, double loss) {
+      long interval = options.intervalNanos();
+      SplittableRandom random = new SplittableRandom(1);
+      SingleSubjectPhi estimate = new SingleSubjectPhi(interval, 0);
+      double silences = 0;
+      double chances = 0;
+      long sequence = 0;
+      for (int gap = -LEARNING_GAPS; gap < GAPS; gap++) {
+        do {
+          sequence++;
+        } while (random.nextDouble() < loss);
+        estimate.onBeat(sequence, sequence * interval);
+        if (gap >= 0) {
+          long byPhi = estimate.deadlineNanos(phi) - sequence * interval;
+          long silence =
+              Math.max(byPhi, options.suspectSilenceNanosMin()) + options.latenessNanosMax();
+          long lost = silence / interval;
+          silences += (double) silence;
+          chances += Math.pow(loss, (double) lost);
+        }
+      }
+      return new Observer(silences / GAPS, chances / GAPS);
+    }
   }
 
   /**
    * Probability that a quorum of accusations overlaps. An accusation lasts while its observer
-   * misses beats, and longer if the retraction is lost.
+   * misses beats, and longer if the retraction is lost. While an observer is accused itself, it
+   * does not count, and the quorum may be smaller.
    */
-  private static double agreed(int observers, MemberOptions options, double loss) {
-    double silent = Math.min(1, run(eachPhi(observers, options), options, loss) * (1 + loss));
+  private static double agreed(int observers, Observer each, double loss) {
+    double silent = Math.min(1, each.mistakeChance() * (1 + loss));
+    double oneAccused = observers == 1 ? 0 : Math.min(1, silent * observers * observers);
+    return quorum(observers, silent) + oneAccused * quorum(observers - 1, silent);
+  }
+
+  private static double quorum(int observers, double silent) {
     double some = 0;
     for (int k = NodeJudge.needed(observers); k <= observers; k++) {
       some += choose(observers, k) * Math.pow(silent, k) * Math.pow(1 - silent, observers - k);

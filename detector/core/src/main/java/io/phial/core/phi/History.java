@@ -6,23 +6,21 @@ package io.phial.core.phi;
  * <pre>
  *   word 0  last arrival
  *   word 1  interval (50 bits), odd gaps in a row (5), backlog (7), found out (1), unphased (1)
- *   word 2  mean squared lateness (float), mean cubed lateness (float)
- *   word 3  length of the odd gaps (24), loss rate (24), gaps seen (16)
+ *   word 2  remembered stall (float), loss rate (float)
+ *   word 3  mean length of the odd gaps (float), unused (15), no first guess (1), gaps seen (16)
  * </pre>
  */
 final class History {
-  static final int BACKLOG_MAX = 127;
-  static final int GAPS_MAX = 0xFFFF;
-
   private static final long UNPHASED = 1;
   private static final long FOUND_OUT = 2;
   private static final int BACKLOG_SHIFT = 2;
+  private static final int BACKLOG_MAX = 127;
   private static final int ODD_GAPS_SHIFT = 9;
   private static final int ODD_GAPS_MAX = 31;
   private static final int INTERVAL_SHIFT = 14;
-  private static final int LOSS_SHIFT = 16;
-  private static final int ODD_NANOS_SHIFT = 40;
-  private static final int BITS_24 = 0xFF_FFFF;
+  private static final long GAPS_MASK = 0xFFFF;
+  private static final long NO_FIRST_GUESS = GAPS_MASK + 1;
+  private static final long INT_MASK = 0xFFFF_FFFFL;
 
   private History() {}
 
@@ -76,45 +74,46 @@ final class History {
     return (int) (state[at + 1] >>> ODD_GAPS_SHIFT) & ODD_GAPS_MAX;
   }
 
-  /** The mean length of the odd gaps: a float without its sign and its last seven bits. */
   static float oddGapNanos(long[] state, int at) {
-    return Float.intBitsToFloat((int) (state[at + 3] >>> ODD_NANOS_SHIFT) << 7);
+    return Float.intBitsToFloat((int) (state[at + 3] >>> Integer.SIZE));
   }
 
   static void oddGaps(long[] state, int at, int count, double meanNanos) {
     put(state, at + 1, ODD_GAPS_SHIFT, ODD_GAPS_MAX, count);
-    int bits = Float.floatToRawIntBits((float) meanNanos);
-    put(state, at + 3, ODD_NANOS_SHIFT, BITS_24, bits >>> 7);
+    put(state, at + 3, Integer.SIZE, INT_MASK, Float.floatToRawIntBits((float) meanNanos));
   }
 
-  static float squares(long[] state, int at) {
+  static float stallNanos(long[] state, int at) {
     return Float.intBitsToFloat((int) (state[at + 2] >>> Integer.SIZE));
   }
 
-  static float cubes(long[] state, int at) {
+  static void stallNanos(long[] state, int at, double nanos) {
+    put(state, at + 2, Integer.SIZE, INT_MASK, Float.floatToRawIntBits((float) nanos));
+  }
+
+  static float lossRate(long[] state, int at) {
     return Float.intBitsToFloat((int) state[at + 2]);
   }
 
-  static void moments(long[] state, int at, double squares, double cubes) {
-    long high = Float.floatToRawIntBits((float) squares);
-    state[at + 2] = high << Integer.SIZE | Float.floatToRawIntBits((float) cubes);
-  }
-
-  static double lossRate(long[] state, int at) {
-    return (state[at + 3] >>> LOSS_SHIFT & BITS_24) * 0x1p-24;
-  }
-
-  /** Rounds down, so that the rate reaches 0 when the loss ends. */
   static void lossRate(long[] state, int at, double rate) {
-    put(state, at + 3, LOSS_SHIFT, BITS_24, Math.min(BITS_24, (long) (rate * 0x1p24)));
+    put(state, at + 2, 0, INT_MASK, Float.floatToRawIntBits((float) rate));
   }
 
+  /** How many gaps the loss rate rests on. */
   static int gaps(long[] state, int at) {
-    return (int) state[at + 3] & GAPS_MAX;
+    return (int) (state[at + 3] & GAPS_MASK);
   }
 
   static void gaps(long[] state, int at, int count) {
-    put(state, at + 3, 0, GAPS_MAX, Math.min(GAPS_MAX, count));
+    put(state, at + 3, 0, GAPS_MASK, count);
+  }
+
+  static boolean hasFirstGuess(long[] state, int at) {
+    return (state[at + 3] & NO_FIRST_GUESS) == 0;
+  }
+
+  static void dropFirstGuess(long[] state, int at) {
+    state[at + 3] |= NO_FIRST_GUESS;
   }
 
   private static void put(long[] state, int word, int shift, long mask, long value) {

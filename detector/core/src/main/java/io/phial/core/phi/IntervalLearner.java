@@ -75,7 +75,8 @@ final class IntervalLearner {
       History.oddGaps(state, at, count, mean);
       return false;
     }
-    History.intervalNanos(state, at, (long) mean);
+    // The mean was kept as a float, so equal gaps are more exact than it is.
+    History.intervalNanos(state, at, (long) (Math.abs(gap - mean) < mean / 1e6 ? gap : mean));
     History.foundOut(state, at, true);
     reset(state, at);
     return true;

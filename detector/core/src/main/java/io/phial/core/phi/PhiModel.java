@@ -8,6 +8,18 @@ import java.nio.ByteBuffer;
  * senders fit in a flat array. Senders share nothing. Only {@link #exported} and {@link #restore}
  * allocate.
  *
+ * <p>A live sender can be silent for two reasons: its beats were lost, or something stalled. Phi is
+ * the smaller of the two suspicions:
+ *
+ * <pre>
+ *   loss   (silence / interval - 0.5) * -log10(loss rate + margin)
+ *   stall  2 * silence / remembered stall
+ * </pre>
+ *
+ * <p>Phi is 0 for one interval, and joins the first line half an interval later. It is an estimate:
+ * docs/qos.md says how often live senders reach each value. {@link SilenceLimits} has the floor and
+ * the ceiling, which the caller applies.
+ *
  * <p>Times are nanoseconds on any monotonic clock, compared by subtraction. For every history:
  *
  * <ol>
@@ -32,9 +44,38 @@ public final class PhiModel {
   private static final int EXPORT_BYTES = 1 + 3 * Long.BYTES;
   // Caps deadlines at 73 years, for any threshold and interval.
   private static final long SILENCE_NANOS_MAX = Long.MAX_VALUE / 4;
-  private static final double LN10 = Math.log(10);
-  private static final int MEMORY = 300;
-  private static final double FIRST_SCALE = 0.3;
+
+  // The following constants were fitted to the recordings of docs/qos.md.
+  /** The loss rate averages over so many beats, and a stall fades to 1/e in as many. */
+  private static final int MEMORY_BEATS = 500;
+
+  /** A new history counts as so many punctual beats, so that one loss is not a rate of 50 %. */
+  private static final int FIRST_BEATS = 10;
+
+  /** The first guess: a sender without a history reaches {@link #OUTAGE_PHI} after so many. */
+  private static final double FIRST_INTERVALS = 8.3;
+
+  private static final double FIRST_LOSS_RATE = lossRateFor(FIRST_INTERVALS);
+
+  /** The rule of three: n beats without a loss leave a rate of 3/n plausible, at 95 %. */
+  private static final double UNSEEN_LOSSES = 3;
+
+  /** One gap counts as at most so many beats, so that an outage does not pass for a loss rate. */
+  private static final int GAP_BEATS_MAX = 8;
+
+  private static final double LOSS_RATE_MAX = 0.9;
+
+  /** A smaller rate becomes 0, or it would fade into subnormal floats, which are slow. */
+  private static final double LOSS_RATE_MIN = 1e-6;
+
+  /** A gap is a stall if it is longer than one lost beat, and loss explains it this badly. */
+  private static final double STALL_PHI = 3;
+
+  /** Phi after a silence as long as the remembered stall. */
+  private static final double PHI_PER_STALL = 1.6;
+
+  /** A silence beyond this phi, and beyond the floor, is an outage. It counts only up to there. */
+  private static final double OUTAGE_PHI = 8;
 
   private PhiModel() {}
 
@@ -46,12 +87,19 @@ public final class PhiModel {
     state[at + 1] = 0;
     state[at + 2] = 0;
     state[at + 3] = 0;
+    History.gaps(state, at, FIRST_BEATS);
     changeInterval(state, at, intervalNanos, nowNanos);
   }
 
-  /** Applies an announced interval and restarts the silence. Keeps the history, in intervals. */
+  /** Applies an announced interval and restarts the silence. Keeps the history. */
   public static void changeInterval(long[] state, int at, long intervalNanos, long nowNanos) {
+    long beforeNanos = History.intervalNanos(state, at);
     revertInterval(state, at, intervalNanos);
+    if (intervalNanos < beforeNanos) {
+      // A few beats lost at a long interval must not count as hundreds at a short one.
+      double ratio = (double) History.intervalNanos(state, at) / beforeNanos;
+      History.stallNanos(state, at, History.stallNanos(state, at) * ratio);
+    }
     History.lastNanos(state, at, nowNanos);
     History.unphased(state, at, true);
   }
@@ -83,34 +131,70 @@ public final class PhiModel {
     long intervalNanos = History.intervalNanos(state, at);
     if (IntervalLearner.onGap(state, at, gapNanos, beats)) {
       if (History.intervalNanos(state, at) > intervalNanos) {
-        History.moments(state, at, 0, 0);
-        History.lossRate(state, at, 0);
-        History.gaps(state, at, 0);
+        unlearn(state, at, beats > 0);
       }
-    } else if (gapNanos >= intervalNanos / 4) {
-      learn(state, at, (double) gapNanos / intervalNanos, beats);
+    } else if (isTelling(state, at, gapNanos)) {
+      learnStall(state, at, gapNanos);
+      learnLoss(state, at, beats > 0 ? beats : beatsIn(gapNanos, intervalNanos));
     }
     History.lastNanos(state, at, nowNanos);
   }
 
-  private static void learn(long[] state, int at, double gap, int beats) {
-    double late = Math.max(0, gap - 1);
-    if (late > 3) {
-      late = Math.min(late, Math.max(3, latenessAt(state, at, 8)));
+  /**
+   * The gaps that showed a longer interval were taken for stalls, and unless numbered, for loss.
+   */
+  private static void unlearn(long[] state, int at, boolean isNumbered) {
+    double oneLossNanos = SilenceLimits.ONE_LOSS_INTERVALS * History.intervalNanos(state, at);
+    if (History.stallNanos(state, at) <= oneLossNanos) {
+      History.stallNanos(state, at, 0);
     }
-    int gaps = History.gaps(state, at) + 1;
-    double weight = 1.0 / Math.min(gaps + 10, MEMORY);
-    double squares = History.squares(state, at);
-    double cubes = History.cubes(state, at);
-    History.moments(
-        state,
-        at,
-        squares + weight * (late * late - squares),
-        cubes + weight * (late * late * late - cubes));
-    double sent = Math.min(4, beats > 0 ? beats : Math.max(1, Math.rint(gap)));
-    double loss = History.lossRate(state, at);
-    History.lossRate(state, at, loss + weight * (sent - 1 - sent * loss));
+    if (!isNumbered) {
+      History.lossRate(state, at, 0);
+      History.gaps(state, at, FIRST_BEATS);
+    }
+  }
+
+  private static boolean isTelling(long[] state, int at, long gapNanos) {
+    long intervalNanos = History.intervalNanos(state, at);
+    // A very short gap comes from a queue that drains, and the stall before it is counted already.
+    boolean isBurst = gapNanos < intervalNanos / 4;
+    // A sender that never stalled, and then is silent beyond the ceiling, was really away.
+    boolean isAbsence =
+        gapNanos > SilenceLimits.ceilingNanos(intervalNanos) && History.stallNanos(state, at) == 0;
+    return !isBurst && !isAbsence;
+  }
+
+  private static long beatsIn(long gapNanos, long intervalNanos) {
+    return gapNanos < intervalNanos + intervalNanos / 2
+        ? 1
+        : Math.round((double) gapNanos / intervalNanos);
+  }
+
+  /** Remembers the longest recent stall. One that follows another counts up to twice. */
+  private static void learnStall(long[] state, int at, long gapNanos) {
+    long intervalNanos = History.intervalNanos(state, at);
+    double stallNanos = History.stallNanos(state, at) * (1 - 1.0 / MEMORY_BEATS);
+    if (gapNanos > SilenceLimits.ONE_LOSS_INTERVALS * intervalNanos
+        && lossPhi(state, at, gapNanos) > STALL_PHI) {
+      double outageNanos =
+          Math.max(silenceNanos(state, at, OUTAGE_PHI), SilenceLimits.floorNanos(intervalNanos));
+      double counted = Math.min(gapNanos, outageNanos);
+      stallNanos = Math.max(stallNanos, counted + Math.min(counted, stallNanos));
+      // Repeated outages must not raise it without limit, or it would take too long to fade.
+      stallNanos = Math.min(stallNanos, SilenceLimits.ceilingNanos(intervalNanos) * 2.0);
+    }
+    History.stallNanos(state, at, stallNanos < intervalNanos / 4.0 ? 0 : stallNanos);
+  }
+
+  private static void learnLoss(long[] state, int at, long beats) {
+    int gaps = Math.min(History.gaps(state, at) + 1, MEMORY_BEATS);
     History.gaps(state, at, gaps);
+    double rate = History.lossRate(state, at);
+    if (beats > 1 || rate > 0) {
+      long sent = Math.min(beats, GAP_BEATS_MAX);
+      rate += (sent - 1 - sent * rate) / gaps;
+      History.lossRate(state, at, rate < LOSS_RATE_MIN ? 0 : rate);
+    }
   }
 
   /** Records an arrival without learning from it, because it was queued during a stall. */
@@ -127,45 +211,50 @@ public final class PhiModel {
     if (silenceNanos <= intervalNanos) {
       return 0;
     }
-    double late = (double) (silenceNanos - intervalNanos) / intervalNanos;
-    return late / perPhi(state, at) + rarity(state, at) * Math.min(1, late);
+    double phi = lossPhi(state, at, silenceNanos);
+    double stallNanos = History.stallNanos(state, at);
+    return stallNanos > 0 ? Math.min(phi, PHI_PER_STALL * silenceNanos / stallNanos) : phi;
   }
 
   /** Returns the instant at which phi reaches the threshold, if no beat comes. */
   public static long deadlineNanos(long[] state, int at, double threshold) {
-    if (!(threshold > 0)) {
-      return History.lastNanos(state, at);
-    }
-    double silence = (1 + latenessAt(state, at, threshold)) * History.intervalNanos(state, at);
-    return History.lastNanos(state, at) + Math.min(SILENCE_NANOS_MAX, (long) Math.ceil(silence));
+    // The extra nanosecond and the factor keep rounding from ending the silence too early.
+    double nanos = threshold > 0 ? silenceNanos(state, at, threshold) * (1 + 1e-14) + 1 : 0;
+    return History.lastNanos(state, at) + Math.min(SILENCE_NANOS_MAX, (long) nanos);
   }
 
-  private static double latenessAt(long[] state, int at, double phi) {
-    double perPhi = perPhi(state, at);
-    double rarity = rarity(state, at);
-    return Math.max((phi - rarity) * perPhi, phi / (1 / perPhi + rarity));
+  private static double lossPhi(long[] state, int at, long silenceNanos) {
+    double intervals = (double) silenceNanos / History.intervalNanos(state, at);
+    return phiPerBeat(state, at) * Math.min(2 * (intervals - 1), intervals - 0.5);
   }
 
-  private static double prior(long[] state, int at) {
-    return 1.0 / Math.min(History.gaps(state, at) + 10, 10 * MEMORY);
+  /** The inverse of {@link #phi}. */
+  private static double silenceNanos(long[] state, int at, double phi) {
+    double beats = phi / phiPerBeat(state, at);
+    double lossNanos = Math.max(1 + beats / 2, 0.5 + beats) * History.intervalNanos(state, at);
+    return Math.max(lossNanos, phi / PHI_PER_STALL * History.stallNanos(state, at));
   }
 
-  private static double squares(long[] state, int at) {
-    return History.squares(state, at) + prior(state, at) * 2 * FIRST_SCALE * FIRST_SCALE;
+  /** Returns what each missing beat adds to phi. The margin is for what so few beats may hide. */
+  private static double phiPerBeat(long[] state, int at) {
+    double rate = History.lossRate(state, at);
+    int gaps = History.gaps(state, at);
+    int trusted = History.hasFirstGuess(state, at) ? gaps : MEMORY_BEATS;
+    double unseen =
+        Math.min(UNSEEN_LOSSES / trusted, firstLossRate(History.intervalNanos(state, at)));
+    double margin = Math.sqrt(rate / gaps) + unseen;
+    return -Math.log10(Math.min(LOSS_RATE_MAX, rate + margin));
   }
 
-  private static double scale(long[] state, int at) {
-    double first = prior(state, at) * 6 * FIRST_SCALE * FIRST_SCALE * FIRST_SCALE;
-    return (History.cubes(state, at) + first) / (3 * squares(state, at));
+  private static double firstLossRate(long intervalNanos) {
+    return intervalNanos <= SilenceLimits.SLOW_NANOS
+        ? FIRST_LOSS_RATE
+        : lossRateFor(SilenceLimits.taperedNanos(FIRST_INTERVALS, intervalNanos) / intervalNanos);
   }
 
-  private static double perPhi(long[] state, int at) {
-    return 1.5 * LN10 * scale(state, at);
-  }
-
-  private static double rarity(long[] state, int at) {
-    double scale = scale(state, at);
-    return Math.max(0, -Math.log10(squares(state, at) / (2 * scale * scale)));
+  /** Returns the loss rate at which a silence of so many intervals has {@link #OUTAGE_PHI}. */
+  private static double lossRateFor(double intervals) {
+    return Math.pow(10, -OUTAGE_PHI / (intervals - 0.5));
   }
 
   /** Moves the last arrival later, which shortens the present silence. */
@@ -220,8 +309,10 @@ public final class PhiModel {
     long intervalNanos = History.intervalNanos(read, 0);
     if (intervalNanos < INTERVAL_NANOS_MIN
         || intervalNanos > INTERVAL_NANOS_MAX
-        || !(History.squares(read, 0) >= 0 && History.squares(read, 0) < 1e20)
-        || !(History.cubes(read, 0) >= 0 && History.cubes(read, 0) < 1e30)) {
+        || History.gaps(read, 0) < FIRST_BEATS
+        || History.gaps(read, 0) > MEMORY_BEATS
+        || !(History.stallNanos(read, 0) >= 0 && History.stallNanos(read, 0) < SILENCE_NANOS_MAX)
+        || !(History.lossRate(read, 0) >= 0 && History.lossRate(read, 0) <= 1)) {
       return false;
     }
     IntervalLearner.reset(read, 0);

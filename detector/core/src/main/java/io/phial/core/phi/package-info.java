@@ -1,3 +1,3 @@
-/** Estimates arrival times and computes phi and the deadlines at which it reaches a threshold. */
+/** Computes phi from one sender's own arrival times, and the limits between which it decides. */
 @org.jspecify.annotations.NullMarked
 package io.phial.core.phi;

@@ -67,7 +67,8 @@ final class Deadlines {
       silenceNanos = intervalNanos + (isDead ? graceNanos : graceNanos / 2);
     } else {
       long floorNanos = isDead ? clients.profile(row).floorNanos(intervalNanos) : 0;
-      silenceNanos = Math.min(Math.max(phiNanos(row, verdict), floorNanos), ceilingNanos(row));
+      long ceilingNanos = isDead ? ceilingNanos(row) : (intervalNanos + ceilingNanos(row)) / 2;
+      silenceNanos = Math.min(Math.max(phiNanos(row, verdict), floorNanos), ceilingNanos);
     }
     silenceNanos = Math.min(silenceNanos, clients.silenceNanosMax(row));
     if (isDead && mayBeDaily(row)) {

@@ -3,6 +3,7 @@ package io.phial.core.registry;
 import static io.phial.core.Bounds.check;
 
 import io.phial.core.phi.PhiModel;
+import io.phial.core.phi.SilenceLimits;
 import io.phial.core.wire.ClientTraits;
 import java.util.List;
 
@@ -17,6 +18,7 @@ import java.util.List;
  * @param suspectPhi threshold of SUSPECT, 1 to 16
  * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
  * @param missedBeatsMin minimum silence before DEAD, in intervals
+ * @param missedBeatsMax longest silence that phi may allow, in intervals
  * @param silenceNanosMin minimum silence before DEAD
  * @param backgroundNanos interval of background clients; 0 uses the foreground interval
  * @param payloadBytesMax maximum payload size
@@ -36,6 +38,7 @@ public record Profile(
     double suspectPhi,
     double deadPhi,
     double missedBeatsMin,
+    double missedBeatsMax,
     long silenceNanosMin,
     long backgroundNanos,
     int payloadBytesMax,
@@ -53,10 +56,6 @@ public record Profile(
 
   /** The default of {@code clients.silence-max}. */
   private static final long USUAL_NANOS_MAX = 2 * 86_400_000_000_000L;
-
-  // Recordings of real networks justify these two; see docs/qos.md.
-  private static final long CEILING_INTERVALS = 100;
-  private static final long CEILING_NANOS_MIN = 30_000_000_000L;
 
   private static final double PHI_MAX = 16;
   private static final long INTERVAL_NANOS_MAX = PhiModel.INTERVAL_NANOS_MAX;
@@ -79,6 +78,11 @@ public record Profile(
     check(suspectPhi >= 1 && suspectPhi <= PHI_MAX, "suspectPhi", "1 to 16", suspectPhi);
     check(deadPhi >= suspectPhi && deadPhi <= 1000, "deadPhi", "suspectPhi to 1000", deadPhi);
     check(missedBeatsMin >= 0, "missedBeatsMin", "0 or more", missedBeatsMin);
+    check(
+        missedBeatsMax >= 1 && missedBeatsMax <= 1000,
+        "missedBeatsMax",
+        "1 to 1000",
+        missedBeatsMax);
     check(silenceNanosMin >= 0, "silenceNanosMin", "0 or more", silenceNanosMin);
     check(
         backgroundNanos >= 0 && backgroundNanos <= INTERVAL_NANOS_MAX,
@@ -119,13 +123,16 @@ public record Profile(
    * @param graceNanos 0 if phi judges it
    */
   public long serviceSilenceNanosMax(long intervalNanos, long graceNanos) {
-    long neededNanos = intervalNanos + (graceNanos > 0 ? graceNanos : intervalNanos);
+    long neededNanos =
+        graceNanos > 0
+            ? intervalNanos + graceNanos
+            : (long) (SilenceLimits.ONE_LOSS_INTERVALS * intervalNanos);
     return Math.min(jobSilenceNanosMax(), Math.max(silenceNanosMax, neededNanos));
   }
 
   /** Returns the shortest silence before DEAD at this interval. */
   long floorNanos(long intervalNanos) {
-    return Math.max((long) (missedBeatsMin * intervalNanos), silenceNanosMin);
+    return SilenceLimits.floorNanos(missedBeatsMin, silenceNanosMin, intervalNanos);
   }
 
   /** Returns the longest silence that phi may allow at this interval. */
@@ -135,7 +142,7 @@ public record Profile(
 
   /** Returns the ceiling that follows the interval, without regard to {@code silenceNanosMax}. */
   long derivedCeilingNanos(long intervalNanos) {
-    long derived = Math.max(CEILING_NANOS_MIN, CEILING_INTERVALS * intervalNanos);
+    long derived = SilenceLimits.ceilingNanos(missedBeatsMax, intervalNanos);
     return Math.max(derived, floorNanos(intervalNanos));
   }
 }

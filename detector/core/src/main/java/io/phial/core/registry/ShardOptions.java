@@ -4,6 +4,7 @@ import static io.phial.core.Bounds.check;
 import static io.phial.core.Nanos.SECOND;
 
 import io.phial.core.phi.PhiModel;
+import io.phial.core.phi.SilenceLimits;
 import java.util.List;
 
 /**
@@ -70,6 +71,7 @@ public record ShardOptions(
             suspectPhi,
             deadPhi,
             graceIntervals,
+            SilenceLimits.CEILING_INTERVALS,
             graceNanosMin,
             0,
             Integer.MAX_VALUE,

@@ -2,7 +2,7 @@ package io.phial.core.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import org.junit.jupiter.api.Test;
 
@@ -28,23 +28,25 @@ final class PerformanceForecastTest {
 
   @Test
   void shouldCountMistakesByHand() {
-    // 10 nodes, 4 observers each, 2 beats a second; at 1 % loss two lost in a row are enough.
+    // 10 nodes, 4 observers each, 2 beats a second; at 0.1 % loss two lost in a row are enough.
     double beats = 10 * 2 * 365.25 * 86_400;
-    PerformanceForecast plan = PerformanceForecast.of(10, options, 0.01);
-    assertThat(plan.mistakesPerYear()).isCloseTo(beats * 4 * 1e-4 * 0.99, within(1.0));
-    // Three of four observers must lose the same two beats. Some withdrawals get lost too.
-    double standing = 1e-4 * 1.01;
+    PerformanceForecast plan = PerformanceForecast.of(10, options, 0.001);
+    assertThat(plan.mistakesPerYear()).isCloseTo(beats * 4 * 1e-6 * 0.999, withinPercentage(1));
+    // Three of four observers must lose the same two beats, or two of three while one of the 16
+    // observers of observers accuses. Some withdrawals get lost too.
+    double standing = 1e-6 * 1.001;
     assertThat(plan.unreachablePerYearMax())
-        .isCloseTo(beats * 4 * Math.pow(standing, 3), within(1e-6));
+        .isCloseTo(beats * (4 + 16 * 3) * Math.pow(standing, 3), withinPercentage(3));
   }
 
   @Test
-  void shouldPlanAsManyMistakesAsPhiPromisesWhereADrawDecides() {
+  void shouldPlanAboutAsManyMistakesAsPhiSays() {
     double beats = 10 * 2 * 365.25 * 86_400;
+    double said = Math.pow(10, -options.suspectPhi());
     for (double loss : new double[] {0.07, 0.1, 0.2, 0.3}) {
       double gaps = beats * 4 * (1 - loss);
       assertThat(PerformanceForecast.of(10, options, loss).mistakesPerYear() / gaps)
-          .isCloseTo(Math.pow(10, -options.suspectPhi()), within(1e-9));
+          .isBetween(said / 10, said);
     }
   }
 

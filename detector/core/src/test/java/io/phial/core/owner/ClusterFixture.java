@@ -70,6 +70,7 @@ final class ClusterFixture {
           4,
           8,
           4,
+          30,
           SECOND,
           0,
           64,

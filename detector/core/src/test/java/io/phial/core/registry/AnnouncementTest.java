@@ -18,7 +18,7 @@ class AnnouncementTest {
 
   private void registered() {
     row = f.register(ShardFixture.udp("a", 77));
-    sequence = f.beat(row, 1, 100, SECOND);
+    sequence = f.beat(row, 1, 300, SECOND);
   }
 
   @Test
@@ -47,7 +47,7 @@ class AnnouncementTest {
     assertThat(f.shard.snapshot(row, f.now).spec().intervalNanos()).isEqualTo(30 * SECOND);
     f.shard.onInterval(row, sequence++, SECOND, f.now);
     long start = f.now;
-    f.pass(5 * SECOND);
+    f.pass(3 * SECOND);
     assertThat(f.last().to()).isEqualTo(SUSPECT);
     assertThat(f.last().atNanos() - start).isLessThan(3 * SECOND);
   }

@@ -35,6 +35,7 @@ class CeilingTest {
         4,
         1000,
         missedMin,
+        30,
         0,
         0,
         0,
@@ -58,7 +59,7 @@ class CeilingTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"derived, 100, 30", "derived, 1000, 100", "fixed, 1000, 200", "patient, 1000, 150"})
+  @CsvSource({"derived, 100, 30", "derived, 2000, 60", "fixed, 1000, 200", "patient, 1000, 150"})
   void shouldEndASilenceAtTheCeiling(String profile, long intervalMillis, double seconds) {
     int row = register("a", profile, intervalMillis * MILLI);
     assertThat(secondsUntilDead(row)).isCloseTo(seconds, within(0.1));
@@ -68,7 +69,7 @@ class CeilingTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"derived, 1, 100", "fixed, 1, 200", "fixed, 3, 300"})
+  @CsvSource({"derived, 2, 60", "fixed, 1, 200", "fixed, 10, 300"})
   void shouldEndTheSilenceOfADeviceWhoseIntervalTheOperatorSet(
       String profile, long intervalSeconds, int seconds) {
     long interval = intervalSeconds * SECOND;
@@ -87,6 +88,25 @@ class CeilingTest {
     }
     assertThat((fixture.now - from) / 1e9).isCloseTo(seconds, within(2.0));
     assertThat(fixture.last().reason()).contains(ClientReasonText.ceiling(seconds * SECOND));
+  }
+
+  @Test
+  void shouldSuspectWellBeforeTheCeilingHoweverPatientPhiIs() {
+    int row = register("a", "", SECOND);
+    for (int n = 0; n < 5; n++) {
+      fixture.beat(row, -1, 10, SECOND);
+      fixture.beat(row, -1, 1, 20 * SECOND);
+    }
+    ClientSnapshot snapshot = shard.snapshot(row, fixture.now);
+    assertThat(snapshot.suspectInNanos()).isEqualTo(15_500 * MILLI);
+    assertThat(snapshot.deadInNanos()).isEqualTo(30 * SECOND);
+  }
+
+  @Test
+  void shouldLetADailyServiceLoseOneBeatDespiteTheLongestSilence() {
+    long hour = 3600 * SECOND;
+    Profile twoDays = profile("usual", 4, 48 * 3600, false);
+    assertThat(twoDays.serviceSilenceNanosMax(24 * hour, 0)).isEqualTo(54 * hour);
   }
 
   @Test

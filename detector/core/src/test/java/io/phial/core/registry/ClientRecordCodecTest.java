@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.PhiModel;
 import io.phial.core.wire.MalformedFrameException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -54,7 +54,8 @@ class ClientRecordCodecTest {
           List.of(new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x")),
           0,
           0,
-          false, false,
+          false,
+          false,
           0,
           -1,
           ClientRecord.NO_LOG);
@@ -105,7 +106,7 @@ class ClientRecordCodecTest {
       @ForAll @LongRange(min = 0) long incarnation,
       @ForAll Transport transport,
       @ForAll Verdict verdict,
-      @ForAll @LongRange(max = ArrivalModel.INTERVAL_NANOS_MAX) long interval,
+      @ForAll @LongRange(max = PhiModel.INTERVAL_NANOS_MAX) long interval,
       @ForAll boolean anonymous,
       @ForAll boolean neverAnswered,
       @ForAll long lastSeen,
@@ -125,7 +126,8 @@ class ClientRecordCodecTest {
             List.of(),
             0,
             0,
-            false, neverAnswered,
+            false,
+            neverAnswered,
             0,
             -1,
             ClientRecord.NO_LOG);

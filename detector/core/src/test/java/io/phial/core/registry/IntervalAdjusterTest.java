@@ -24,6 +24,7 @@ class IntervalAdjusterTest {
           4,
           8,
           4,
+          30,
           SECOND,
           0,
           64,

@@ -64,6 +64,7 @@ class OverloadTrackerTest {
             4,
             8,
             4,
+            30,
             SECOND,
             0,
             64,

@@ -19,6 +19,7 @@ class ProfilesTest {
         3,
         6,
         missedBeatsMin,
+        30,
         0,
         120 * SECOND,
         64,

@@ -44,7 +44,7 @@ class ShardTest {
   @Test
   void shouldSuspectThenConvictTheSilent() {
     int row = udp();
-    f.beat(row, 1, 60, SECOND);
+    f.beat(row, 1, 300, SECOND);
     long last = f.now;
     f.pass(20 * SECOND);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);

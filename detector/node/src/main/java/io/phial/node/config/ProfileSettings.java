@@ -65,8 +65,15 @@ final class ProfileSettings {
           "missed-beats-min",
           ValueTypes.decimal(1, 1000),
           List.of("3", "4", "3", "3"),
-          "Fewest silent intervals before DEAD. More: tolerates pauses. Fewer: faster "
+          "Fewest silent intervals before DEAD; fewer for intervals above 10m. More: tolerates pauses. Fewer: faster "
               + "detection.");
+  static final Key<Double> MISSED_MAX =
+      key(
+          "missed-beats-max",
+          ValueTypes.decimal(1, 1000),
+          List.of("30", "30", "30", "100"),
+          "Most silent intervals that phi may allow, or 30s if that is longer. More: tolerates"
+              + " long runs of lost beats. Fewer: faster detection on a bad network.");
   static final Key<Duration> SILENCE_MIN =
       key(
           "silence-min",
@@ -79,7 +86,7 @@ final class ProfileSettings {
           "silence-max",
           ValueTypes.duration("0s", "62d"),
           List.of("0s", "0s", "0s", "0s"),
-          "Replaces `clients.silence-max` and the ceiling of 100 intervals, also for jobs, unless 0s."
+          "Replaces `clients.silence-max` and `missed-beats-max`, also for jobs, unless 0s."
               + " Longer: allows longer outages, but only for"
               + " the profile's `ids`. Shorter: one heartbeat cannot hide a death for as long.");
   static final Key<Duration> BACKGROUND =
@@ -168,6 +175,7 @@ final class ProfileSettings {
         values.of(option(name, SUSPECT_PHI)),
         values.of(option(name, DEAD_PHI)),
         values.of(option(name, MISSED_MIN)),
+        values.of(option(name, MISSED_MAX)),
         values.of(option(name, SILENCE_MIN)).toNanos(),
         background.isZero() ? 0 : intervalNanos(background, silence),
         values.of(option(name, PAYLOAD_MAX)),

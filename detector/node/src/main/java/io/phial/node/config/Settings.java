@@ -368,8 +368,8 @@ public final class Settings {
   static final Setting<Duration> CLIENTS_SILENCE_MAX =
       option("clients.silence-max", ValueTypes.duration("10s", "62d"), "2d")
           .help(
-              "Longest silence before DEAD, and longest quiet time. Phi alone never waits beyond 100"
-                  + " intervals or 30s, whichever is longer. Jobs may be silent for 62d, unless this is"
+              "Longest silence before DEAD, and longest quiet time. Phi alone never waits beyond 30"
+                  + " intervals or 30s, whichever is longer, unless a profile allows more. Jobs may be silent for 62d, unless this is"
                   + " below 2d. Shorter: one heartbeat cannot hide a death for as long.");
   static final Setting<Duration> CLIENTS_RECONNECT_GRACE =
       option("clients.reconnect-grace", ValueTypes.duration("0s", "1h"), "3s")

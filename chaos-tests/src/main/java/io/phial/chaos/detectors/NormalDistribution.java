@@ -1,15 +1,10 @@
-package io.phial.core.phi;
+package io.phial.chaos.detectors;
 
 /** The upper tail of the normal distribution, numerically stable for extreme values. */
-public final class NormalDistribution {
+final class NormalDistribution {
   private static final double LOG_SQRT_2PI = 0.5 * Math.log(2 * Math.PI);
 
   private NormalDistribution() {}
-
-  /** P(Z &gt; y). */
-  public static double survival(double y) {
-    return Math.exp(logSurvival(y));
-  }
 
   /**
    * ln P(Z &gt; y). Relative error of the tail below 1e-10 for y of -37 and above; finite for every
@@ -18,7 +13,7 @@ public final class NormalDistribution {
    * <p>Series of the error function (Abramowitz and Stegun 7.1.6) below 2.5, the continued fraction
    * of Mills' ratio (7.1.14) above.
    */
-  public static double logSurvival(double y) {
+  static double logSurvival(double y) {
     if (y < -2.5) {
       return Math.log1p(-Math.exp(logSurvival(-y)));
     }

@@ -1,4 +1,4 @@
-package io.phial.core.phi;
+package io.phial.chaos.detectors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -20,7 +20,7 @@ class NormalDistributionTest {
     "20, 2.7536241186062337e-89"
   })
   void shouldMatchKnownTails(double y, double tail) {
-    assertThat(NormalDistribution.survival(y) / tail).isCloseTo(1, within(1e-9));
+    assertThat(Math.exp(NormalDistribution.logSurvival(y)) / tail).isCloseTo(1, within(1e-9));
   }
 
   @Test
