@@ -33,6 +33,9 @@ final class AlertRules {
   /** After a restart of all nodes, they wait this long for their clients. */
   private static final long RESTART_MILLIS = 60_000;
 
+  /** A group may be below its minimum for this long without an alert. */
+  private static final long SHORTAGE_MILLIS = 3_000;
+
   private static final int CROWD_MIN = 20;
 
   /** A message may cross a verdict by this much. */
@@ -47,6 +50,8 @@ final class AlertRules {
   /** The first finding of each rule about each subject. */
   private final Map<List<Object>, Finding> findings = new LinkedHashMap<>();
 
+  private final List<Finding> losses = new ArrayList<>();
+
   private AlertRules(
       History history, Reader reader, List<Notice> notices, Map<String, Fate> fates, long end) {
     this.history = history;
@@ -56,9 +61,15 @@ final class AlertRules {
     this.endMillis = end;
   }
 
-  /** Checks the messages up to the end of a run, and each node's list of alerts then. */
-  static List<Finding> check(History history, Map<String, Fate> fates, long endMillis) {
+  /**
+   * Checks the messages up to the end of a run, and each node's list of alerts then.
+   *
+   * @param losses gets the findings that a known loss of stored state explains
+   */
+  static List<Finding> check(
+      History history, Map<String, Fate> fates, long endMillis, List<Finding> losses) {
     Map<List<Object>, Finding> findings = new LinkedHashMap<>();
+    Map<String, Finding> lost = new LinkedHashMap<>();
     List<AlertRules> all = new ArrayList<>();
     for (Reader reader : history.readers()) {
       all.add(new AlertRules(history, reader, history.notices(reader), fates, endMillis));
@@ -74,7 +85,9 @@ final class AlertRules {
       rules.checkPromise();
       rules.checkCauses();
       rules.findings.forEach(findings::putIfAbsent);
+      rules.losses.forEach(loss -> lost.putIfAbsent(loss.id(), loss));
     }
+    losses.addAll(lost.values());
     return List.copyOf(findings.values());
   }
 
@@ -99,7 +112,8 @@ final class AlertRules {
             && openAt(failedMillis, covers).isEmpty()
             && between(failedMillis, limitMillis, covers).isEmpty()) {
           String text = "the run that failed at " + seconds(failedMillis);
-          find(Rule.DELIVERY, fate.id(), "not told of " + text + " by " + seconds(limitMillis));
+          text = "not told of " + text + " by " + seconds(limitMillis);
+          findUnlessLost(Rule.DELIVERY, fate.id(), text, failedMillis, limitMillis);
         }
       }
     }
@@ -140,14 +154,25 @@ final class AlertRules {
       if (notice.isOpen() && atMillis > period.fromMillis() + CROSSING_MILLIS) {
         toldMillis = Math.min(toldMillis, atMillis);
       } else if (!notice.isOpen()
-          && atMillis > Math.min(toldMillis, limitMillis)
+          && (atMillis > Math.min(toldMillis, limitMillis) || isPlain(period, notice))
           && openAt(atMillis, covers).isEmpty()) {
-        find(Rule.RESOLUTION, id, what + ", but resolved at " + seconds(atMillis));
+        String text = what + ", but resolved at " + seconds(atMillis);
+        findUnlessLost(Rule.RESOLUTION, id, text, period.fromMillis(), atMillis);
       }
     }
     if (askedMillis <= endMillis && openAt(askedMillis, covers).isEmpty()) {
-      find(Rule.DELIVERY, id, what + ", and no alert at " + seconds(askedMillis));
+      String text = what + ", and no alert at " + seconds(askedMillis);
+      findUnlessLost(Rule.DELIVERY, id, text, period.fromMillis(), askedMillis);
     }
+  }
+
+  /** True if the sender of a notice about one subject must have known of its failure. */
+  private boolean isPlain(Fate.Period period, Notice notice) {
+    long knownMillis = period.fromMillis() + CROSSING_MILLIS;
+    return notice.kind() != Kind.MANY
+        && notice.atMillis() > knownMillis + (notice.kind() == Kind.GROUP ? SHORTAGE_MILLIS : 0)
+        && !history.isLossy()
+        && history.outages(period.fromMillis(), notice.atMillis()).isEmpty();
   }
 
   /** A minute after a deadline, there is the DEAD or an alert that says why Phial cannot tell. */
@@ -178,7 +203,8 @@ final class AlertRules {
     if (limitMillis < Math.min(wait.untilMillis(), endMillis)
         && openAt(limitMillis, fits).isEmpty()) {
       String when = " at " + seconds(limitMillis) + ", after a deadline at ";
-      find(Rule.PROMISE, id, what + when + seconds(wait.fromMillis()) + ", and no alert says why");
+      String text = what + when + seconds(wait.fromMillis()) + ", and no alert says why";
+      findUnlessLost(Rule.PROMISE, id, text, wait.fromMillis(), limitMillis);
     }
   }
 
@@ -355,6 +381,18 @@ final class AlertRules {
 
   private static String told(Notice notice) {
     return "at " + seconds(notice.atMillis()) + " " + notice;
+  }
+
+  /** Records a finding, unless the nodes have lost the verdict that they should have told. */
+  private void findUnlessLost(Rule rule, String id, String text, long fromMillis, long atMillis) {
+    List<Fate> clients =
+        fates.containsKey(id) ? List.of(fates.get(id)) : id.isEmpty() ? List.of() : members(id);
+    clients.stream()
+        .flatMap(fate -> fate.lostState(fromMillis, atMillis).stream())
+        .findFirst()
+        .ifPresentOrElse(
+            why -> losses.add(new Finding(rule, id, reader + ": " + text + "; " + why)),
+            () -> find(rule, id, text));
   }
 
   private void find(Rule rule, String id, String text) {

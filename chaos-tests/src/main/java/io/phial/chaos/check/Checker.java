@@ -119,7 +119,7 @@ public final class Checker {
       Groups.check(history, group, members.getOrDefault(group, List.of()), losses::add)
           .ifPresent(findings::add);
     }
-    findings.addAll(AlertRules.check(history, fates, endMillis));
+    findings.addAll(AlertRules.check(history, fates, endMillis, losses));
     long lastMillis = history.overMillis() - BOUND_MILLIS;
     if (!groups.isEmpty()
         && !history.isLossy()

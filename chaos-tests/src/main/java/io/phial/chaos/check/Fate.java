@@ -6,6 +6,7 @@ import io.phial.chaos.check.History.Outage;
 import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
@@ -91,6 +92,11 @@ final class Fate {
         .toList();
   }
 
+  /** Returns why the nodes had lost, by a later time, what was true of the client at one time. */
+  Optional<String> lostState(long fromMillis, long atMillis) {
+    return truth.lostState(actAt(fromMillis), atMillis).map(why -> id + ": " + why);
+  }
+
   boolean isCutOff(long fromMillis, long untilMillis) {
     return truth.isCutOff(fromMillis, untilMillis);
   }
@@ -123,8 +129,24 @@ final class Fate {
     boolean isExpected = acts.get(0).action() == Action.EXPECT;
     return (crashes >= CRASHES_OF_A_LOOP && !isJob())
         || isCutOff(fromMillis, untilMillis)
+        || hasNotSucceededSinceDeath(fromMillis, untilMillis)
         || LongStream.iterate(untilMillis, at -> at >= fromMillis, at -> at - SAMPLE_MILLIS)
             .anyMatch(at -> truth.isTrue(DEAD, at) || (isExpected && truth.isTrue(LEFT, at)));
+  }
+
+  /** The start of another run does not make a job well. */
+  private boolean hasNotSucceededSinceDeath(long fromMillis, long untilMillis) {
+    return isJob()
+        && events.stream()
+            .filter(
+                e -> e.is(DEAD) && e.atMillis() <= untilMillis && truth.isTrue(DEAD, e.atMillis()))
+            .anyMatch(
+                death ->
+                    acts.stream()
+                        .filter(act -> act.action() == Action.JOB && act.isAcknowledged())
+                        .noneMatch(
+                            it ->
+                                it.endMillis() >= death.atMillis() && it.endMillis() < fromMillis));
   }
 
   /** True if the client must count for its group throughout a period. */

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -49,6 +50,7 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   private final SimProcess process;
   private final AlertEvaluator evaluator;
+  private final Map<String, String> logged = new TreeMap<>();
   private Future<?> turn = Future.succeededFuture();
   private boolean isStopping;
 
@@ -82,12 +84,36 @@ final class SimAlerts implements AlertEvaluator.Port {
     if (wasEvaluating != evaluator.isEvaluating()) {
       process.log(wasEvaluating ? "no longer evaluates the alerts" : "evaluates the alerts");
     }
-    return next.onFailure(
-        cause -> {
-          if (cause instanceof RuntimeException) {
-            process.run.history.clusterFailed(process.id + " cannot update the alerts: " + cause);
+    return next.onSuccess(done -> logChanges())
+        .onFailure(
+            cause -> {
+              if (cause instanceof RuntimeException) {
+                process.run.history.clusterFailed(
+                    process.id + " cannot update the alerts: " + cause);
+              }
+            });
+  }
+
+  /** Traces how the evaluating node's alerts change. */
+  private void logChanges() {
+    if (!process.run.isTraced() || !evaluator.isEvaluating()) {
+      return;
+    }
+    Map<String, String> states = new TreeMap<>();
+    states.put("survey", evaluator.isPartial() ? "partial" : "whole");
+    for (AlertTable.Row row : evaluator.copy().rows()) {
+      Alert alert = row.alert();
+      String state = alert.openedAtMillis() == 0 ? "hidden" : alert.isOpen() ? "open" : "closed";
+      states.put("alert " + alert.key(), state + ", " + alert.basis());
+    }
+    logged.keySet().forEach(key -> states.putIfAbsent(key, "gone"));
+    states.forEach(
+        (key, state) -> {
+          if (!state.equals(logged.put(key, state))) {
+            process.log(key + ": " + state);
           }
         });
+    logged.values().removeIf("gone"::equals);
   }
 
   Future<?> stop() {

@@ -334,6 +334,10 @@ public final class SimCheck implements Backend {
     return EPOCH_MILLIS_AT_START + time.now() / MILLI;
   }
 
+  boolean isTraced() {
+    return out != null;
+  }
+
   boolean isTraced(int slot) {
     return slot == tracedSlot;
   }
