@@ -641,10 +641,13 @@ public final class AlertTable {
       if (entry.hasNews) {
         newsAtMillis.put(tenant, nowMillis);
       }
-      entry.hasNews = false;
       boolean isDue = entry.isHidden() && !entry.isRetired && entry.dueAtMillis <= nowMillis;
-      if (isDue && entry.kind == Kind.BLIND) {
-        // It has waited for most of the promised minute already.
+      // A receiver is about to hear that it is resolved. The step after the first has its reason.
+      boolean isRelapse =
+          isDue && !entry.hasNews && closed.stream().anyMatch(r -> r.alert.key().equals(entry.key));
+      entry.hasNews = false;
+      // Blind time has waited for most of the promised minute already.
+      if (isRelapse || (isDue && entry.kind == Kind.BLIND)) {
         entry.openedAtMillis = nowMillis;
       } else if (isDue) {
         due.computeIfAbsent(tenant, first -> new ArrayList<>()).add(entry);

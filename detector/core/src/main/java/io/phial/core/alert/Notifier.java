@@ -122,6 +122,7 @@ public final class Notifier {
   private long roundMillis;
   private long notBeforeMillis;
   private long acceptedAtMillis;
+  private boolean isCutOff;
   private boolean hasFailed;
   private long holdUntilMillis;
   private long pendingSinceMillis = -1;
@@ -205,16 +206,15 @@ public final class Notifier {
   private List<Notice> withoutStale(List<Notice> pending, long nowMillis) {
     // A cut-off node has such a report within a minute.
     boolean canProbe = pending.stream().anyMatch(notice -> notice.alert().isSelfReport());
-    if (!(hasFailed && canProbe) && nowMillis >= holdUntilMillis) {
+    if (!isCutOff || (!(hasFailed && canProbe) && nowMillis >= holdUntilMillis)) {
       return pending;
     }
-    return pending.stream()
-        .filter(
-            notice ->
-                notice.alert().basis() != Basis.CUT_OFF
-                    || notice.alert().isSelfReport()
-                    || told.get(episode(notice.alert())).news() != News.MISSED)
-        .toList();
+    return pending.stream().filter(notice -> notice.alert().isSelfReport()).toList();
+  }
+
+  /** Sets whether this node reaches no majority, so that the others may have later news. */
+  public void cutOff(boolean value) {
+    isCutOff = value;
   }
 
   /**
@@ -280,14 +280,19 @@ public final class Notifier {
     return pending;
   }
 
-  /** A subject is mentioned once: its later episode takes over what was told of the earlier. */
+  /**
+   * A subject is mentioned once, with its later episode. An open one is always news: the node that
+   * sent before this one may have called the earlier one resolved.
+   */
   private Alert later(Alert one, Alert other, long nowMillis) {
     boolean isOneLater =
         one.isOpen() || (!other.isOpen() && one.openedAtMillis() > other.openedAtMillis());
     Alert earlier = isOneLater ? other : one;
     Alert later = isOneLater ? one : other;
     if (!isSettled(earlier)) {
-      told.computeIfAbsent(episode(later), none -> told.get(episode(earlier)));
+      if (!later.isOpen()) {
+        told.computeIfAbsent(episode(later), none -> told.get(episode(earlier)));
+      }
       remember(News.CLOSED, earlier, nowMillis);
     }
     return later;

@@ -125,6 +125,21 @@ class ChatMessagesTest {
   }
 
   @Test
+  void shouldNotCallAClientResolvedThatIsDeadAgain() {
+    listed.put("pump", Health.DEAD);
+    pass(60);
+    listed.put("pump", Health.WELL);
+    pass((int) (STEADY_MILLIS / 1_000) + 2);
+    assertThat(table.alerts()).noneMatch(Alert::isOpen);
+    listed.put("pump", Health.DEAD);
+    for (int i = 0; i < 20; i++) {
+      listed.put("other" + i + "/1", Health.DEAD);
+      pass(1);
+    }
+    assertThat(heard()).doesNotContain("CLOSED pump");
+  }
+
+  @Test
   void shouldNotTakeATrickleOfDeathsForAMassFailure() {
     for (int i = 0; i < 30; i++) {
       listed.put("web/" + i, Health.DEAD);

@@ -158,6 +158,7 @@ class FromBeatToChatTest {
   }
 
   private void tellChat() {
+    chat.cutOff(coverage == Coverage.MINORITY);
     List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis());
     if (!notices.isEmpty() && isChatAway) {
       chat.onFailed(0, nowMillis());

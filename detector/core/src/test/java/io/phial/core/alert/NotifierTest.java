@@ -94,6 +94,32 @@ class NotifierTest {
   }
 
   @Test
+  void shouldTellOfARelapseIfTheLastSenderHadCalledItResolved() {
+    open("a");
+    pass(60);
+    Notifier.State saved = notifier.state();
+    close("a");
+    assertThat(pass(10)).containsExactly("CLOSED a");
+
+    notifier = new Notifier(false, HOUR_MILLIS, false, saved);
+    open("a");
+    assertThat(pass(60)).containsExactly("OPENED a");
+  }
+
+  @Test
+  void shouldNotSendWhatItKnewBeforeItWasCutOffAsSoonAsTheReceiverIsBack() {
+    open("a");
+    pass(60);
+    close("a");
+    open("b");
+    notifier.cutOff(true);
+    isAway = true;
+    pass(20);
+    isAway = false;
+    assertThat(pass(20)).isEmpty();
+  }
+
+  @Test
   void shouldLeaveAGapBetweenChatMessages() {
     for (int i = 0; i < 9; i++) {
       open("c" + i);
@@ -138,7 +164,8 @@ class NotifierTest {
     assertThat(requests).isBetween(10, 20);
 
     isAway = false;
-    assertThat(pass(600)).containsExactly("OPENED stays, MISSED flaps, CLOSED recovers");
+    assertThat(pass(600))
+        .containsExactly("OPENED relapses, OPENED stays, MISSED flaps, CLOSED recovers");
     assertThat(notifier.isFailing()).isFalse();
     assertThat(alerts).allMatch(alert -> alert.isOpen() || notifier.isSettled(alert));
     close("relapses");

@@ -41,6 +41,9 @@ public final class AlertEvaluator {
   /** A node waits this much longer to be asked, for each live node with a lower id. */
   private static final long SILENCE_NANOS = 5 * Nanos.SECOND;
 
+  /** Messages wait this long for a live node's copy. While the store is away, none comes. */
+  private static final long COMPARE_NANOS = 10 * Nanos.SECOND;
+
   /** For this long, a node that is alone may be the first of a cluster that restarts. */
   private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
 
@@ -116,6 +119,8 @@ public final class AlertEvaluator {
 
   private @Nullable Survey last;
   private boolean wasCalm;
+  private boolean isBehindOthers;
+  private long behindSinceNanos;
   private long lastNanos;
   private long lastEventCount;
   private long busyNanos;
@@ -349,7 +354,10 @@ public final class AlertEvaluator {
     AlertTable.Present present = survey.present();
     table.step(present, nowMillis);
     List<Row> rows = table.rows();
-    delivery.step(rows, port.muted(rows), survey.canTell(), nowMillis, toEpochMillis());
+    if (!waitsForOthers(survey, nowNanos)) {
+      delivery.cutOff(survey.coverage() == Survey.Coverage.MINORITY);
+      delivery.step(rows, port.muted(rows), survey.canTell(), nowMillis, toEpochMillis());
+    }
     table.dropClosed(delivery::isSettled, nowMillis);
     last = survey;
     wasCalm = !present.isPartial() && present.conditions().isEmpty();
@@ -366,6 +374,22 @@ public final class AlertEvaluator {
     }
     evaluator = new Sign(selfId, copy.version(), present.isPartial(), nowNanos);
     return true;
+  }
+
+  /**
+   * Returns whether a live node may have told the receivers later news. That is so for a node that
+   * returns from a pause or a partition, until it has compared its copy with all others.
+   */
+  private boolean waitsForOthers(Survey survey, long nowNanos) {
+    boolean mayBeBehind =
+        !survey.silent().isEmpty()
+            || survey.newest().filter(newest -> newest.version() > copy.version()).isPresent();
+    boolean wasWaiting = isBehindOthers;
+    isBehindOthers = mayBeBehind && survey.coverage() != Survey.Coverage.MINORITY;
+    if (!wasWaiting) {
+      behindSinceNanos = nowNanos;
+    }
+    return isBehindOthers && nowNanos - behindSinceNanos < COMPARE_NANOS;
   }
 
   /** Starts the writes that are due. No turn waits for them, and a later one repeats a failure. */

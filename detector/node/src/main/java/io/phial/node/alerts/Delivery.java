@@ -128,6 +128,11 @@ public final class Delivery {
     return Future.join(List.copyOf(lastRequests.values()));
   }
 
+  /** Sets whether this node reaches no majority. Call before each {@link #step}. */
+  synchronized void cutOff(boolean value) {
+    notifiers.values().forEach(notifier -> notifier.cutOff(value));
+  }
+
   /** Notes that another node sends. */
   public synchronized void rest() {
     isSending = false;

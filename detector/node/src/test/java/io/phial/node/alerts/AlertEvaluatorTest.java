@@ -46,6 +46,8 @@ class AlertEvaluatorTest {
     final String id;
     final AlertEvaluator evaluator;
     long aheadMillis;
+    boolean isFrozen;
+    boolean isOnBus = true;
     List<Blindness> blindness = List.of();
     @Nullable Stamped disk;
 
@@ -79,7 +81,9 @@ class AlertEvaluatorTest {
 
     @Override
     public List<String> peers() {
-      return nodes.keySet().stream().filter(other -> !other.equals(id)).toList();
+      return nodes.keySet().stream()
+          .filter(other -> !other.equals(id) && !nodes.get(other).isFrozen)
+          .toList();
     }
 
     @Override
@@ -94,17 +98,23 @@ class AlertEvaluatorTest {
 
     @Override
     public Future<Survey> ask(Survey.Question question) {
-      List<Survey.Answer> answers = nodes.values().stream().map(n -> n.answer(question)).toList();
+      List<String> silent =
+          peers().stream().filter(peer -> !isOnBus || !nodes.get(peer).isOnBus).toList();
+      List<Survey.Answer> answers =
+          nodes.values().stream()
+              .filter(node -> !node.isFrozen && !silent.contains(node.id))
+              .map(node -> node.answer(question))
+              .toList();
       return Future.succeededFuture(
           new Survey(
               id,
               answers,
-              List.of(),
+              silent,
               List.of(),
               List.of(),
               Expected.NOTHING,
               any -> false,
-              Survey.Coverage.WHOLE));
+              silent.isEmpty() ? Survey.Coverage.WHOLE : Survey.Coverage.PARTIAL));
     }
 
     private Survey.Answer answer(Survey.Question question) {
@@ -171,7 +181,9 @@ class AlertEvaluatorTest {
     chat.clear();
     for (int i = 0; i < duration; i++) {
       seconds++;
-      nodes.values().forEach(node -> assertThat(node.evaluator.turn().cause()).isNull());
+      nodes.values().stream()
+          .filter(node -> !node.isFrozen)
+          .forEach(node -> assertThat(node.evaluator.turn().cause()).isNull());
     }
     return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
   }
@@ -205,6 +217,37 @@ class AlertEvaluatorTest {
     nodes.remove("n1");
     set("next", Health.DEAD);
     assertThat(pass(35)).containsExactly("ALERT: next");
+  }
+
+  @Test
+  void shouldNotSendOldNewsWhenItReturnsFromAPause() throws Exception {
+    Node first = new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    assertThat(pass(303)).isEmpty();
+
+    first.isFrozen = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(60)).containsExactly("ALERT: pump");
+
+    // Its own shards are empty, and it needs a while to find the others on the bus.
+    first.isFrozen = false;
+    first.isOnBus = false;
+    clients.clear();
+    assertThat(pass(7)).isEmpty();
+    first.isOnBus = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(60)).isEmpty();
+  }
+
+  @Test
+  void shouldSendAlthoughALiveNodeNeverAnswers() throws Exception {
+    new Node("n1", 0).isOnBus = false;
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    assertThat(pass(20)).containsExactly("ALERT: pump");
   }
 
   @Test
