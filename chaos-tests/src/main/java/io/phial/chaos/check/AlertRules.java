@@ -184,9 +184,7 @@ final class AlertRules {
       for (Fate.Period wait : fate.waitsForDead()) {
         // The broker explains nothing about a client that does not use it.
         Predicate<Notice> fits =
-            notice ->
-                notice.kind() == Kind.BLIND
-                    && (Devices.isDevice(fate.id()) || !isAboutBroker(notice));
+            notice -> notice.kind() == Kind.BLIND && (fate.mayBeDevice() || !isAboutBroker(notice));
         // The node that hears a client in a minority reaches no receiver. The others miss the node.
         boolean isCutOff = fate.isCutOff(wait.fromMillis(), wait.fromMillis() + PROMISE_MILLIS);
         mustExplain(fate.id(), "not DEAD", wait, isCutOff ? n -> n.kind().isAboutPhial() : fits);

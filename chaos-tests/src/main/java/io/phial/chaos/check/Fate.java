@@ -51,6 +51,11 @@ final class Fate {
     return id;
   }
 
+  /** An expected client may turn out to be one. */
+  boolean mayBeDevice() {
+    return Devices.isDevice(id) || acts.get(0).action() == Action.EXPECT;
+  }
+
   /** True for a service in a group with a minimum. Only the group raises an alert for it. */
   boolean isLeftToItsGroup() {
     return history.groups().contains(Story.groupOf(id)) && !isJob();

@@ -451,6 +451,7 @@ public final class Owner {
             nowNanos);
       }
     }
+    shard.blind().onWaits(missingSinceNanos.values(), waitNanos, nowNanos);
     saveChanges(nowNanos);
   }
 

@@ -5,6 +5,8 @@ import static io.phial.core.Nanos.SECOND;
 
 import io.phial.core.registry.BlindPeriod.Scope;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -44,6 +46,8 @@ public final class BlindPeriods {
 
   /** These move with the time from which reports are missing, and go when the reports have come. */
   private final List<BlindPeriod> late = new ArrayList<>();
+
+  private final int[] waitsPostponed = new int[BlindCause.values().length];
 
   private ServiceCounts services = ServiceCounts.ofOneThread();
   private long lastEndNanos;
@@ -306,12 +310,31 @@ public final class BlindPeriods {
 
   /** Returns when a wait of this length for a client that has never been heard is over. */
   public long endOfWaitNanos(long fromNanos, long waitNanos) {
+    return ofUnheard(fromNanos).plusBlindSince(fromNanos + waitNanos, fromNanos);
+  }
+
+  /** Says since when each of the clients that have never been heard is awaited, and how long. */
+  public void onWaits(Collection<Long> fromNanos, long waitNanos, long nowNanos) {
+    Arrays.fill(waitsPostponed, 0);
+    for (long sinceNanos : fromNanos) {
+      if (nowNanos - sinceNanos - waitNanos >= Shard.PATIENCE_NANOS) {
+        ofUnheard(sinceNanos).causesSince(sinceNanos).forEach(it -> waitsPostponed[it.ordinal()]++);
+      }
+    }
+  }
+
+  /** Returns how many of those waits a cause has helped to prolong beyond all patience. */
+  int countWaitsPostponed(BlindCause cause) {
+    return waitsPostponed[cause.ordinal()];
+  }
+
+  private BlindTime ofUnheard(long fromNanos) {
     BlindTime time = new BlindTime();
     for (int i = 0; i < size(); i++) {
       if (get(i).endsAfter(fromNanos) && get(i).scope() != Scope.UNLISTED) {
         time.add(get(i));
       }
     }
-    return time.plusBlindSince(fromNanos + waitNanos, fromNanos);
+    return time;
   }
 }

@@ -427,7 +427,7 @@ public final class Shard {
   public List<Blindness> blindness(long nowNanos) {
     List<Blindness> all = new ArrayList<>();
     for (BlindCause cause : BlindCause.values()) {
-      int postponed = judge.marks().countPostponed(cause);
+      int postponed = judge.marks().countPostponed(cause) + blind.countWaitsPostponed(cause);
       boolean isOngoing = blind.hasLasted(cause, PATIENCE_NANOS, nowNanos);
       if (postponed > 0 || isOngoing) {
         all.add(new Blindness(cause, postponed, isOngoing));

@@ -7,6 +7,8 @@ import static io.phial.core.owner.ClusterFixture.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
+import io.phial.core.registry.BlindCause;
+import io.phial.core.registry.Blindness;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
 import io.phial.core.report.Reply;
@@ -36,6 +38,20 @@ class ExpectedClientsTest {
     assertThat(f.verdicts()).containsExactly(DEAD);
     assertThat(f.lastEvent().judge()).isEqualTo("n1");
     assertThat(f.lastEvent().isPartial()).isFalse();
+  }
+
+  @Test
+  void shouldSaySoWhenABrokerThatComesAndGoesProlongsTheWait() {
+    Shard shard = f.n1.owner.shard();
+    shard.broker().enable(f.now);
+    // Each new connection gives the devices 12 s, so the blind time is nearly all of the time.
+    for (int quarter = 0; quarter < 4 * 55; quarter++) {
+      shard.broker().onConnected(1 + quarter / (4 * 12 + 3), f.now);
+      f.n1.owner.expect(Set.of(ID), Map.of(), 5 * SECOND, f.now);
+      f.pass(250);
+    }
+    assertThat(f.verdicts()).isEmpty();
+    assertThat(shard.blindness(f.now)).contains(new Blindness(BlindCause.BROKER_AWAY, 1, false));
   }
 
   @Test
