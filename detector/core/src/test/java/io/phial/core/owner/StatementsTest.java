@@ -278,13 +278,21 @@ class StatementsTest {
     f.n3.request(ClusterFixture.success());
     f.pass(20_000);
     f.store = Store.SLOW;
-    List<Reply> replies = f.n3.request(ClusterFixture.success());
+    // The incarnation makes the next owner count the run once.
+    List<Reply> replies =
+        f.n3.request(
+            new Report.Run(
+                ClusterFixture.job(udp(7)),
+                Caller.UNKNOWN,
+                Report.Run.Step.SUCCESS,
+                0,
+                new byte[0]));
     f.adopt(f.drained());
     f.pass(1_000);
     f.store = Store.UP;
     f.pass(18_000);
     assertThat(replies).containsExactly(APPLIED);
-    assertThat(f.verdicts()).containsOnly(ALIVE);
+    assertThat(f.verdicts()).containsExactly(ALIVE, ALIVE);
     f.pass(11_100);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
