@@ -348,7 +348,7 @@ public final class Settings {
   static final Setting<Double> CLIENTS_SUSPECT_PHI =
       option("clients.suspect-phi", ValueTypes.decimal(1, 16), "4")
           .help(
-              "Threshold of SUSPECT. Up to 4, about one heartbeat in 10^phi causes a false alarm. "
+              "Threshold of SUSPECT. At 4, up to one heartbeat in 1,000 caused a false alarm in our replays. "
                   + "Higher: fewer false alarms. Lower: faster detection.");
   static final Setting<Double> CLIENTS_DEAD_PHI =
       option("clients.dead-phi", ValueTypes.decimal(1, 1000), "8")
@@ -358,7 +358,7 @@ public final class Settings {
   static final Setting<Double> CLIENTS_GRACE_INTERVALS =
       option("clients.grace-intervals", ValueTypes.decimal(1, 1000), "4")
           .help(
-              "Fewest silent intervals before DEAD. More: tolerates pauses. Fewer: faster "
+              "Fewest silent intervals before DEAD; fewer for intervals above 10m. More: tolerates pauses. Fewer: faster "
                   + "detection.");
   static final Setting<Duration> CLIENTS_GRACE_MIN =
       option("clients.grace-min", ValueTypes.duration("0s", "1h"), "2s")

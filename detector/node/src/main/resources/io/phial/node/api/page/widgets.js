@@ -6,7 +6,7 @@ import { token } from "./token.js";
 
 export const PHI_EXPLAINED =
   "Phi measures how unusual a silence is. On recorded networks, live senders reached phi 4 up to " +
-  "4 times in 10,000 beats. They also reached phi 8, during long outages.";
+  "8 times in 10,000 beats. They also reached phi 8, during long outages.";
 
 export const verdict = (state, label = word(state)) =>
   h("span.verdict", { "data-verdict": state }, label);
