@@ -502,9 +502,10 @@ final class ReportHandler {
         && known.isJob()
         && spec.incarnation() != 0
         && spec.incarnation() == known.incarnation()
-        && !shard.runs().isRunning(listedRow)
-        && precedence.statementAgeNanos(spec.id(), nowNanos) >= 0) {
-      // This run has just ended, so the report is a copy or was overtaken.
+        && (shard.runs().isRunning(listedRow)
+            ? run.step() == Step.START
+            : precedence.statementAgeNanos(spec.id(), nowNanos) >= 0)) {
+      // This run has started already or has just ended, so the report is a copy or was overtaken.
       return Reply.APPLIED;
     } else if (isOutdated(delivery, Weight.RUN, listedRow, nowNanos)) {
       return Status.OUTDATED;

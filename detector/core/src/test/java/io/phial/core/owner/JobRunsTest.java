@@ -152,6 +152,17 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldNotTakeARepeatedStartForAnotherRun() {
+    Schedule brief = new Schedule("", "", 3_600 * SECOND, 0, 4 * SECOND);
+    ClientSpec run = ClusterFixture.udp(7).withSchedule(brief);
+    report(run, START);
+    f.pass(5_000);
+    report(run, START);
+    f.pass(10_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
   void shouldTellAPlainFailureOfTheNextRunFromARepeat() {
     Report failure = new Report.Failure(new Sender.Named(ID), "disk full");
     report(HOURLY, FAILURE);
