@@ -254,6 +254,8 @@ final class SimProcess {
   }
 
   private void trackPartitions() {
+    boolean isAway = !gossip.ids(MemberState.UNREACHABLE, MemberState.DEAD).isEmpty();
+    eachOwner((owner, now) -> owner.shard().blind().nodeAway(isAway));
     boolean isMinority = !gossip.majority();
     if (isMinority != isInMinority) {
       isInMinority = isMinority;

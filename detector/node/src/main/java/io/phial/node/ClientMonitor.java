@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Problem.Cause;
 import io.phial.core.alert.Survey;
+import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
@@ -83,6 +84,7 @@ final class ClientMonitor {
   private final AlertService alerts;
   private final DarkMachineService machines;
   private volatile boolean isInMinority;
+  private volatile boolean isNodeAway;
   private volatile @Nullable ArrivalRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
 
@@ -329,6 +331,11 @@ final class ClientMonitor {
     if (isMinority != isInMinority) {
       isInMinority = isMinority;
       shards.command((shard, atNanos) -> shard.shard().blind().minority(isMinority, atNanos));
+    }
+    boolean isAway = !now.ids(MemberState.UNREACHABLE, MemberState.DEAD).isEmpty();
+    if (isAway != isNodeAway) {
+      isNodeAway = isAway;
+      shards.command((shard, atNanos) -> shard.shard().blind().nodeAway(isAway));
     }
     routing.onMembers(now.members());
   }

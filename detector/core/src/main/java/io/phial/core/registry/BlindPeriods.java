@@ -57,6 +57,7 @@ public final class BlindPeriods {
   private boolean isCrowdSilent;
   private boolean isImpaired;
   private boolean isInMinority;
+  private boolean isNodeAway;
   private boolean isLoading;
   private boolean isBrokerAway;
 
@@ -167,6 +168,15 @@ public final class BlindPeriods {
   public void minority(boolean value, long nowNanos) {
     continueStates(nowNanos);
     isInMinority = value;
+  }
+
+  /** Sets whether some node does not answer. That delays nothing, but clients may be with it. */
+  public void nodeAway(boolean value) {
+    isNodeAway = value;
+  }
+
+  boolean isNodeAway() {
+    return isNodeAway;
   }
 
   /** Sets whether clients may be missing, because their records have not been read yet. */

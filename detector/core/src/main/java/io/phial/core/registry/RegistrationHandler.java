@@ -185,6 +185,7 @@ final class RegistrationHandler {
     int row = clients.rowOf(spec.id()) == NONE ? add(spec) : NONE;
     if (row != NONE) {
       start(row, spec);
+      judge.marks().outOfSight.set(row, judge.blind().isNodeAway());
       judge.change(row, Verdict.DEAD, Evidence.REGISTERED, ClientReasonText.neverCame());
     }
   }

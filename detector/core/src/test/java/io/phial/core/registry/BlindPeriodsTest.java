@@ -75,6 +75,15 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldAdmitThatAMissingClientMayBeWithANodeThatIsAway() {
+    f.shard.onMissing("early", f.now);
+    f.shard.blind().nodeAway(true);
+    f.shard.onMissing("late", f.now);
+    assertThat(f.shard.isOutOfSight(f.shard.rowOf("early"))).isFalse();
+    assertThat(f.shard.isOutOfSight(f.shard.rowOf("late"))).isTrue();
+  }
+
+  @Test
   void shouldAddOnlyTheBlindTimeSinceTheBeatWasDue() {
     int row = timeout(100);
     f.pass(10 * SECOND);
