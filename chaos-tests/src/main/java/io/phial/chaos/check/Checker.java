@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -319,11 +320,11 @@ public final class Checker {
     };
   }
 
-  /** True if the client closed its connection, and a partition kept it from opening the next. */
+  /** True if the client closed its connection, and a fault kept it from opening the next. */
   private boolean isLostOnTheWay(Act move) {
     return move.endMillis() - move.beginMillis() >= RECONNECT_MILLIS
         && acts.get(acts.indexOf(move) - 1).step().protocol().isConnected()
-        && partitions(move.beginMillis(), move.endMillis()).findAny().isPresent();
+        && isNearFault(move);
   }
 
   /** The next full minute may come at once, all the more if a clock steps. */
@@ -354,7 +355,20 @@ public final class Checker {
   }
 
   boolean isKnownAfter(int index) {
-    return acts.stream().limit(index + 1L).anyMatch(Act::isAcknowledged);
+    return IntStream.rangeClosed(0, index)
+        .anyMatch(i -> acts.get(i).isAcknowledged() && !wasTurnedAway(i));
+  }
+
+  /** A node without a view acknowledges a beat on a connection, and then refuses the client. */
+  private boolean wasTurnedAway(int index) {
+    Act act = acts.get(index);
+    long untilMillis = index + 1 < acts.size() ? acts.get(index + 1).beginMillis() : endMillis;
+    return act.action().isBeating()
+        && act.step().protocol().isConnected()
+        && between(act.beginMillis(), NEVER, e -> true).isEmpty()
+        && history.outages(untilMillis, untilMillis).stream()
+            .anyMatch(
+                it -> it.fault().kind().isRestartOfAll() && it.beginMillis() <= act.endMillis());
   }
 
   private Act actAt(long atMillis) {

@@ -35,7 +35,7 @@ final class Groups {
   /**
    * Returns the first wrong answer. One that is marked as partial may repeat the last complete one.
    *
-   * @param onLoss gets an answer that lacks the members on a disk whose node has yet to start
+   * @param onLoss gets the first wrong answer that {@linkplain LostState lost state} explains
    */
   static Optional<Finding> check(
       History history, String group, List<Checker> members, Consumer<Finding> onLoss) {
@@ -65,12 +65,17 @@ final class Groups {
       }
       if (!wrong.isEmpty()) {
         String where = " on " + Backend.name(count.node()) + " at " + seconds(untilMillis);
-        if (isMet == null || isMet || !isRestarting(history, fromMillis + AGE_MILLIS)) {
+        Optional<String> evidence =
+            isMet == null
+                ? new LostState(history, group, List.of()).evidence(declared, untilMillis)
+                : Optional.of("a disk was still missing")
+                    .filter(it -> !isMet && isRestarting(history, fromMillis + AGE_MILLIS));
+        if (evidence.isEmpty()) {
           return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
         } else if (!hasLost) {
           hasLost = true;
           onLoss.accept(
-              new Finding(Rule.GROUPS, group, wrong + where + "; a disk was still missing"));
+              new Finding(Rule.GROUPS, group, wrong + where + "; " + evidence.orElseThrow()));
         }
       }
     }

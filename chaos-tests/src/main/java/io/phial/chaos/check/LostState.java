@@ -74,22 +74,24 @@ final class LostState {
 
   /** The minority drops its records and its unsent reports when the partition heals. */
   private boolean wasLastWithMinority(Outage partition, Act act, long atMillis) {
-    if (!Story.isWithMinority(id) || atMillis < partition.healedMillis()) {
+    if (atMillis < partition.healedMillis()) {
       return false;
     }
     int node = partition.fault().node();
     long fromMillis = partition.beginMillis();
     boolean isStatedThere =
-        act.isAcknowledged()
+        act.action().isStatement()
+            && act.isAcknowledged()
             && act.node() == node
             && partition.overlaps(act.endMillis(), act.endMillis());
     boolean isLastHeardThere =
-        history.beats(id).stream()
-            .filter(beat -> beat.answeredMillis() <= atMillis)
-            .reduce((a, b) -> b)
-            .filter(beat -> beat.node() == node && beat.answeredMillis() >= fromMillis)
-            .filter(beat -> beat.answeredMillis() <= partition.endMillis())
-            .isPresent();
+        Story.isWithMinority(id)
+            && history.beats(id).stream()
+                .filter(beat -> beat.answeredMillis() <= atMillis)
+                .reduce((a, b) -> b)
+                .filter(beat -> beat.node() == node && beat.answeredMillis() >= fromMillis)
+                .filter(beat -> beat.answeredMillis() <= partition.endMillis())
+                .isPresent();
     return isStatedThere || isLastHeardThere;
   }
 
