@@ -534,7 +534,13 @@ public final class Checker {
     }
     List<Event> deaths =
         reports.stream().filter(e -> e.is(DEAD) && e.atMillis() >= deadFrom(act)).toList();
-    long ofThisRun = deaths.stream().filter(e -> !isAboutPreviousRun(e, act)).count();
+    // A job's previous deadline may pass while its failure is under way.
+    boolean isFailedRun = isJob() && act.action() == Action.FAILURE;
+    long ofThisRun =
+        deaths.stream()
+            .filter(e -> !isFailedRun || e.reason().contains(Link.FAILURE_REASON))
+            .filter(e -> !isAboutPreviousRun(e, act))
+            .count();
     if (ofThisRun > 1 + failuresUnderWay(act) && !wasPartitioned(deaths)) {
       long lastMillis = deaths.get(deaths.size() - 1).atMillis();
       find(Rule.COMPLETENESS, act, lastMillis, "reported " + deaths.size() + " times: " + act);
