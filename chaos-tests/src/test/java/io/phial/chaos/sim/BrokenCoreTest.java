@@ -27,7 +27,7 @@ class BrokenCoreTest {
       textBlock =
           """
           no vouching | member/NodeJudge | return best; | return -1; | flip-flop-link | wrongNodeSuspicions
-          no stall guard for clients | registry/PauseAwareClock | nowNanos - dueNanos > stallNanos | false | frozen-node | wrongClient
+          no stall guard for clients | registry/ShardClock | nowNanos - dueNanos > stallNanos | false | frozen-node | wrongClient
           no stall guard for nodes | member/Membership | gap = nowNanos - lastInputNanos | gap = 0 | frozen-pair | wrongNodeSuspicions
           """)
   void shouldBeCaught(
@@ -52,10 +52,15 @@ class BrokenCoreTest {
           """
           acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 1 --faults kill --loss 30 | statements
           ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 1 --faults freeze | '(agreement|statements)'
-          holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seed 1 --faults none --loss 30 | accuracy
-          misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s | completeness
+          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 1 --faults none --loss 30 | accuracy
+          misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s --faults none | completeness
           counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --gap 1s --faults kill | groups
           counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --gap 1s --faults none | groups
+          ignores blind time | registry/Deadlines | verdict, blindTime(row)); | verdict, none); | --seed 1 --gap 5s --faults freeze,broker-away | accuracy
+          gives no grace after a takeover | registry/Deadlines | add(row, own); | {} | --seed 2 --gap 5s --faults freeze | accuracy
+          never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --gap 5s --faults broker-down | promise
+          alerts only about long blind periods | registry/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 2 --gap 20s --faults broker-flaps | promise
+          takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --gap 5s --faults none | delivery
           """)
   void shouldBeCaughtByTheChecker(
       String what,
@@ -68,7 +73,7 @@ class BrokenCoreTest {
       throws Exception {
     List<String> args = List.of(("check --sim --duration 90s " + options).split(" "));
     Tool.Result result = runBroken(file, right, wrong, classes, args);
-    assertThat(result.output()).as(what).containsPattern("[a-z][0-9]+, " + rule + ": ");
+    assertThat(result.output()).as(what).containsPattern("([a-z][0-9]+|cluster), " + rule + ": ");
     assertThat(result.exitCode()).isOne();
 
     StringWriter intact = new StringWriter();
@@ -76,7 +81,7 @@ class BrokenCoreTest {
     assertThat(intact.toString())
         .as("the intact core")
         .isNotEmpty()
-        .doesNotContainPattern("[a-z][0-9]+, " + rule + ": ");
+        .doesNotContainPattern("([a-z][0-9]+|cluster), " + rule + ": ");
   }
 
   private static Tool.Result runBroken(
