@@ -108,7 +108,7 @@ public final class PhiModel {
   public static void revertInterval(long[] state, int at, long intervalNanos) {
     History.intervalNanos(state, at, intervalNanos);
     History.foundOut(state, at, false);
-    IntervalLearner.reset(state, at);
+    IntervalChangeDetector.reset(state, at);
   }
 
   /**
@@ -129,7 +129,7 @@ public final class PhiModel {
       return;
     }
     long intervalNanos = History.intervalNanos(state, at);
-    if (IntervalLearner.onGap(state, at, gapNanos, beats)) {
+    if (IntervalChangeDetector.onGap(state, at, gapNanos, beats)) {
       if (History.intervalNanos(state, at) > intervalNanos) {
         unlearn(state, at, beats > 0);
       }
@@ -177,8 +177,10 @@ public final class PhiModel {
     if (gapNanos > SilenceLimits.ONE_LOSS_INTERVALS * intervalNanos
         && lossPhi(state, at, gapNanos) > STALL_PHI) {
       double outageNanos =
-          Math.max(silenceNanos(state, at, OUTAGE_PHI), SilenceLimits.floorNanos(intervalNanos));
-      double counted = Math.min(gapNanos, outageNanos);
+          Math.max(
+              silenceNanos(state, at, OUTAGE_PHI),
+              (double) SilenceLimits.floorNanos(intervalNanos));
+      double counted = Math.min((double) gapNanos, outageNanos);
       stallNanos = Math.max(stallNanos, counted + Math.min(counted, stallNanos));
       // Repeated outages must not raise it without limit, or it would take too long to fade.
       stallNanos = Math.min(stallNanos, SilenceLimits.ceilingNanos(intervalNanos) * 2.0);
@@ -197,8 +199,8 @@ public final class PhiModel {
     }
   }
 
-  /** Records an arrival without learning from it, because it was queued during a stall. */
-  public static void onQueued(long[] state, int at, long nowNanos, int beats) {
+  /** Records an arrival without learning from it, because the receiver disturbed the gap. */
+  public static void onQueued(long[] state, int at, long nowNanos) {
     if (nowNanos - History.lastNanos(state, at) > 0) {
       History.lastNanos(state, at, nowNanos);
     }
@@ -315,7 +317,7 @@ public final class PhiModel {
         || !(History.lossRate(read, 0) >= 0 && History.lossRate(read, 0) <= 1)) {
       return false;
     }
-    IntervalLearner.reset(read, 0);
+    IntervalChangeDetector.reset(read, 0);
     History.unphased(read, 0, true);
     System.arraycopy(read, 0, state, at, WORDS);
     return true;

@@ -37,7 +37,7 @@ public final class SingleSubjectPhi {
   public void onQueuedBeat(long sequence, long nowNanos) {
     if (isNew(sequence)) {
       this.sequence = sequence;
-      PhiModel.onQueued(state, 0, nowNanos, 0);
+      PhiModel.onQueued(state, 0, nowNanos);
     }
   }
 

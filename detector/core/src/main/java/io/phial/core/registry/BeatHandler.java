@@ -150,7 +150,7 @@ final class BeatHandler {
       observe(row, false);
       noteEarlyBeat(row);
       page[at + RowStorage.COUNTERS] = counted(counters, -1);
-      PhiModel.onQueued(page, at, clock.nowNanos(), 0);
+      PhiModel.onQueued(page, at, clock.nowNanos());
     } else {
       take(row, -1);
     }
@@ -376,9 +376,9 @@ final class BeatHandler {
     long gap = nowNanos - PhiModel.lastArrivalNanos(page, at);
     boolean isDeclared = clients.is(row, RowFlags.DECLARED);
     if (lateNanos >= 0) {
-      PhiModel.onQueued(page, at, nowNanos - Math.min(lateNanos, gap), beats);
+      PhiModel.onQueued(page, at, nowNanos - Math.min(lateNanos, gap));
     } else if (isDisturbed(row) || (isDeclared && !isJudgedByPhi(row))) {
-      PhiModel.onQueued(page, at, nowNanos, beats);
+      PhiModel.onQueued(page, at, nowNanos);
     } else if (pacing.isTelling(row)) {
       pacing.onBeat(row, beats, gap);
     } else if (isDeclared) {
@@ -395,7 +395,7 @@ final class BeatHandler {
     int count = RowFlags.cadence(records.flags(row));
     long interval = PhiModel.intervalNanos(page, at);
     if (count < IntervalLearner.KNOWN) {
-      PhiModel.onQueued(page, at, clock.nowNanos(), 0);
+      PhiModel.onQueued(page, at, clock.nowNanos());
     } else {
       learn(row, beats);
     }

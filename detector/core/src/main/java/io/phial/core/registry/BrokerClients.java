@@ -216,7 +216,7 @@ public final class BrokerClients {
         && !clock.isSettling()) {
       PhiModel.onArrival(records.page(row), records.at(row), now, 0);
     } else {
-      PhiModel.onQueued(records.page(row), records.at(row), now, 0);
+      PhiModel.onQueued(records.page(row), records.at(row), now);
     }
   }
 

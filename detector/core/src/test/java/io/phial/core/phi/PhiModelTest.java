@@ -131,7 +131,7 @@ class PhiModelTest {
     sender.beats(100, SECOND, 1);
     long before = sender.deadNanos();
     sender.now += 20 * SECOND;
-    PhiModel.onQueued(sender.state, AT, sender.now, 20);
+    PhiModel.onQueued(sender.state, AT, sender.now);
     sender.beats(19, MILLI, 1);
     assertThat(sender.deadNanos()).isEqualTo(before);
   }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class IntervalLearnerTest {
+class IntervalChangeDetectorTest {
   private final SplittableRandom random = new SplittableRandom(1);
   private final Sender sender = new Sender(SECOND);
 

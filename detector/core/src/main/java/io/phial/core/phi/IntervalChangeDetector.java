@@ -13,7 +13,7 @@ package io.phial.core.phi;
  *   <li>A draining queue. Overdue beats may catch up, and gaps of a few milliseconds are ignored.
  * </ul>
  */
-final class IntervalLearner {
+final class IntervalChangeDetector {
   private static final int LONGER_GAPS = 3;
   private static final int SHORTER_GAPS = 4;
   private static final int GAPS_MAX = 16;
@@ -24,7 +24,7 @@ final class IntervalLearner {
   private static final double DRAIN_INTERVALS_MAX = 1 / 64.0;
   private static final double REFINE = 1 / 32.0;
 
-  private IntervalLearner() {}
+  private IntervalChangeDetector() {}
 
   /**
    * Looks at one gap, and returns whether it has replaced the interval.
