@@ -24,10 +24,7 @@ enum AgentOption {
       "",
       "Profile whose thresholds apply, such as service. Default: the profile that"
           + " matches the id, otherwise the cluster's general thresholds."),
-  ZONE(
-      "",
-      "Failure domain, such as a rack or site. DEAD verdicts are delayed when"
-          + " many clients in one zone fall silent together. Default: none."),
+  ZONE("", "Failure domain, such as a rack or site. Alerts carry it as a label. Default: none."),
   MACHINE("", "Host that the program runs on. Alerts carry it as a label. Default: none."),
   INTERVAL("1s", "Time between beats, 100ms to 1h."),
   HTTP("", "Local PORT/PATH that must return 200 to 399, such as 8080/healthz."),

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.client.Phial;
+import io.phial.core.registry.BlindCause;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.node.config.NodeConfig;
@@ -167,7 +168,7 @@ class ProfilesOverSocketsTest {
   }
 
   @Test
-  void shouldDoubtThatAWholeZoneDiedAtOnce() throws Exception {
+  void shouldDoubtThatMostServicesDiedAtOnce() throws Exception {
     ClientTraits rack = ClientTraits.NONE.withZone("rack-7");
     int clients = 120;
     for (int n = 0; n < clients; n++) {
@@ -180,10 +181,12 @@ class ProfilesOverSocketsTest {
     }
     String reason = "";
     long giveUp = System.nanoTime() + 90_000_000_000L;
-    for (int n = 0; !reason.contains("rack-7") && System.nanoTime() - giveUp < 0; n++) {
+    for (int n = 0;
+        !reason.contains(BlindCause.CROWD.text()) && System.nanoTime() - giveUp < 0;
+        n++) {
       reason = client("server-" + n % clients).get("reason").asText();
     }
-    assertThat(reason).contains("in zone rack-7 are silent");
+    assertThat(reason).contains(BlindCause.CROWD.text());
   }
 
   private static RegistrationMessage.Welcome register(

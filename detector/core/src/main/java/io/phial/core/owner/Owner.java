@@ -475,9 +475,15 @@ public final class Owner {
     }
   }
 
-  /** Lists a client as missing without an event, because its last owner has published that. */
+  /**
+   * Lists an expected client as missing without an event, because its last owner has published a
+   * DEAD.
+   */
   void restoreMissing(String id, long nowNanos) {
-    if (shard.rowOf(id) == Shard.NONE && slots[Slots.slotOf(id)] != SlotState.FOREIGN) {
+    if (shard.rowOf(id) == Shard.NONE
+        && expected.contains(id)
+        && !scheduled.containsKey(id)
+        && slots[Slots.slotOf(id)] != SlotState.FOREIGN) {
       shard.onMissing(id, nowNanos);
       verdicts.removeIf(change -> change.id().equals(id));
       changed.add(id);

@@ -9,7 +9,6 @@ import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.BlindPeriods;
 import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.PhaseSpreader;
 import io.phial.core.report.Message;
@@ -369,8 +368,7 @@ public final class Takeover {
 
   /** The first verdict about an expected client may have reached the log, but not the store. */
   private void restoreMissing(Load load, String id, PastVerdict last) {
-    boolean isNeverCame = last.verdict() == Verdict.DEAD && last.evidence() == Evidence.REGISTERED;
-    if (isNeverCame && load.slots.get(Slots.slotOf(id))) {
+    if (last.verdict() == Verdict.DEAD && load.slots.get(Slots.slotOf(id))) {
       actions.run(
           Slots.slotOf(id) % shards,
           (owner, nowNanos) -> {

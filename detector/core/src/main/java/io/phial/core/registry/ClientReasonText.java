@@ -133,7 +133,7 @@ final class ClientReasonText {
   }
 
   static String neverCame() {
-    return VerdictChange.NEVER_CAME;
+    return "is expected, but no beat has arrived";
   }
 
   static String goodbye() {

@@ -23,8 +23,6 @@ public record VerdictChange(
     double phi,
     String reason,
     long atNanos) {
-  /** The reason of an expected client that has never come. */
-  public static final String NEVER_CAME = "is expected, but no beat has arrived";
 
   /** Begins every reason of a probed client that has never answered. */
   static final String NEVER_ANSWERED = "no probe has succeeded yet";

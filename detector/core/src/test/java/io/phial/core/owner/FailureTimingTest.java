@@ -15,6 +15,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
@@ -390,6 +392,25 @@ class FailureTimingTest {
     f.store = Store.UP;
     f.pass(500);
     assertThat(f.verdicts()).endsWith(LEFT);
+  }
+
+  @Test
+  void shouldReportAMissingClientOnceThoughOnlyTheLogHasThat() {
+    Runnable expect =
+        () ->
+            Stream.of(f.n1, f.n2)
+                .filter(node -> !node.isFrozen)
+                .forEach(node -> node.owner.expect(Set.of(ID), Map.of(), SECOND, f.now));
+    f.store = Store.SLOW;
+    f.everySecond(3, expect);
+    // The log keeps no evidence.
+    var published = new PastVerdict(f.n1.epochMillisAt(f.now), DEAD, Evidence.SILENCE, "");
+    f.lastEvents.put(ID, new Takeover.LastEvent("n1", published));
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.everySecond(10, expect);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(f.verdicts()).containsExactly(DEAD);
   }
 
   @Test

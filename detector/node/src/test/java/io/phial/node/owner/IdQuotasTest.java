@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class IdQuotasTest {
   private final ShardsFixture node =
       new ShardsFixture("n1", new RecordingStore(), Map.of("clients.max", "100"));
-  private final IdQuotas.ShardQuotas quotas = new IdQuotas(100, 7, node.meters).forShard(0);
+  private final IdQuotas.ShardQuotas quotas = new IdQuotas(100, 7, node.meters).forShard();
   private final Shard shard = new Shard(ShardOptions.defaults(), quotas, (row, change) -> {}, 0);
 
   private String register(String id, String address, String subject) {

@@ -41,6 +41,7 @@ class StoredBytesFuzzTest {
           List.of(),
           0,
           0,
+          false,
           true,
           7,
           -1,
