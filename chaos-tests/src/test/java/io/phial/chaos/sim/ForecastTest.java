@@ -14,6 +14,7 @@ import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** Compares what {@code phial plan} predicts with simulated clusters. */
@@ -38,7 +39,8 @@ class ForecastTest {
           cluster.run(20 + cluster.random.nextDouble());
         }
       }
-      PerformanceForecast forecast = PerformanceForecast.of(20, DEFAULTS, loss);
+      PerformanceForecast forecast =
+          PerformanceForecast.of(20, DEFAULTS, loss, new SplittableRandom(1));
       double error =
           errorPercent(forecast.expectedUnreachableMillis(), unreachableMillis.getAverage());
       unreachable = Math.max(unreachable, error);
@@ -52,7 +54,9 @@ class ForecastTest {
   void shouldPredictTraffic() {
     double worst = 0;
     for (int nodes : List.of(3, 5, 50)) {
-      double predicted = PerformanceForecast.of(nodes, DEFAULTS, 0).bytesPerSecondPerNode();
+      double predicted =
+          PerformanceForecast.of(nodes, DEFAULTS, 0, new SplittableRandom(1))
+              .bytesPerSecondPerNode();
       double measured = SimCluster.stable(1L, nodes).bytesPerSecond(20);
       worst = Math.max(worst, errorPercent(predicted, measured));
     }
@@ -63,7 +67,8 @@ class ForecastTest {
   void shouldPredictSuspicions() {
     int predicted = 600; // for a statistical error of about 4 %
     double loss = 0.1;
-    double perYear = PerformanceForecast.of(10, DEFAULTS, loss).mistakesPerYear();
+    double perYear =
+        PerformanceForecast.of(10, DEFAULTS, loss, new SplittableRandom(1)).mistakesPerYear();
     SimCluster cluster = runWithLoss(DEFAULTS, loss, predicted * YEAR_SECONDS / perYear);
     assertThat(errorPercent(predicted, (double) cluster.count(v -> v.is(SUSPECT))))
         .isLessThanOrEqualTo(20);
@@ -86,7 +91,8 @@ class ForecastTest {
         count += last == null || verdict.atNanos() - last >= SECOND ? 1 : 0;
       }
     }
-    double perYearMax = PerformanceForecast.of(10, options, 0.3).unreachablePerYearMax();
+    double perYearMax =
+        PerformanceForecast.of(10, options, 0.3, new SplittableRandom(1)).unreachablePerYearMax();
 
     double ratio = count * YEAR_SECONDS / seconds / perYearMax;
     assertThat(ratio).isLessThanOrEqualTo(1);

@@ -3,12 +3,12 @@ package io.phial.core.member;
 import static io.phial.core.Bounds.check;
 
 import io.phial.core.phi.SingleSubjectPhi;
-import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
 
 /**
  * Predicts a cluster's detection times, error rates and bandwidth from its membership settings. It
- * feeds an observer's model with a fixed series of lossy beats, so the same settings always give
- * the same forecast. The simulator verifies these estimates.
+ * feeds an observer's model with a long series of lossy beats. The simulator verifies these
+ * estimates.
  *
  * @param expectedUnreachableMillis mean time from a hang to UNREACHABLE at every other node, ms
  * @param expectedDeadMillis mean time from a hang to DEAD at every other node, ms; infinite for two
@@ -37,9 +37,11 @@ public record PerformanceForecast(
    * @param nodes cluster size, 2 to {@link MemberOptions#NODES_MAX}
    * @param options the settings
    * @param loss share of datagrams lost, independently, 0 to 0.5
+   * @param random draws the lost beats; a fixed seed makes the forecast repeatable
    * @throws IllegalArgumentException when a number is out of bounds
    */
-  public static PerformanceForecast of(int nodes, MemberOptions options, double loss) {
+  public static PerformanceForecast of(
+      int nodes, MemberOptions options, double loss, RandomGenerator random) {
     check(
         nodes >= 2 && nodes <= MemberOptions.NODES_MAX,
         "nodes",
@@ -47,7 +49,7 @@ public record PerformanceForecast(
         nodes);
     check(loss >= 0 && loss <= 0.5, "loss", "0 to 0.5", loss);
     int observers = Math.min(nodes - 1, options.observers());
-    Observer inQuorum = Observer.of(eachPhi(observers, options), options, loss);
+    Observer inQuorum = Observer.of(eachPhi(observers, options), options, loss, random);
     double unreachable = unreachableNanos(inQuorum, options, loss);
     double dead =
         nodes == 2
@@ -62,7 +64,7 @@ public record PerformanceForecast(
         beatsPerYear
             * observers
             * (1 - loss)
-            * Observer.of(options.suspectPhi(), options, loss).mistakeChance(),
+            * Observer.of(options.suspectPhi(), options, loss, random).mistakeChance(),
         beatsPerYear * agreed(observers, inQuorum, loss),
         bytes(nodes, observers, options));
   }
@@ -97,9 +99,8 @@ public record PerformanceForecast(
     private static final int LEARNING_GAPS = 2_000;
     private static final int GAPS = 200_000;
 
-    static Observer of(double phi, MemberOptions options, double loss) {
+    static Observer of(double phi, MemberOptions options, double loss, RandomGenerator random) {
       long interval = options.intervalNanos();
-      SplittableRandom random = new SplittableRandom(1);
       SingleSubjectPhi estimate = new SingleSubjectPhi(interval, 0);
       double silences = 0;
       double chances = 0;

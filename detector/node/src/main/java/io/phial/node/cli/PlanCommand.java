@@ -9,6 +9,7 @@ import io.phial.node.config.CoreOptionsMapper;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -68,7 +69,7 @@ final class PlanCommand implements Callable<Integer> {
     double share = share(loss);
     PerformanceForecast plan;
     try {
-      plan = PerformanceForecast.of(nodes, options, share);
+      plan = PerformanceForecast.of(nodes, options, share, new SplittableRandom(1));
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
     }
