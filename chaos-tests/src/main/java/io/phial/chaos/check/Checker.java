@@ -217,7 +217,7 @@ public final class Checker {
     } else if (timing.isCron()) {
       return limitOfCronMillis(act);
     } else if (timing.isJob() || (act.action() == Action.FAILURE && act.isAcknowledged())) {
-      return delays.limitMillis(deadlineMillis(act));
+      return delays.limitMillis(deadlineMillis(act) + underWayMillis(act));
     }
     long savedMillis =
         between(act.beginMillis(), NEVER, e -> e.is(SUSPECT)).stream()
@@ -228,6 +228,16 @@ public final class Checker {
     long fromMillis = act.beginMillis() + act.step().silenceMillis() - interval;
     long limit = delays.limitMillis(fromMillis, savedMillis, deadlineMillis(act), interval);
     return Devices.isDevice(id) ? Devices.limitMillis(history, fromMillis, limit) : limit;
+  }
+
+  /**
+   * A node keeps a report that it could not confirm, and may deliver it until the fault is over.
+   */
+  private long underWayMillis(Act act) {
+    return history.outages(act.endMillis(), act.endMillis()).stream()
+        .filter(outage -> !act.isAcknowledged())
+        .mapToLong(outage -> outage.endMillis() - act.endMillis())
+        .sum();
   }
 
   /** The wait begins again with each new owner. The client may be a device behind the broker. */
@@ -366,7 +376,7 @@ public final class Checker {
     return act.action().isBeating()
         && act.step().protocol().isConnected()
         && between(act.beginMillis(), NEVER, e -> true).isEmpty()
-        && history.outages(untilMillis, untilMillis).stream()
+        && history.outages(untilMillis - act.step().timing().intervalMillis(), untilMillis).stream()
             .anyMatch(
                 it -> it.fault().kind().isRestartOfAll() && it.beginMillis() <= act.endMillis());
   }

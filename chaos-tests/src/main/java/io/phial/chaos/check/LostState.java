@@ -42,9 +42,18 @@ final class LostState {
           && isSince
           && wasLastWithMinority(outage, act, atMillis)) {
         return Optional.of("only the minority knew, until " + seconds(outage.healedMillis()));
-      } else if (kind.isRestartOfAll() && isSince && hasChangedAfterSnapshot(outage, act)) {
+      } else if (kind.isRestartOfAll()
+          && isSince
+          && !isRepaired(outage, act)
+          && hasChangedAfterSnapshot(outage, act)) {
         return Optional.of(
             "it changed after the last snapshot before " + seconds(outage.beginMillis()));
+      } else if (kind == NodeFault.Kind.KILL_ALL
+          && isSince
+          && !isRepaired(outage, act)
+          && haveSlotsMoved(outage)) {
+        return Optional.of(
+            "slots moved after the last snapshot before " + seconds(outage.beginMillis()));
       } else if (kind == NodeFault.Kind.CLOCK && isMisordered(outage, atMillis)) {
         return Optional.of("its next owner ordered its verdicts by a clock that had stepped");
       }
@@ -93,6 +102,24 @@ final class LostState {
                 .filter(beat -> beat.answeredMillis() <= partition.endMillis())
                 .isPresent();
     return isStatedThere || isLastHeardThere;
+  }
+
+  /** A client that goes on beating needs no record. */
+  private boolean isRepaired(Outage restart, Act act) {
+    return act.action().isBeating()
+        && history.acts(id).stream()
+            .noneMatch(
+                later ->
+                    later.beginMillis() > act.beginMillis()
+                        && later.beginMillis() <= restart.endMillis());
+  }
+
+  /** The old owner drops a record from its disk, and the new one may not have saved it yet. */
+  private boolean haveSlotsMoved(Outage kill) {
+    return history
+        .outages(kill.beginMillis() - SNAPSHOT_AGE_MILLIS, kill.beginMillis() - 1)
+        .stream()
+        .anyMatch(it -> it.fault().kind() != NodeFault.Kind.CLOCK);
   }
 
   /** A node that stops takes its last snapshot first. A statement goes to the disk at once. */

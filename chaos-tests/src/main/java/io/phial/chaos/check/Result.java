@@ -115,16 +115,15 @@ public record Result(
     return history.readers().stream().flatMap(reader -> history.notices(reader).stream());
   }
 
-  /** Lists a client's acts, its events and the faults near them in the order of time. */
+  /** Lists a client's acts, its events and the faults since its start in the order of time. */
   public String trace(String id) {
     record Line(long atMillis, String source, Object what) {}
     List<Line> lines = new ArrayList<>();
     history.acts(id).forEach(act -> lines.add(new Line(act.beginMillis(), "client", act)));
     history.events(id).forEach(event -> lines.add(new Line(event.atMillis(), "event", event)));
     long fromMillis = lines.get(0).atMillis() - BEFORE_MILLIS;
-    long lastMillis = lines.stream().mapToLong(Line::atMillis).max().orElseThrow();
     history
-        .outages(fromMillis, lastMillis + Checker.BOUND_MILLIS)
+        .outages(fromMillis, Long.MAX_VALUE)
         .forEach(outage -> lines.add(new Line(outage.beginMillis(), "fault", outage)));
     if (Devices.isDevice(id)) {
       history.absences().forEach(away -> lines.add(new Line(away.beginMillis(), "fault", away)));
