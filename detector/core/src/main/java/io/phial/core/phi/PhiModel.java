@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  *
  * <pre>
  *   loss   (silence / interval - 0.5) * -log10(loss rate + margin)
- *   stall  2 * silence / remembered stall
+ *   stall  1.6 * silence / remembered stall
  * </pre>
  *
  * <p>Phi is 0 for one interval, and joins the first line half an interval later. It is an estimate:

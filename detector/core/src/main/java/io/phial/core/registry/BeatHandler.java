@@ -202,7 +202,7 @@ final class BeatHandler {
     long lastNanos = clients.lastArrivalNanos(row);
     return clock.isSettling()
         || clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD)
-        || judge.deadlines().blindTime(row).hasDisturbedBeats()
+        || judge.deadlines().blindTime(row).hasDisturbedBeats(judge.verdict(row) != Verdict.ALIVE)
         || (blind.wereReportsLateAfter(lastNanos) && clients.is(row, RowFlags.DECLARED));
   }
 

@@ -122,10 +122,14 @@ final class BlindTime {
     return false;
   }
 
-  /** Returns whether any period can have lost or delayed a beat. */
-  boolean hasDisturbedBeats() {
+  /**
+   * Returns whether any period can have lost or delayed a beat.
+   *
+   * @param isSilent whether the client has fallen silent, and so is one of any crowd
+   */
+  boolean hasDisturbedBeats(boolean isSilent) {
     for (int i = 0; i < periods.size(); i++) {
-      if (periods.get(i).cause() != BlindCause.CROWD) {
+      if (isSilent || periods.get(i).cause() != BlindCause.CROWD) {
         return true;
       }
     }

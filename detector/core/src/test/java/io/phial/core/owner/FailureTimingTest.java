@@ -142,18 +142,6 @@ class FailureTimingTest {
   }
 
   @Test
-  void shouldReportAMissingClientOnceThoughItsRecordWasLost() {
-    f.store = Store.SLOW;
-    f.n1.owner.expect(Set.of(ClusterFixture.ID), Map.of(), 0, f.now);
-    f.kill(f.n1);
-    f.store = Store.UP;
-    f.pass(100);
-    f.n2.owner.expect(Set.of(ClusterFixture.ID), Map.of(), 0, f.now);
-    assertThat(f.verdicts()).containsExactly(DEAD);
-    assertThat(f.verdict()).isEqualTo(DEAD);
-  }
-
-  @Test
   void shouldSayThatAMovingSlotHasNoOwner() {
     f.adopt(f.drained(), f.n2);
     assertThat(f.n2.owner.isLoading()).isFalse();

@@ -349,6 +349,16 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldNotTakeAnOutageOfTheNetworkForAPauseOfEachClient() {
+    fleet(20);
+    beat(30, n -> true);
+    beat(10, n -> false);
+    beat(60, n -> true);
+    beat(9, n -> n > 0);
+    assertThat(f.verdicts("c0")).containsExactly(ALIVE, SUSPECT, ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
   void shouldCountACrowdOverAllShardsOfTheNode() {
     ServiceCounts counts = ServiceCounts.ofOneThread();
     counts.add(100, 0);
