@@ -275,7 +275,7 @@ public final class AlertTable {
 
   private List<Row> closed = new ArrayList<>();
 
-  // Since when this table has seen a majority, and the whole cluster; or 0.
+  // Since when this table has seen a majority, and when it then first saw the whole cluster; or 0.
   private long majorityAtMillis;
   private long wholeAtMillis;
 
@@ -365,7 +365,11 @@ public final class AlertTable {
   public void step(Present present, long nowMillis) {
     majorityAtMillis =
         present.coverage == Coverage.MINORITY ? 0 : orNow(majorityAtMillis, nowMillis);
-    wholeAtMillis = present.isPartial() ? 0 : orNow(wholeAtMillis, nowMillis);
+    if (majorityAtMillis == 0) {
+      wholeAtMillis = 0;
+    } else if (!present.isPartial()) {
+      wholeAtMillis = orNow(wholeAtMillis, nowMillis);
+    }
     for (Entry entry : entries.values()) {
       follow(entry, present);
     }
@@ -389,7 +393,7 @@ public final class AlertTable {
       } else if (entry.kind.isAboutClients()) {
         // Even if they are back by now, they have failed.
         entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
-      } else if (!entry.isFound) {
+      } else if (!entry.isFound && !isUncounted(entry, present)) {
         remove(entry);
       }
     }
@@ -400,6 +404,13 @@ public final class AlertTable {
     closed =
         new ArrayList<>(
             FairShares.keep(closed, row -> Tenants.shareOf(row.alert.subject()), CLOSED_MAX));
+  }
+
+  /** A group that could not be counted keeps its wait, or recurring trouble would hide it. */
+  private static boolean isUncounted(Entry entry, Present present) {
+    return entry.kind == Kind.GROUP
+        && present.isPartial()
+        && present.metGroups.stream().noneMatch(met -> met.key.equals(entry.key));
   }
 
   private static long orNow(long beforeMillis, long nowMillis) {
@@ -641,7 +652,11 @@ public final class AlertTable {
       if (entry.hasNews) {
         newsAtMillis.put(tenant, nowMillis);
       }
-      boolean isDue = entry.isHidden() && !entry.isRetired && entry.dueAtMillis <= nowMillis;
+      boolean isDue =
+          entry.isHidden()
+              && !entry.isRetired
+              && entry.dueAtMillis <= nowMillis
+              && (entry.isFound || entry.kind != Kind.GROUP);
       // A receiver is about to hear that it is resolved. The step after the first has its reason.
       boolean isRelapse =
           isDue && !entry.hasNews && closed.stream().anyMatch(r -> r.alert.key().equals(entry.key));

@@ -217,7 +217,7 @@ public final class ClientHealth {
     // A job starts anew for each run.
     if (row != Shard.NONE && !isJob(row) && shard.verdict(row) != Verdict.LEFT) {
       long known = shard.spec(row).incarnation();
-      if (known != 0 && spec.incarnation() > known) {
+      if (known != 0 && spec.incarnation() > known && !shard.isQuiet(row)) {
         crashLoops.onCrash(spec.id(), known, nowNanos);
       }
     }

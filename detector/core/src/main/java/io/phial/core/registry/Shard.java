@@ -321,6 +321,13 @@ public final class Shard {
     return beats.onAnnounced(row, sequence, 0, untilNanos - nowNanos);
   }
 
+  /** Returns whether the last that was heard of a client is the announcement of a silence. */
+  public boolean isQuiet(int row) {
+    records.check(row);
+    Absence absence = clients.absenceIfAny(row);
+    return absence != null && absence.isQuiet;
+  }
+
   /**
    * Handles a connection that closed without a goodbye. An anonymous client becomes DEAD
    * immediately. A named client becomes SUSPECT, then DEAD unless it returns within {@link

@@ -28,6 +28,7 @@ class AlertTableTest {
   private AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
   private String groupWithMinimum = "none";
   private boolean isPartial;
+  private boolean isCutOff;
   private long nowMillis = 1_000_000_000_000L;
 
   private void pass(int seconds) {
@@ -60,7 +61,7 @@ class AlertTableTest {
               wellNodes,
               id -> id.startsWith(groupWithMinimum),
               id -> false,
-              isPartial ? Coverage.PARTIAL : Coverage.WHOLE),
+              isCutOff ? Coverage.MINORITY : isPartial ? Coverage.PARTIAL : Coverage.WHOLE),
           nowMillis);
     }
   }
@@ -284,6 +285,34 @@ class AlertTableTest {
     assertThat(open()).singleElement().extracting(Alert::group).isEqualTo("web");
     pass(STEADY_SECONDS);
     assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldOpenForAGroupAlthoughItCanBeCountedOnlyNowAndThen() {
+    var below = new Condition("group:web", Kind.GROUP, "web/", 1, "is below", 3_000);
+    conditions.add(below);
+    pass(2);
+    conditions.clear();
+    isPartial = true;
+    pass(20);
+    assertThat(open()).isEmpty();
+    conditions.add(below);
+    isPartial = false;
+    pass(1);
+    assertThat(keys()).containsExactly("group:web");
+  }
+
+  @Test
+  void shouldConfirmWhatAMinorityFoundAlthoughSomeAnswersAreLost() {
+    isCutOff = true;
+    fail("pump");
+    isCutOff = false;
+    for (int i = 0; i < 12; i++) {
+      assertThat(open().get(0).basis()).isNotEqualTo(Alert.Basis.CONFIRMED);
+      isPartial = i % 3 == 1 || i == 10;
+      pass(1);
+    }
+    assertThat(open().get(0).basis()).isEqualTo(Alert.Basis.CONFIRMED);
   }
 
   @Test

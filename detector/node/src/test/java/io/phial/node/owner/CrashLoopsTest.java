@@ -65,9 +65,11 @@ class CrashLoopsTest {
       node.pass(Duration.ofMillis(300));
     }
     assertThat(restarting()).isEmpty();
-    for (int i = 6; i < 12; i++) {
+    for (int i = 6; i < 9; i++) {
       beat(run(i));
     }
+    assertThat(restarting()).as("after two crashes").isEmpty();
+    beat(run(9));
     assertThat(restarting()).containsExactly(ID);
 
     node.report(new Report.Goodbye(new Sender.Named(ID), ""));
