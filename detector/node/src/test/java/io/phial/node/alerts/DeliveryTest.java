@@ -87,6 +87,38 @@ class DeliveryTest {
   }
 
   @Test
+  void shouldTellEveryReceiverOfBlindTimeButNameOnlyItsOwnMembers() throws ConfigException {
+    start("web http://ntfy/ prefix=shop/web/");
+    add(Alert.Kind.BLIND, "stall", 0);
+    var members = List.of(new Alert.Member("shop/db/0", "a"), new Alert.Member("shop/web/0", "b"));
+    var group =
+        new Alert(
+            "g",
+            Alert.Kind.GROUP,
+            "shop/",
+            "shop",
+            1,
+            List.of(),
+            "why",
+            "",
+            "",
+            "",
+            1,
+            0,
+            members,
+            false,
+            Alert.Basis.CONFIRMED,
+            Alert.Ending.RECOVERED);
+    alerts.add(new Row(group, List.of(), 0, 0, 0, false));
+    pass(10);
+    assertThat(heardBy("web"))
+        .singleElement()
+        .asString()
+        .contains("ALERT: Phial stall", "shop/web/0: b")
+        .doesNotContain("shop/db");
+  }
+
+  @Test
   void shouldTellOfAWiderFoldOnlyThoseWhoseClientsAreInIt() throws ConfigException {
     start("web http://ntfy/ prefix=shop/web-, bank http://ntfy/ prefix=bank/");
     add(Alert.Kind.MANY, "shop/", 0, "shop/db-1", "shop/db-2");

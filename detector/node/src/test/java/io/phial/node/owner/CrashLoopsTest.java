@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
 import io.phial.core.Nanos;
+import io.phial.core.health.Health;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.wire.FailedCheck;
 import io.phial.node.store.RecordingStore;
 import java.time.Duration;
 import java.util.List;
@@ -110,6 +112,24 @@ class CrashLoopsTest {
     }
 
     assertThat(restarting()).containsExactly("c0");
+  }
+
+  @Test
+  void shouldKnowThatADeadProgramIsStillThereOnlyWhileItsAgentReports() {
+    beat(run(1));
+    for (int i = 0; i < 5; i++) {
+      var check = new FailedCheck(FailedCheck.State.SILENT, 0, "no answer");
+      node.report(new Report.ProbeFailed(run(1), Caller.UNKNOWN, check));
+      node.pass(Duration.ofSeconds(10));
+    }
+    assertThat(health()).isEqualTo(Health.CHECKS_FAIL);
+    node.pass(Duration.ofSeconds(30));
+    assertThat(health()).isEqualTo(Health.DEAD);
+  }
+
+  private Health health() {
+    ShardLoop loop = node.shards.ofId(ID);
+    return loop.health().of(loop.shard().rowOf(ID), ID, node.nowNanos);
   }
 
   @Test

@@ -72,8 +72,12 @@ export class Overview {
   }
 }
 
-const isAlerted = ({ title }, { alerts }) =>
-  alerts.some(({ kind, subject }) => kind === "PHIAL" && title.startsWith(`Node ${subject} `));
+const isAlerted = ({ title, detail }, { alerts }) =>
+  alerts.some(({ kind, subject, reason }) =>
+    kind === "BLIND"
+      ? reason.startsWith(detail)
+      : kind === "PHIAL" && title.startsWith(`Node ${subject} `),
+  );
 
 function findingCard({ title, detail }) {
   const [firstProblem] = detail.split("\n");
