@@ -504,7 +504,7 @@ final class ReportHandler {
         && spec.incarnation() == known.incarnation()
         && (shard.runs().isRunning(listedRow)
             ? run.step() == Step.START
-            : precedence.statementAgeNanos(spec.id(), nowNanos) >= 0)) {
+            : hasJustReported(listedRow, nowNanos))) {
       // This run has started already or has just ended, so the report is a copy or was overtaken.
       return Reply.APPLIED;
     } else if (isOutdated(delivery, Weight.RUN, listedRow, nowNanos)) {
@@ -532,6 +532,15 @@ final class ReportHandler {
     precedence.onStatement(spec.id(), delivery);
     changed.add(spec.id());
     return Reply.APPLIED;
+  }
+
+  /**
+   * Whether a copy of a job's last report may still be under way, even if the job is DEAD by now.
+   */
+  private boolean hasJustReported(int row, long nowNanos) {
+    long silenceNanos = shard.silenceNanos(row, nowNanos);
+    return precedence.statementAgeNanos(shard.id(row), nowNanos) >= 0
+        || (silenceNanos != Shard.SILENCE_UNKNOWN && silenceNanos < Router.AGE_NANOS_MAX);
   }
 
   private Reply onClosed(Delivery delivery, Report.Closed closed, int row, long nowNanos) {

@@ -163,6 +163,16 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldNotReviveAJobWithALateCopyOfItsLastSuccess() {
+    Schedule frequent = new Schedule("", "", 8 * SECOND, 4 * SECOND, 0);
+    ClientSpec run = ClusterFixture.udp(7).withSchedule(frequent);
+    report(run, SUCCESS);
+    f.pass(15_000);
+    report(run, SUCCESS);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
   void shouldTellAPlainFailureOfTheNextRunFromARepeat() {
     Report failure = new Report.Failure(new Sender.Named(ID), "disk full");
     report(HOURLY, FAILURE);
