@@ -415,7 +415,9 @@ public final class Checker {
     long atMillis = event.atMillis();
     Act act = actAt(atMillis);
     Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.STATEMENTS : Rule.ACCURACY;
-    find(rule, act, atMillis, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
+    Optional<String> evidence =
+        act.action().isBeating() ? lostState.evidenceOfClock(atMillis) : lostState(act, atMillis);
+    find(rule, evidence, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
   }
 
   /** Checks that a verdict which was true ends when the client beats again. */

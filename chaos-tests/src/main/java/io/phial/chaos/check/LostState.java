@@ -7,6 +7,7 @@ import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.History.Outage;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -22,6 +23,14 @@ final class LostState {
 
   /** A node that stops goes on judging while it hands over its slots. */
   private static final long STOP_MILLIS = 6_000;
+
+  /** The time that a record may need to reach the store, without and with a loss of packets. */
+  private static final long WRITE_MILLIS = 1_000;
+
+  private static final long LOSSY_WRITE_MILLIS = 10_000;
+
+  private static final Set<NodeFault.Kind> OWNER_FAULTS =
+      Set.of(NodeFault.Kind.KILL, NodeFault.Kind.FREEZE, NodeFault.Kind.PAUSES);
 
   private final History history;
   private final String id;
@@ -54,11 +63,20 @@ final class LostState {
           && haveSlotsMoved(outage)) {
         return Optional.of(
             "slots moved after the last snapshot before " + seconds(outage.beginMillis()));
-      } else if (kind == NodeFault.Kind.CLOCK && isMisordered(outage, atMillis)) {
-        return Optional.of("its next owner ordered its verdicts by a clock that had stepped");
+      } else if (wasUnsaved(outage, act)) {
+        return Optional.of(
+            "its owner failed at " + seconds(outage.beginMillis()) + ", before it had saved it");
       }
     }
-    return Optional.empty();
+    return evidenceOfClock(atMillis);
+  }
+
+  /** Returns the only known limit that can explain a false verdict about a client that beats. */
+  Optional<String> evidenceOfClock(long atMillis) {
+    return history.outages(0, atMillis).stream()
+        .filter(it -> it.fault().kind() == NodeFault.Kind.CLOCK && isMisordered(it, atMillis))
+        .findFirst()
+        .map(it -> "its next owner ordered its verdicts by a clock that had stepped");
   }
 
   /** As above, for an event that the act has caused, and that is still the last in some log. */
@@ -102,6 +120,38 @@ final class LostState {
                 .filter(beat -> beat.answeredMillis() <= partition.endMillis())
                 .isPresent();
     return isStatedThere || isLastHeardThere;
+  }
+
+  /**
+   * An event does not wait for the store, but the acknowledgement of a statement does. The event
+   * must be the client's last before the act, or a later one.
+   */
+  private boolean wasUnsaved(Outage outage, Act act) {
+    NodeFault fault = outage.fault();
+    if (!OWNER_FAULTS.contains(fault.kind())
+        || (act.action().isStatement()
+            && act.isAcknowledged()
+            && act.endMillis() < outage.beginMillis()
+            && !act.action().isByOperator()
+            && lastEvent(outage.beginMillis()) <= act.endMillis())) {
+      return false;
+    }
+    long writeMillis = history.isLossy() ? LOSSY_WRITE_MILLIS : WRITE_MILLIS;
+    long fromMillis = Math.max(outage.beginMillis() - writeMillis, lastEvent(act.beginMillis()));
+    return events.stream()
+        .anyMatch(
+            e ->
+                e.isBy(fault.node())
+                    && e.atMillis() >= fromMillis
+                    && e.atMillis() <= outage.beginMillis());
+  }
+
+  private long lastEvent(long untilMillis) {
+    return events.stream()
+        .mapToLong(Event::atMillis)
+        .filter(at -> at <= untilMillis)
+        .max()
+        .orElse(0);
   }
 
   /** A client that goes on beating needs no record. */
