@@ -569,12 +569,6 @@ public final class AlertTable {
     }
     String first = entry.clients.stream().findFirst().orElse("");
     Explanation why = findings.explanations().get(first);
-    if (why != null
-        && entry.basis == Basis.CUT_OFF
-        && findings.watched().get(first) == Health.RUN_MISSED) {
-      String reason = "another node may have this run, but this one is cut off: " + why.reason();
-      why = new Explanation(reason, why.details(), why.zone(), why.machine());
-    }
     entry.count = entry.clients.size() + entry.unnamed;
     if (entry.kind == Kind.MANY) {
       entry.examples = entry.clients.stream().limit(EXAMPLES_MAX).toList();

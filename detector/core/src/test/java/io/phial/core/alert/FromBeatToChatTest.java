@@ -346,7 +346,7 @@ class FromBeatToChatTest {
 
     assertThat(heard)
         .map(Notice::alert)
-        .anyMatch(alert -> alert.reason().startsWith("another node may have this run"));
+        .anyMatch(alert -> alert.reason().endsWith("another node may have that run"));
   }
 
   /** The chat may answer again a few seconds before the other nodes do. */

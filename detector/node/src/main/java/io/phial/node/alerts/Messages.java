@@ -220,7 +220,7 @@ record Messages(String cluster, String page, long toEpochMillis) {
     if (notice.news() == News.CLOSED) {
       return alert.ending() == Ending.RECOVERED ? "" : ": " + ending(alert) + members(alert, quote);
     }
-    StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), quote, 200));
+    StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), quote, 300));
     text.append(members(alert, quote));
     if (!alert.machine().isEmpty()) {
       text.append(", on machine ").append(quoted(alert.machine(), quote, 64));
