@@ -1,7 +1,5 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.SECOND;
-
 import io.phial.Verdict;
 import io.phial.core.DurationText;
 import java.util.Objects;
@@ -39,7 +37,6 @@ public final class JobRuns {
   public boolean isExpected(String id) {
     return clients.jobs().expectedSchedule(id) != null;
   }
-
 
   /** A run has started. */
   public void onStart(int row, long nowNanos) {

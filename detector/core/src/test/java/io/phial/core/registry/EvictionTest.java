@@ -1,10 +1,7 @@
 package io.phial.core.registry;
 
-import static io.phial.core.registry.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.Verdict;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -50,16 +50,13 @@ class JobTest {
     assertThat(f.last().reason()).endsWith("a 1m interval with a grace of 20s");
   }
 
-
-
   @Test
   void shouldKeepTheScheduleWhenARunHasNone() {
     succeed(job("j"));
     f.pass(SECOND);
     succeed(ClientSpec.of("j"));
- assertAllDieIn(80 * SECOND);
+    assertAllDieIn(80 * SECOND);
   }
-
 
   @Test
   void shouldHaveNoDeadlineWithoutASchedule() {
@@ -115,8 +112,8 @@ class JobTest {
     int row = succeed(job("j"));
     for (int i = 0; i < row; i++) {
       if (i % 4096 == 0) {
- f.shard.drop(i);
- succeed(job("c" + i));
+        f.shard.drop(i);
+        succeed(job("c" + i));
       } else {
         f.shard.drop(i);
       }

@@ -100,7 +100,8 @@ class FrozenFormatsTest {
               List.of(),
               5,
               6,
-              false, true,
+              false,
+              true,
               7,
               8,
               new byte[] {9}));
@@ -120,7 +121,8 @@ class FrozenFormatsTest {
               history,
               0,
               0,
-              false, false,
+              false,
+              false,
               0,
               -1,
               new byte[0]));
