@@ -5,9 +5,10 @@ import static io.phial.core.Nanos.SECOND;
 
 import io.phial.core.registry.BlindPeriod.Scope;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The times in which one shard may not have heard its clients, and the inputs that begin them.
@@ -47,7 +48,7 @@ public final class BlindPeriods {
   /** These move with the time from which reports are missing, and go when the reports have come. */
   private final List<BlindPeriod> late = new ArrayList<>();
 
-  private final int[] waitsPostponed = new int[BlindCause.values().length];
+  private final Map<BlindCause, Integer> waitsPostponed = new EnumMap<>(BlindCause.class);
 
   private ServiceCounts services = ServiceCounts.ofOneThread();
   private long lastEndNanos;
@@ -325,17 +326,19 @@ public final class BlindPeriods {
 
   /** Says since when each of the clients that have never been heard is awaited, and how long. */
   public void onWaits(Collection<Long> fromNanos, long waitNanos, long nowNanos) {
-    Arrays.fill(waitsPostponed, 0);
+    waitsPostponed.clear();
     for (long sinceNanos : fromNanos) {
       if (nowNanos - sinceNanos - waitNanos >= Shard.PATIENCE_NANOS) {
-        ofUnheard(sinceNanos).causesSince(sinceNanos).forEach(it -> waitsPostponed[it.ordinal()]++);
+        ofUnheard(sinceNanos).causesSince(sinceNanos).stream()
+            .findFirst()
+            .ifPresent(main -> waitsPostponed.merge(main, 1, Integer::sum));
       }
     }
   }
 
-  /** Returns how many of those waits a cause has helped to prolong beyond all patience. */
+  /** Returns how many of those waits have been postponed for too long, mainly for this cause. */
   int countWaitsPostponed(BlindCause cause) {
-    return waitsPostponed[cause.ordinal()];
+    return waitsPostponed.getOrDefault(cause, 0);
   }
 
   private BlindTime ofUnheard(long fromNanos) {
