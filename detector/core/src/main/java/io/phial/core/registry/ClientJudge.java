@@ -242,7 +242,9 @@ final class ClientJudge {
 
   /** Whether the row only stands for an expected client. */
   boolean hasNeverCome(int row) {
-    return verdict(row) == Verdict.DEAD && isUnproven(row);
+    // The start of a run leaves a job DEAD, but the job has come.
+    Job job = clients.jobs().of(row);
+    return verdict(row) == Verdict.DEAD && isUnproven(row) && (job == null || !job.isRunning);
   }
 
   /** Whether the client is listed, but has given no sign of life yet. */

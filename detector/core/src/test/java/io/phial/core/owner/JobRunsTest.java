@@ -173,6 +173,15 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldKeepTheStartOfAFirstRunThatCameAfterTheJobWasMissed() throws Exception {
+    f.everySecond(2, () -> f.owner().owner.expect(Set.of(ID), Map.of(), 0, f.now));
+    report(HOURLY, START);
+    killOwner();
+    f.pass(20_000);
+    assertThat(f.verdicts()).containsExactly(DEAD);
+  }
+
+  @Test
   void shouldTellAPlainFailureOfTheNextRunFromARepeat() {
     Report failure = new Report.Failure(new Sender.Named(ID), "disk full");
     report(HOURLY, FAILURE);
