@@ -101,7 +101,6 @@ public final class GossipService implements MembershipSource {
    *
    * @param storeSize how many nodes share the store, this one included
    * @param hazelcastMembers their ids; empty without Hazelcast
-   * @param hearsClients checks whether any client was heard within the given nanoseconds
    */
   public void join(IntSupplier storeSize, Supplier<Set<String>> hazelcastMembers) {
     String id = config.node().id();
