@@ -61,7 +61,7 @@ public final class Checker {
   private final Delays delays;
   private final LostState lostState;
 
-  private final Map<Act, Long> limits = new IdentityHashMap<>();
+  private final IdentityHashMap<Act, Long> limits = new IdentityHashMap<>();
 
   /** The first finding of each rule. */
   private final Map<Rule, String> findings = new EnumMap<>(Rule.class);

@@ -5,7 +5,6 @@ import io.phial.chaos.check.History.Beat;
 import io.phial.chaos.check.Story.Action;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Bounds one client's own deadline by what it declared and how it behaved. The figures are the
@@ -34,7 +33,7 @@ final class Deadlines {
 
   private final List<Act> acts;
   private final List<Beat> beats;
-  private final Map<Act, Long> latest = new IdentityHashMap<>();
+  private final IdentityHashMap<Act, Long> latest = new IdentityHashMap<>();
 
   Deadlines(List<Act> acts, List<Beat> beats) {
     this.acts = acts;
