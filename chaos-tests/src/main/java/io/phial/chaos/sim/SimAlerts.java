@@ -75,7 +75,15 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   void start() {
     evaluator.start();
-    process.inbox.every(SECOND, () -> turn = turn.isComplete() && !isStopping ? nextTurn() : turn);
+    process.inbox.every(SECOND, this::tick);
+  }
+
+  private void tick() {
+    if (turn.isComplete() && !isStopping) {
+      turn = nextTurn();
+    } else {
+      evaluator.onTick();
+    }
   }
 
   private Future<?> nextTurn() {

@@ -44,6 +44,9 @@ public final class AlertEvaluator {
   /** Messages wait this long for a live node's copy. While the store is away, none comes. */
   private static final long COMPARE_NANOS = 10 * Nanos.SECOND;
 
+  /** Ticks that are further apart mean that this node stood still, and another may have sent. */
+  private static final long STALL_NANOS = 2 * Nanos.SECOND;
+
   /** For this long, a node that is alone may be the first of a cluster that restarts. */
   private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
 
@@ -108,6 +111,8 @@ public final class AlertEvaluator {
   private volatile Sign evaluator = new Sign("", 0, true, 0);
   private volatile List<Problem> wrongClocks = List.of();
   private volatile long askedNanos;
+  private volatile long resumedNanos;
+  private long tickNanos;
   private volatile boolean isEvaluating;
   private volatile boolean isWoken;
 
@@ -141,6 +146,8 @@ public final class AlertEvaluator {
     this.delivery = delivery;
     this.port = port;
     startNanos = port.nowNanos();
+    tickNanos = startNanos;
+    resumedNanos = startNanos;
     clock = new AlertClock(startNanos, port.epochMillis());
     table = new AlertTable(steadyMillis, areTenantsApart, List.of());
   }
@@ -212,8 +219,19 @@ public final class AlertEvaluator {
     return isEvaluating && retirements.offer(retirement);
   }
 
+  /** Notes that this node runs. Call once a second while a turn is still running. */
+  public synchronized void onTick() {
+    long nowNanos = port.nowNanos();
+    if (nowNanos - tickNanos > STALL_NANOS) {
+      resumedNanos = nowNanos;
+      isWoken = true;
+    }
+    tickNanos = nowNanos;
+  }
+
   /** Evaluates or follows. Call once a second, unless the last turn is still running. */
   public Future<?> turn() {
+    onTick();
     for (AlertCopy other = replaced.poll(); other != null; other = replaced.poll()) {
       AlertCopy both = copy.with(other, clock.millis(port.nowNanos()));
       if (!both.equals(copy)) {
@@ -381,12 +399,15 @@ public final class AlertEvaluator {
    * returns from a pause or a partition, until it has compared its copy with all others.
    */
   private boolean waitsForOthers(Survey survey, long nowNanos) {
+    onTick();
+    boolean isFromBeforeStall = lastNanos - resumedNanos < 0 && !port.peers().isEmpty();
     boolean mayBeBehind =
-        !survey.silent().isEmpty()
+        isFromBeforeStall
+            || !survey.silent().isEmpty()
             || survey.newest().filter(newest -> newest.version() > copy.version()).isPresent();
     boolean wasWaiting = isBehindOthers;
     isBehindOthers = mayBeBehind && survey.coverage() != Survey.Coverage.MINORITY;
-    if (!wasWaiting) {
+    if (!wasWaiting || behindSinceNanos - resumedNanos < 0) {
       behindSinceNanos = nowNanos;
     }
     return isBehindOthers && nowNanos - behindSinceNanos < COMPARE_NANOS;

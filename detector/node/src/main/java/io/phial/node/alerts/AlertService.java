@@ -120,7 +120,15 @@ public final class AlertService {
   /** Starts to evaluate or to follow. Call once this node has joined. */
   public void start() {
     evaluator.start();
-    timer = vertx.setPeriodic(TICK_MILLIS, id -> turn = turn.isComplete() ? nextTurn() : turn);
+    timer = vertx.setPeriodic(TICK_MILLIS, id -> tick());
+  }
+
+  private void tick() {
+    if (turn.isComplete()) {
+      turn = nextTurn();
+    } else {
+      evaluator.onTick();
+    }
   }
 
   private Future<?> nextTurn() {

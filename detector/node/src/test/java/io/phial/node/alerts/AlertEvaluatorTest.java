@@ -237,6 +237,12 @@ class AlertEvaluatorTest {
     first.isOnBus = false;
     clients.clear();
     assertThat(pass(7)).isEmpty();
+    first.isFrozen = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(8)).isEmpty();
+    first.isFrozen = false;
+    clients.clear();
+    assertThat(pass(7)).as("a second pause does not use up the wait").isEmpty();
     first.isOnBus = true;
     set("pump", Health.DEAD);
     assertThat(pass(60)).isEmpty();
