@@ -18,6 +18,9 @@ public final class Devices {
   /** A node connects again within a second, and gives the devices twelve more to do the same. */
   static final long RETURN_MILLIS = 13_000;
 
+  /** A node connects, and then the device's next message comes. */
+  private static final long HEARD_MILLIS = 2_500;
+
   private static final int STEADY = 3;
   private static final int MORTAL = 6;
 
@@ -65,6 +68,15 @@ public final class Devices {
 
   private static Step step(Action action, long lastsMillis) {
     return new Step(action, Protocol.BROKER, 0, 0, lastsMillis);
+  }
+
+  /** Returns when a device is next heard by a cluster that is whole at some time. */
+  static long heardMillis(History history, long wholeMillis) {
+    return history.absences().stream()
+            .filter(away -> away.overlaps(wholeMillis - HEARD_MILLIS, wholeMillis + HEARD_MILLIS))
+            .mapToLong(Absence::endMillis)
+            .reduce(wholeMillis, Math::max)
+        + HEARD_MILLIS;
   }
 
   static boolean isDevice(String id) {

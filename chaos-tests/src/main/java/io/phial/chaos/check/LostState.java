@@ -46,7 +46,7 @@ final class LostState {
   Optional<String> evidence(Act act, long atMillis) {
     for (Outage outage : history.outages(0, atMillis)) {
       NodeFault.Kind kind = outage.fault().kind();
-      boolean isSince = outage.endMillis() >= act.beginMillis();
+      boolean isSince = heardMillis(outage) >= act.beginMillis();
       if (kind == NodeFault.Kind.PARTITION
           && isSince
           && wasLastWithMinority(outage, act, atMillis)) {
@@ -85,7 +85,30 @@ final class LostState {
         .filter(it -> it.fault().kind() == NodeFault.Kind.PARTITION && last.isBy(it.fault().node()))
         .findFirst()
         .map(it -> "only the minority knew, until " + seconds(it.healedMillis()))
+        .or(() -> evidenceOfRestart(last, atMillis))
         .or(() -> evidence(act, atMillis));
+  }
+
+  /** Beats repair a record, but a node that does not know of an event cannot take it back. */
+  private Optional<String> evidenceOfRestart(Event last, long atMillis) {
+    for (Outage restart : history.outages(last.atMillis(), atMillis)) {
+      NodeFault.Kind kind = restart.fault().kind();
+      long sinceMillis = last.atMillis() - restart.beginMillis();
+      if (kind == NodeFault.Kind.KILL_ALL
+          ? sinceMillis >= -SNAPSHOT_AGE_MILLIS && sinceMillis <= 0
+          : kind == NodeFault.Kind.STOP_ALL && sinceMillis >= 0 && sinceMillis <= STOP_MILLIS) {
+        return Optional.of(
+            "it changed after the last snapshot before " + seconds(restart.beginMillis()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns from when the client's beats reach the nodes again after a fault. */
+  private long heardMillis(Outage outage) {
+    return Devices.isDevice(id)
+        ? Devices.heardMillis(history, outage.endMillis())
+        : outage.endMillis();
   }
 
   /** A takeover merges the stored verdicts with the event log by their times of day. */
@@ -161,7 +184,7 @@ final class LostState {
             .noneMatch(
                 later ->
                     later.beginMillis() > act.beginMillis()
-                        && later.beginMillis() <= restart.endMillis());
+                        && later.beginMillis() <= heardMillis(restart));
   }
 
   /** The old owner drops a record from its disk, and the new one may not have saved it yet. */
