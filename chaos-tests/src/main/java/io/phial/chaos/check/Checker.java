@@ -613,8 +613,11 @@ public final class Checker {
     if (!listed.equals(last == null ? UNLISTED : last.verdict())) {
       String logged = last == null ? "no event" : last.verdict() + " as the last event";
       Optional<String> evidence = lostState(act, endMillis);
-      if (evidence.isEmpty() && last != null) {
-        evidence = lostState.evidence(last, actAt(last.atMillis()), endMillis);
+      if (evidence.isEmpty()) {
+        evidence =
+            last == null
+                ? lostState.evidenceOfLostEvent()
+                : lostState.evidence(last, actAt(last.atMillis()), endMillis);
       }
       find(Rule.AGREEMENT, evidence, text + ", whose log has " + logged);
     }

@@ -111,6 +111,15 @@ final class LostState {
         : outage.endMillis();
   }
 
+  /** Returns why a listed client has no event at all: its first owner may not have sent it. */
+  Optional<String> evidenceOfLostEvent() {
+    long atMillis = history.acts(id).get(0).endMillis();
+    return history.outages(atMillis, atMillis + WRITE_MILLIS).stream()
+        .filter(it -> events.isEmpty() && OWNER_FAULTS.contains(it.fault().kind()))
+        .findFirst()
+        .map(it -> "its owner failed before it had sent its first event");
+  }
+
   /** A takeover merges the stored verdicts with the event log by their times of day. */
   private boolean isMisordered(Outage step, long atMillis) {
     return !history.outages(step.endMillis() + 1, atMillis).isEmpty()

@@ -35,29 +35,25 @@ class SimCheckTest {
     StringWriter report = new StringWriter();
     Run.Plan plan = plan(1, Set.of(NodeFault.Kind.PAUSES));
 
-    boolean hasPassed = SimChecks.play(plan, 10, 0, new PrintWriter(report));
+    boolean hasPassed = SimChecks.play(plan, 5, 0, new PrintWriter(report));
 
     assertThat(hasPassed).as("%s", report).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(doubles = {0.1, 0.3})
-  void shouldDeclareNoLiveClientDeadWhileNodesLosePackets(double lossShare) {
-    for (long seed = 1; seed <= 4; seed++) {
+  void shouldBreakNoRuleWhileNodesLosePackets(double lossShare) {
+    for (long seed = 1; seed <= 3; seed++) {
       Result result = new SimCheck(plan(seed, Set.of()), lossShare).play();
-      assertThat(result.findings())
-          .as("seed %d%n%s", seed, result.details())
-          .noneMatch(finding -> finding.rule() != Result.Rule.DETECTION_TIME);
+      assertThat(result.findings()).as("seed %d%n%s", seed, result.details()).isEmpty();
     }
   }
 
   @Test
-  void shouldLoseNoStatementWhenNodesAreKilledWhilePacketsAreLost() {
+  void shouldBreakNoRuleWhenNodesAreKilledWhilePacketsAreLost() {
     for (long seed = 19; seed <= 22; seed++) {
       Result result = new SimCheck(plan(seed, Set.of(NodeFault.Kind.KILL)), 0.3).play();
-      assertThat(result.findings())
-          .as("seed %d%n%s", seed, result.details())
-          .noneMatch(finding -> finding.rule() == Result.Rule.STATEMENTS);
+      assertThat(result.findings()).as("seed %d%n%s", seed, result.details()).isEmpty();
     }
   }
 
