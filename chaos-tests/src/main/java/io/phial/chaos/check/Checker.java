@@ -369,11 +369,16 @@ public final class Checker {
         .anyMatch(i -> acts.get(i).isAcknowledged() && !wasTurnedAway(i));
   }
 
-  /** A node without a view acknowledges a beat on a connection, and then refuses the client. */
+  /**
+   * A node without a view acknowledges a beat on a connection, and then refuses the client. The
+   * goodbye of such a client is acknowledged too, because there is nobody to report.
+   */
   private boolean wasTurnedAway(int index) {
     Act act = acts.get(index);
-    long untilMillis = index + 1 < acts.size() ? acts.get(index + 1).beginMillis() : endMillis;
-    return act.action().isBeating()
+    boolean isGoodbye = act.action() == Action.GOODBYE && events.isEmpty();
+    long nextMillis = index + 1 < acts.size() ? acts.get(index + 1).beginMillis() : endMillis;
+    long untilMillis = isGoodbye ? act.endMillis() : nextMillis;
+    return (act.action().isBeating() || isGoodbye)
         && act.step().protocol().isConnected()
         && between(act.beginMillis(), NEVER, e -> true).isEmpty()
         && history.outages(untilMillis - act.step().timing().intervalMillis(), untilMillis).stream()

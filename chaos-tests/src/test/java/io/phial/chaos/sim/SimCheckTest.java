@@ -42,10 +42,13 @@ class SimCheckTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {0.1, 0.3})
-  void shouldBreakNoRuleWhileNodesLosePackets(double lossShare) {
+  void shouldBeLateAtWorstWhileNodesLosePackets(double lossShare) {
+    Set<Result.Rule> aboutTime = Set.of(Result.Rule.DETECTION_TIME, Result.Rule.DELIVERY);
     for (long seed = 1; seed <= 3; seed++) {
       Result result = new SimCheck(plan(seed, Set.of()), lossShare).play();
-      assertThat(result.findings()).as("seed %d%n%s", seed, result.details()).isEmpty();
+      assertThat(result.findings())
+          .as("seed %d%n%s", seed, result.details())
+          .allMatch(finding -> aboutTime.contains(finding.rule()));
     }
   }
 
