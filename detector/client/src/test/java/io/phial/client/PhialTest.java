@@ -73,7 +73,7 @@ class PhialTest {
         .hasMessageStartingWith("interval must be 10ms to 24h");
     assertThatThrownBy(
             () -> Phial.builder().id("a").nodes(NODES).interval(Duration.ofDays(900)).connect())
-        .hasMessageStartingWith("interval must be 10ms to 24h");
+        .hasMessageStartingWith("interval must be 10ms to 7d");
     assertThatThrownBy(() -> Phial.builder().id("a").nodes(NODES).incarnation(-1).connect())
         .hasMessageStartingWith("incarnation must be 0");
     assertThatThrownBy(
