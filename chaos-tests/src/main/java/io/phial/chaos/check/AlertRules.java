@@ -98,7 +98,9 @@ final class AlertRules {
       Predicate<Notice> covers = notice -> covers(notice, fate.id());
       for (Fate.Period death : fate.isLeftToItsGroup() ? List.<Fate.Period>of() : fate.deaths()) {
         mustKnow(fate.id(), "DEAD since " + seconds(death.fromMillis()), death, covers);
-        if (death.untilMillis() == endMillis && limitMillis(death.fromMillis()) < endMillis) {
+        if (death.untilMillis() == endMillis
+            && limitMillis(death.fromMillis()) < endMillis
+            && fate.lostState(death.fromMillis(), endMillis).isEmpty()) {
           List<Notice> open = openAt(endMillis, covers);
           if (open.size() == 1 && open.get(0).kind() == Kind.MANY) {
             folded.merge(open.get(0).key(), 1, Integer::sum);
