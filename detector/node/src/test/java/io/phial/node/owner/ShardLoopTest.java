@@ -152,7 +152,7 @@ class ShardLoopTest {
     parts.turn();
     tick(Duration.ofMillis(100));
     assertThat(ran[0]).isEqualTo(TASKS);
-    assertThat(parts.verdict(id)).isEqualTo(Verdict.ALIVE);
+    assertThat(parts.events(id)).containsExactly("UNKNOWN ALIVE");
   }
 
   @Test
