@@ -39,6 +39,12 @@ final class BlindTime {
     periods.add(at, period);
   }
 
+  /** Drops the periods of crowds. Suspicions are what shows a crowd, so it delays only DEAD. */
+  BlindTime withoutCrowds() {
+    periods.removeIf(period -> period.cause() == BlindCause.CROWD);
+    return this;
+  }
+
   /** Excuses one interval. A second call changes nothing. */
   void excuse(BlindCause cause, long intervalNanos) {
     if (excuse == null) {

@@ -44,7 +44,8 @@ final class Deadlines {
 
   /** Returns when a client that stays silent gets this verdict, SUSPECT or DEAD. */
   long dueNanos(int row, Verdict verdict) {
-    return dueNanos(row, verdict, blindTime(row));
+    BlindTime blind = blindTime(row);
+    return dueNanos(row, verdict, verdict == Verdict.DEAD ? blind : blind.withoutCrowds());
   }
 
   /** Returns when it would get this verdict if this node had never been blind. */
@@ -255,7 +256,7 @@ final class Deadlines {
     long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
     long countedNanos = atNanos;
     if (atNanos - dueNanos > 0 && !RowFlags.verdict(clients.records().flags(row)).isOver()) {
-      BlindTime blind = blindTime(row);
+      BlindTime blind = blindTime(row).withoutCrowds();
       countedNanos -= blind.nanosBetween(dueNanos, atNanos) + blind.excusedNanos();
     }
     long graceNanos = clients.timeoutGraceNanos(row);

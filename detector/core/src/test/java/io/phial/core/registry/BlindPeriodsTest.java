@@ -359,6 +359,16 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldSuspectTheLastOfACrowdOnTime() {
+    int row = timeout(20);
+    fleet(40);
+    close(40);
+    f.pass(15_100 * MILLI);
+    assertThat(f.shard.verdict(row)).isEqualTo(SUSPECT);
+    assertDeadIn(row, 9.9);
+  }
+
+  @Test
   void shouldCountACrowdOverAllShardsOfTheNode() {
     ServiceCounts counts = ServiceCounts.ofOneThread();
     counts.add(100, 0);
