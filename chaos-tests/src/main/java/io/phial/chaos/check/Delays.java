@@ -27,6 +27,9 @@ final class Delays {
   /** What the fault of one node explains at most, however long it lasts. */
   private static final long TAKEOVER_MILLIS_MAX = 20_000;
 
+  /** After a partition heals, the minority waits this long for services that it has not heard. */
+  private static final long REJOIN_MILLIS = 15_000;
+
   /** What a steady loss of packets between the nodes explains. */
   private static final long LOSS_MILLIS = 15_000;
 
@@ -45,10 +48,16 @@ final class Delays {
   /**
    * A period that may postpone verdicts.
    *
+   * @param serviceEndMillis its end for services, which may be later than for jobs
    * @param millisMax by how much at most
    * @param isAbrupt true if an owner may lose the silence that it has seen but not saved
    */
-  private record Period(long beginMillis, long endMillis, long millisMax, boolean isAbrupt) {}
+  private record Period(
+      long beginMillis, long endMillis, long serviceEndMillis, long millisMax, boolean isAbrupt) {
+    Period(long beginMillis, long endMillis, long millisMax, boolean isAbrupt) {
+      this(beginMillis, endMillis, endMillis, millisMax, isAbrupt);
+    }
+  }
 
   private final History history;
   private final boolean isLossy;
@@ -69,7 +78,10 @@ final class Delays {
     long unlimited = Integer.MAX_VALUE;
     return switch (outage.fault().kind()) {
       case STOP, JOIN, CLOCK -> new Period(begin, end, TAKEOVER_MILLIS_MAX, false);
-      case PAUSES, PARTITION, KILL_ALL -> new Period(begin, end, unlimited, true);
+      case PARTITION ->
+          new Period(
+              begin, end, Math.max(end, outage.healedMillis() + REJOIN_MILLIS), unlimited, true);
+      case PAUSES, KILL_ALL -> new Period(begin, end, unlimited, true);
       case STOP_ALL -> new Period(begin, end, unlimited, false);
       default -> new Period(begin, end, TAKEOVER_MILLIS_MAX, true);
     };
@@ -134,7 +146,7 @@ final class Delays {
     long limit = deadlineMillis + PUBLISH_MILLIS + (isLossy ? LOSS_MILLIS : 0);
     long countedMillis = fromMillis;
     for (Period period : periods) {
-      long endMillis = period.endMillis + intervalMillis;
+      long endMillis = period.serviceEndMillis + intervalMillis;
       if (period.beginMillis > limit || endMillis <= countedMillis) {
         continue;
       }
