@@ -174,6 +174,9 @@ public final class Owner {
   /** Since when this owner has missed each expected client. */
   private final Map<String, Long> missingSinceNanos = new HashMap<>();
 
+  /** Since when this node has known each expectation, whoever owned its slot. */
+  private final Map<String, Long> expectedSinceNanos = new HashMap<>();
+
   private Set<String> expected = Set.of();
   private Map<String, Schedule> scheduled = Map.of();
   private boolean isShared;
@@ -426,6 +429,8 @@ public final class Owner {
     expected = ids;
     shard.keepListed(ids);
     missingSinceNanos.keySet().retainAll(ids);
+    expectedSinceNanos.keySet().retainAll(ids);
+    ids.forEach(id -> expectedSinceNanos.putIfAbsent(id, nowNanos));
     shard.schedules(schedules);
     for (String id : scheduled.keySet()) {
       int row = schedules.containsKey(id) ? Shard.NONE : shard.rowOf(id);
@@ -443,6 +448,7 @@ public final class Owner {
       } else if (isMissing(id, waitNanos, nowNanos)) {
         // If a quota refuses the id, the wait starts again.
         missingSinceNanos.remove(id);
+        expectedSinceNanos.put(id, nowNanos);
         actions.withinQuotas(
             ClientSpec.of(id),
             Caller.UNKNOWN,
@@ -451,7 +457,10 @@ public final class Owner {
             nowNanos);
       }
     }
-    shard.blind().onWaits(missingSinceNanos.values(), waitNanos, nowNanos);
+    // A wait starts again with each owner, but the minute until people are told does not.
+    List<Long> awaitedSinceNanos =
+        missingSinceNanos.keySet().stream().map(expectedSinceNanos::get).toList();
+    shard.blind().onWaits(awaitedSinceNanos, waitNanos, nowNanos);
     saveChanges(nowNanos);
   }
 

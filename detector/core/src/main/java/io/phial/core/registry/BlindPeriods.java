@@ -329,9 +329,11 @@ public final class BlindPeriods {
     waitsPostponed.clear();
     for (long sinceNanos : fromNanos) {
       if (nowNanos - sinceNanos - waitNanos >= Shard.PATIENCE_NANOS) {
-        ofUnheard(sinceNanos).causesSince(sinceNanos).stream()
-            .findFirst()
-            .ifPresent(main -> waitsPostponed.merge(main, 1, Integer::sum));
+        long recentNanos = nowNanos - waitNanos - Shard.PATIENCE_NANOS;
+        List<BlindCause> causes = ofUnheard(recentNanos).causesSince(recentNanos);
+        // Without a period, the wait has begun again because the client's slot has moved here.
+        waitsPostponed.merge(
+            causes.isEmpty() ? BlindCause.TAKEOVER : causes.get(0), 1, Integer::sum);
       }
     }
   }

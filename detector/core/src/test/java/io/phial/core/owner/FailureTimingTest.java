@@ -15,6 +15,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
+import io.phial.core.registry.BlindCause;
+import io.phial.core.registry.Blindness;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.report.Message.Delivery;
@@ -399,6 +401,23 @@ class FailureTimingTest {
     f.everySecond(10, expect);
     assertThat(f.verdict()).isEqualTo(DEAD);
     assertThat(f.verdicts()).containsExactly(DEAD);
+  }
+
+  @Test
+  void shouldTellWhenMovingSlotsKeepRestartingTheWaitForAnExpectedClient() {
+    Runnable expect =
+        () ->
+            Stream.of(f.n1, f.n2)
+                .forEach(node -> node.owner.expect(Set.of(ID), Map.of(), 20 * SECOND, f.now));
+    for (int move = 0; move < 4; move++) {
+      f.everySecond(15, expect);
+      assertThat(f.owner().owner.shard().blindness(f.now)).isEmpty();
+      f.adopt(move % 2 == 0 ? f.drained() : Placement.giveUp(f.view, "n2", 0, Set.of("n1")));
+    }
+    f.everySecond(10, expect);
+    assertThat(f.verdicts()).isEmpty();
+    assertThat(f.owner().owner.shard().blindness(f.now))
+        .containsExactly(new Blindness(BlindCause.TAKEOVER, 1, false));
   }
 
   @Test
