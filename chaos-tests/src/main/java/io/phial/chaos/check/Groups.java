@@ -69,7 +69,7 @@ final class Groups {
             isMet == null
                 ? new LostState(history, group, List.of()).evidence(declared, untilMillis)
                 : Optional.of("a disk was still missing")
-                    .filter(it -> !isMet && isRestarting(history, fromMillis + AGE_MILLIS));
+                    .filter(it -> !isMet && isRestarting(history, fromMillis, untilMillis));
         if (evidence.isEmpty()) {
           return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
         } else if (!hasLost) {
@@ -82,8 +82,9 @@ final class Groups {
     return Optional.empty();
   }
 
-  private static boolean isRestarting(History history, long atMillis) {
-    return history.outages(atMillis, atMillis).stream()
+  /** True if all nodes were restarting at some time from which a count may stem. */
+  private static boolean isRestarting(History history, long fromMillis, long untilMillis) {
+    return history.outages(fromMillis, untilMillis).stream()
         .anyMatch(it -> it.fault().kind().isRestartOfAll());
   }
 

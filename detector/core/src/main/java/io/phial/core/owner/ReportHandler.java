@@ -632,6 +632,10 @@ final class ReportHandler {
                 || !Precedence.mayPredateBeat(
                     delivery, shard.silenceNanos(row, nowNanos), nowNanos));
 
+    if (open.isRepeat() && row != Shard.NONE) {
+      // A node that has stalled cannot date its connections, so this one may follow the last close.
+      shard.onStillConnected(row, nowNanos);
+    }
     Reply reply = Reply.APPLIED;
     if (!isNews && !isKept) {
       return open.isRepeat() ? Status.OUTDATED : STALE;

@@ -339,6 +339,16 @@ public final class Shard {
     judge.closed(row);
   }
 
+  /** Says that some node still has a connection of the client, so only its silence counts. */
+  public void onStillConnected(int row, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    if (clients.is(row, RowFlags.CLOSED) && !judge.verdict(row).isOver()) {
+      clients.set(row, RowFlags.CLOSED, false);
+      judge.arm(row);
+    }
+  }
+
   /**
    * Handles a goodbye with a sequence number.
    *

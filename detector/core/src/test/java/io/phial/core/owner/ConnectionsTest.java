@@ -18,6 +18,7 @@ import io.phial.Transport;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
+import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
@@ -234,6 +235,21 @@ class ConnectionsTest {
     assertThat(f.verdicts(id)).containsExactly(ALIVE, SUSPECT, DEAD, ALIVE, DEAD);
     assertThat(f.events).allMatch(event -> event.judge().equals("n3"));
     assertThat(f.records).isEmpty();
+  }
+
+  @Test
+  void shouldNotHastenADeathWhileAStalledNodeHasAConnectionOfUnknownAge() {
+    ClientSpec slow = tcp(1).withSession(0, 4 * SECOND);
+    Connection first = f.n3.connect(slow);
+    f.pass(12_000);
+    first.beat();
+    first.close();
+    var undated = new Report.Open(new Sender.Connected(ID, 7), slow, first, 0, true);
+    f.n1.owner.onDelivery(new Message.Delivery("n2", 0, undated, f.now - 10 * SECOND, 0), f.now);
+    f.pass(4_000);
+    assertThat(f.verdict()).isEqualTo(SUSPECT);
+    f.pass(120_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
   @Test
