@@ -52,11 +52,11 @@ class BrokenCoreTest {
           """
           acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 1 --faults kill --loss 30 | statements
           ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 1 --faults freeze | '(agreement|statements)'
-          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 1 --faults none --loss 30 | accuracy
+          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 2 --faults none --loss 30 | accuracy
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s --faults none | completeness
           counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --gap 1s --faults kill | groups
           counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --gap 1s --faults none | groups
-          ignores blind time | registry/Deadlines | verdict, blindTime(row)); | verdict, none); | --seed 1 --gap 5s --faults freeze,broker-away | accuracy
+          ignores blind time | registry/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutCrowds() | none | --seed 1 --gap 5s --faults freeze,broker-away | accuracy
           gives no grace after a takeover | registry/Deadlines | add(row, own); | {} | --seed 2 --gap 5s --faults freeze | accuracy
           never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --gap 5s --faults broker-down | promise
           alerts only about long blind periods | registry/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 2 --gap 20s --faults broker-flaps | promise
