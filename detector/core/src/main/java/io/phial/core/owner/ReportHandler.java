@@ -544,10 +544,11 @@ final class ReportHandler {
   }
 
   private Reply onClosed(Delivery delivery, Report.Closed closed, int row, long nowNanos) {
-    // After a takeover the connection is unknown, but nothing newer has been heard either.
+    // After a takeover or a stall the connection is unknown, but nothing newer has been heard.
     boolean isUnheard =
         holder(row) == null
-            && shard.silenceNanos(row, nowNanos) == Shard.SILENCE_UNKNOWN
+            && (shard.silenceNanos(row, nowNanos) == Shard.SILENCE_UNKNOWN
+                || shard.isStillConnected(row))
             && shard.spec(row).transport() == Transport.TCP;
     if (!isFromHolder(delivery, row) && !isUnheard) {
       return Reply.APPLIED;

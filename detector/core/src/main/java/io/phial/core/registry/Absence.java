@@ -7,6 +7,9 @@ final class Absence {
   /** When its connection closed. Valid while it has the flag {@link RowFlags#CLOSED}. */
   long closedNanos;
 
+  /** Whether its close no longer counts, because some node still has another connection of it. */
+  boolean isStillConnected;
+
   /** Whether it has announced this silence. Its last arrival is then the end of that. */
   boolean isQuiet;
 

@@ -345,8 +345,16 @@ public final class Shard {
     clock.input(nowNanos);
     if (clients.is(row, RowFlags.CLOSED) && !judge.verdict(row).isOver()) {
       clients.set(row, RowFlags.CLOSED, false);
+      clients.absence(row).isStillConnected = true;
       judge.arm(row);
     }
+  }
+
+  /** Returns whether {@link #onStillConnected} has withdrawn a close since the last beat. */
+  public boolean isStillConnected(int row) {
+    records.check(row);
+    Absence absence = clients.absenceIfAny(row);
+    return absence != null && absence.isStillConnected;
   }
 
   /**

@@ -253,6 +253,22 @@ class ConnectionsTest {
   }
 
   @Test
+  void shouldHastenTheDeathAgainWhenTheConnectionOfUnknownAgeCloses() {
+    ClientSpec slow = tcp(1).withSession(0, 4 * SECOND);
+    Connection first = f.n3.connect(slow);
+    f.pass(12_000);
+    first.beat();
+    first.close();
+    var second = new Sender.Connected(ID, 7);
+    var undated = new Report.Open(second, slow, first, 0, true);
+    f.n1.owner.onDelivery(new Message.Delivery("n2", 0, undated, f.now - 10 * SECOND, 0), f.now);
+    var closed = new Report.Closed(second, Report.Closed.Cause.LOST);
+    f.n1.owner.onDelivery(new Message.Delivery("n2", 0, closed, f.now, 0), f.now);
+    f.pass(4_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldDescribeItsConnectionsToTheNextOwner() {
     Connection client = f.n3.connect(tcp(1));
     f.kill(f.n1);
