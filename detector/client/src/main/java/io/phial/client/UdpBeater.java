@@ -342,7 +342,9 @@ final class UdpBeater extends Beater {
       rejoin(tally.node(), nowNanos);
     }
 
-    tally.beat();
+    if (!statements.isFailure()) {
+      tally.beat();
+    }
     beatsSinceWelcome++;
     send(nowNanos);
   }

@@ -62,6 +62,7 @@ class DrivenClientTest {
     }
     assertThat(failures).isEqualTo(3);
     assertThat(client.status().registrations()).isEqualTo(2);
+    assertThat(client.status().beats()).as("a failure is no beat").isZero();
   }
 
   @Test
