@@ -76,6 +76,9 @@ public final class ViewCoordinator extends VerticleBase {
   /** When each node was last seen DEAD, if that was lately. */
   private final Map<String, Long> deadNanos = new HashMap<>();
 
+  /** The nodes that have begun to hand over their slots. */
+  private final Set<String> leaving = new HashSet<>();
+
   private @Nullable Context loop;
   private boolean busy;
   private boolean again;
@@ -276,7 +279,10 @@ public final class ViewCoordinator extends VerticleBase {
     return owned;
   }
 
-  /** The other ALIVE nodes in the view. Empty while this node is impaired or lacks a majority. */
+  /**
+   * The other ALIVE nodes in the view that stay. Empty while this node is impaired or lacks a
+   * majority.
+   */
   private Set<String> heirs(View current) {
     GossipLoop.Snapshot now = gossip.get();
     Set<String> heirs = new HashSet<>();
@@ -289,6 +295,7 @@ public final class ViewCoordinator extends VerticleBase {
       }
     }
     heirs.remove(slotOwners.selfId());
+    heirs.removeAll(leaving);
     heirs.retainAll(current.nodes().stream().map(NodeInfo::id).toList());
     return heirs;
   }
@@ -331,11 +338,26 @@ public final class ViewCoordinator extends VerticleBase {
     View previous = slotOwners.view();
     boolean newer = previous == null || next.epoch() > previous.epoch();
     if (newer || (next.epoch() == previous.epoch() && isNewsAgain(next))) {
+      noteLeaving(stored, next);
       stored = next;
       slotOwners.adopt(next);
       LOG.info(
           "view epoch={} nodes={}", next.epoch(), next.nodes().stream().map(NodeInfo::id).toList());
       listener.onView(previous, next);
+    }
+  }
+
+  /** Nodes that stop together would otherwise pass their slots back and forth. */
+  private void noteLeaving(@Nullable View before, View next) {
+    if (before == null || !before.nodes().equals(next.nodes())) {
+      leaving.clear();
+      return;
+    }
+    // Among the same nodes, a slot moves only when its owner gives it up.
+    for (int slot = 0; slot < Slots.COUNT; slot++) {
+      if (before.owners()[slot] != next.owners()[slot]) {
+        leaving.add(before.owner(slot).id());
+      }
     }
   }
 

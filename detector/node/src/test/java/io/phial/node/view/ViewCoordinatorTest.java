@@ -221,6 +221,25 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldNotPassSlotsBackAndForthWhenAllNodesStop() {
+    store.view = ShardsFixture.view("n1", "n2");
+    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    List<ViewCoordinator> all = List.of(viewCoordinator("n1"), viewCoordinator("n2"));
+    all.forEach(this::pass);
+    List<Promise<Void>> ends = List.of(Promise.promise(), Promise.promise());
+    all.get(0).drain(ends.get(0));
+    all.get(1).drain(ends.get(1));
+    for (int i = 0; i < 10; i++) {
+      for (ViewCoordinator each : all) {
+        each.read();
+        each.step();
+      }
+    }
+    assertThat(ends).allMatch(end -> end.future().succeeded());
+    assertThat(store.written).hasSize(4);
+  }
+
+  @Test
   void shouldGiveNoSlotsToSilentNodesNorWaitForThem() {
     store.view = ShardsFixture.view("n1", "n2");
     gossip = sees(member("n1", MemberState.UNREACHABLE), member("n2", MemberState.ALIVE));
