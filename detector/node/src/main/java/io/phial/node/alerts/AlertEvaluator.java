@@ -47,6 +47,9 @@ public final class AlertEvaluator {
   /** Ticks that are further apart mean that this node stood still, and another may have sent. */
   private static final long STALL_NANOS = 2 * Nanos.SECOND;
 
+  /** A node that stood in during a stall needs this long to notice its end, and to hand over. */
+  private static final long HANDOVER_NANOS = 3 * Nanos.SECOND;
+
   /** For this long, a node that is alone may be the first of a cluster that restarts. */
   private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
 
@@ -112,6 +115,7 @@ public final class AlertEvaluator {
   private volatile List<Problem> wrongClocks = List.of();
   private volatile long askedNanos;
   private volatile long resumedNanos;
+  private volatile boolean hasStalled;
   private long tickNanos;
   private volatile boolean isEvaluating;
   private volatile boolean isWoken;
@@ -224,6 +228,7 @@ public final class AlertEvaluator {
     long nowNanos = port.nowNanos();
     if (nowNanos - tickNanos > STALL_NANOS) {
       resumedNanos = nowNanos;
+      hasStalled = true;
       isWoken = true;
     }
     tickNanos = nowNanos;
@@ -400,7 +405,8 @@ public final class AlertEvaluator {
    */
   private boolean waitsForOthers(Survey survey, long nowNanos) {
     onTick();
-    boolean isFromBeforeStall = lastNanos - resumedNanos < 0 && !port.peers().isEmpty();
+    boolean isFromBeforeStall =
+        lastNanos - resumedNanos < (hasStalled ? HANDOVER_NANOS : 0) && !port.peers().isEmpty();
     boolean mayBeBehind =
         isFromBeforeStall
             || !survey.silent().isEmpty()

@@ -41,6 +41,7 @@ class AlertEvaluatorTest {
   private final List<String> chat = new ArrayList<>();
   private long seconds;
   private long events;
+  private boolean areSlotsMoving;
 
   private final class Node implements AlertEvaluator.Port {
     final String id;
@@ -114,7 +115,9 @@ class AlertEvaluatorTest {
               List.of(),
               Expected.NOTHING,
               any -> false,
-              silent.isEmpty() ? Survey.Coverage.WHOLE : Survey.Coverage.PARTIAL));
+              silent.isEmpty() && !areSlotsMoving
+                  ? Survey.Coverage.WHOLE
+                  : Survey.Coverage.PARTIAL));
     }
 
     private Survey.Answer answer(Survey.Question question) {
@@ -246,6 +249,26 @@ class AlertEvaluatorTest {
     first.isOnBus = true;
     set("pump", Health.DEAD);
     assertThat(pass(60)).isEmpty();
+  }
+
+  @Test
+  void shouldNotResolveAfterAPauseWhatItsStandInHasKeptOpen() throws Exception {
+    Node first = new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    while (first.evaluator.copy().rows().get(0).alert().isOpen()) {
+      pass(1);
+    }
+
+    // While slots move, the copy of the stand-in cannot get the higher version.
+    first.isFrozen = true;
+    areSlotsMoving = true;
+    set("pump", Health.DEAD);
+    pass(20);
+    first.isFrozen = false;
+    assertThat(pass(40)).noneMatch(line -> line.startsWith("RESOLVED"));
   }
 
   @Test
