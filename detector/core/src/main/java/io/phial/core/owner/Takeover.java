@@ -407,7 +407,7 @@ public final class Takeover {
         !source.running.contains(stored.home())
             && !isEventNewer
             && published != verdict
-            && (verdict == Verdict.ALIVE || verdict.isOver());
+            && verdict != Verdict.UNKNOWN;
     long returnNanos =
         source.returnNanos(stored, owner.shard().blind(), owner.epochMillisAt(nowNanos));
     ClientRecord record = stored.with(verdict, history, statedMillis);

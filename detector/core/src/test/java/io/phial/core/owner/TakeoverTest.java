@@ -104,6 +104,19 @@ class TakeoverTest {
   }
 
   @Test
+  void shouldPublishASuspicionThatOnlyTheStoreHas() {
+    f.n3.register(udp(1));
+    var logged = Map.copyOf(f.lastEvents);
+    while (f.verdict() != SUSPECT) {
+      f.pass(100);
+    }
+    f.events.clear();
+    f.lastEvents.putAll(logged);
+    f.kill(f.n1);
+    assertThat(f.verdicts()).containsExactly(SUSPECT);
+  }
+
+  @Test
   void shouldApplyEarlyReportsInOrderAfterTheRecords() {
     int session = f.n3.register(udp(1));
     f.store = Store.SLOW;
