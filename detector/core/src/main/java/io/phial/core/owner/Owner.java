@@ -229,7 +229,7 @@ public final class Owner {
   public void onDelivery(Delivery delivery, long nowNanos) {
     Report report = delivery.report();
     if (report instanceof Report.BrokerState state && state.isConnected()) {
-      shard.broker().onConnected(state.generation(), nowNanos);
+      shard.broker().onConnected(state.generation(), delivery.readNanos(), nowNanos);
       return;
     } else if (report instanceof Report.BrokerState) {
       shard.broker().onAway(nowNanos);

@@ -107,7 +107,7 @@ public final class BlindPeriods {
   /** Says for how long reports may be missing, from other nodes or from this one. */
   public void onLag(long nanos, long nowNanos) {
     lagNanos = nanos;
-    late.clear();
+    late.removeIf(period -> period.scope() != Scope.BEHIND_BROKER);
     if (nanos > LATE_NANOS) {
       lateUntilNanos = nowNanos;
       late.add(lateSince(Scope.ALL, nowNanos - Math.min(nanos, WAIT_NANOS_MAX), nowNanos));
@@ -197,8 +197,17 @@ public final class BlindPeriods {
     extend(BlindCause.BROKER_AWAY, Scope.BEHIND_BROKER, fromNanos, nowNanos, backOffNanos());
   }
 
-  /** The broker's connection has not been confirmed since this instant, so messages may be late. */
-  void onBrokerUnconfirmed(long fromNanos, long nowNanos) {
+  /** Says for how long confirmations of the broker's connection have been missing, or 0. */
+  void onBrokerLag(long nanos, long nowNanos) {
+    late.removeIf(period -> period.scope() == Scope.BEHIND_BROKER);
+    if (nanos > 0) {
+      lateUntilNanos = nowNanos;
+      late.add(lateSince(Scope.BEHIND_BROKER, nowNanos - nanos, nowNanos));
+    }
+  }
+
+  /** The broker or its connection hung from this instant until now, so messages may be late. */
+  void onBrokerHung(long fromNanos, long nowNanos) {
     extend(BlindCause.LATE_REPORTS, Scope.BEHIND_BROKER, fromNanos, nowNanos, LATE_NANOS);
   }
 
@@ -343,6 +352,7 @@ public final class BlindPeriods {
     return waitsPostponed.getOrDefault(cause, 0);
   }
 
+  /** A client that has never been heard cannot have fallen silent with a crowd. */
   private BlindTime ofUnheard(long fromNanos) {
     BlindTime time = new BlindTime();
     for (int i = 0; i < size(); i++) {
@@ -350,6 +360,6 @@ public final class BlindPeriods {
         time.add(get(i));
       }
     }
-    return time;
+    return time.withoutCrowds();
   }
 }

@@ -111,6 +111,10 @@ final class BlindTime {
     if (excuse != null) {
       nanos.merge(excuse, excusedNanos, Long::sum);
     }
+    if (nanos.isEmpty()) {
+      // A lost node delays a client that turns to it, even after its period.
+      periods.forEach(period -> nanos.put(period.cause(), 0L));
+    }
     return nanos.keySet().stream().sorted(Comparator.comparing(nanos::get).reversed()).toList();
   }
 

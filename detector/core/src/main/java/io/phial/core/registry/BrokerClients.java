@@ -47,6 +47,7 @@ public final class BrokerClients {
   private boolean isEnabled;
   private long confirmedNanos;
   private long confirmedBeforeNanos;
+  private long lastSentNanos;
   private long missedUntilNanos;
   private long stream;
 
@@ -65,6 +66,7 @@ public final class BrokerClients {
     isEnabled = true;
     confirmedNanos = nowNanos;
     confirmedBeforeNanos = nowNanos;
+    lastSentNanos = nowNanos;
     missedUntilNanos = nowNanos;
   }
 
@@ -72,8 +74,9 @@ public final class BrokerClients {
    * Records that the connection works. Call it four times a second.
    *
    * @param newStream a value other than the last one means that messages may have been missed
+   * @param sentNanos when the node that holds the connection confirmed it
    */
-  public void onConnected(long newStream, long nowNanos) {
+  public void onConnected(long newStream, long sentNanos, long nowNanos) {
     clock.input(nowNanos);
     if (newStream != stream || blind.isBrokerAway()) {
       stream = newStream;
@@ -82,7 +85,11 @@ public final class BrokerClients {
       blind.onBrokerMissed(confirmedBeforeNanos, nowNanos);
       missedUntilNanos = nowNanos;
       confirmedNanos = nowNanos;
+    } else if (sentNanos - lastSentNanos > GAP_NANOS_MAX) {
+      blind.onBrokerHung(lastSentNanos, nowNanos);
     }
+    blind.onBrokerLag(0, nowNanos);
+    lastSentNanos = sentNanos;
     confirmedBeforeNanos = confirmedNanos;
     confirmedNanos = nowNanos;
   }
@@ -105,9 +112,9 @@ public final class BrokerClients {
     long unconfirmedNanos = isEnabled ? clock.nowNanos() - confirmedNanos : 0;
     if (unconfirmedNanos > BlindPeriods.WAIT_NANOS_MAX) {
       onAway(clock.nowNanos());
-    } else if (unconfirmedNanos > GAP_NANOS_MAX && !blind.isBrokerAway()) {
-      blind.onBrokerUnconfirmed(confirmedNanos, clock.nowNanos());
     }
+    boolean isLate = unconfirmedNanos > GAP_NANOS_MAX && !blind.isBrokerAway();
+    blind.onBrokerLag(isLate ? unconfirmedNanos : 0, clock.nowNanos());
   }
 
   /** Handles a due row, and returns true, if it is a device that has more to show than silence. */

@@ -80,7 +80,12 @@ final class Deadlines {
     long dueNanos = blind.plusBlindSince(deadlineNanos, lastNanos + intervalNanos);
     if (clients.is(row, RowFlags.CLOSED)) {
       long closedNanos = clients.absence(row).closedNanos;
-      long waitNanos = isDead ? reconnectNanos : 0;
+      // It may have turned to the lost node, and wait there for an answer.
+      long detourNanos =
+          blind.has(BlindCause.NODE_LOST)
+              ? Math.min(intervalNanos, BlindPeriods.WAIT_NANOS_MAX)
+              : 0;
+      long waitNanos = isDead ? reconnectNanos + detourNanos : 0;
       return earlier(dueNanos, blind.plusBlindSince(closedNanos + waitNanos, closedNanos));
     }
     return dueNanos;

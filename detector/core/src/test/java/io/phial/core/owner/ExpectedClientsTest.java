@@ -46,7 +46,7 @@ class ExpectedClientsTest {
     shard.broker().enable(f.now);
     // Each new connection gives the devices 12 s, so the blind time is nearly all of the time.
     for (int quarter = 0; quarter < 4 * 55; quarter++) {
-      shard.broker().onConnected(1 + quarter / (4 * 12 + 3), f.now);
+      shard.broker().onConnected(1 + quarter / (4 * 12 + 3), f.now, f.now);
       f.n1.owner.expect(Set.of(ID), Map.of(), 5 * SECOND, f.now);
       f.pass(250);
     }

@@ -308,6 +308,27 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldWaitForAClientThatMayHaveMovedToTheLostNode() {
+    int row = f.register(ShardFixture.tcp("a", false, 5 * SECOND));
+    f.pass(SECOND / 2);
+    f.shard.blind().onNodeLost(f.now);
+    f.pass(4 * SECOND);
+    f.shard.onClosed(row, f.now);
+    assertDeadIn(row, 3 + 5);
+    assertThat(f.last().reason()).contains("moved by 5", BlindCause.NODE_LOST.text());
+  }
+
+  @Test
+  void shouldNotProlongTheWaitForAnExpectedClientForACrowd() {
+    long fromNanos = f.now;
+    fleet(40);
+    f.pass(10 * SECOND);
+    assertThat(f.shard.verdict(rows[0])).isEqualTo(SUSPECT);
+    assertThat(f.shard.blind().endOfWaitNanos(fromNanos, 12 * SECOND))
+        .isEqualTo(fromNanos + 12 * SECOND);
+  }
+
+  @Test
   void shouldJudgeAsUsualWhoWasHeardSinceANodeWasLost() {
     int row = timeout(4);
     f.shard.blind().onNodeLost(f.now);

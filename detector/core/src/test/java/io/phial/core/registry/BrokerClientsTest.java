@@ -66,7 +66,7 @@ class BrokerClientsTest {
     for (int i = 0; i < 4 * seconds; i++) {
       f.now += SECOND / 4;
       f.shard.onTick(f.now);
-      broker.onConnected(stream, f.now);
+      broker.onConnected(stream, f.now, f.now);
     }
   }
 
@@ -93,6 +93,29 @@ class BrokerClientsTest {
         f.changes.stream().filter(c -> c.to() == DEAD).map(VerdictChange::atNanos).toList();
     assertThat(deaths).hasSize(2);
     assertThat(deaths.get(1) - deaths.get(0)).isLessThan(declared == 0 ? 10 * SECOND : SECOND / 2);
+  }
+
+  @Test
+  void shouldNotStayBlindForConfirmationsThatWereOnlyUnderWay() {
+    int row = f.register(spec(1));
+    publish(row, 60, 1);
+    for (int batch = 0; batch < 4; batch++) {
+      f.pass(3 * SECOND);
+      for (int quarters = 11; quarters >= 0; quarters--) {
+        broker.onConnected(stream, f.now - quarters * SECOND / 4, f.now);
+      }
+      f.pass(SECOND / 4);
+    }
+    assertThat(f.shard.verdict(row)).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldStayBlindForTheTimeInWhichTheBrokerHung() {
+    int row = f.register(spec(1));
+    publish(row, 60, 1);
+    f.pass(12 * SECOND);
+    publish(row, 5, 1);
+    assertThat(f.published("plug")).containsExactly(ALIVE);
   }
 
   @Test

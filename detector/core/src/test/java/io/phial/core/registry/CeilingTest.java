@@ -74,7 +74,7 @@ class CeilingTest {
       String profile, long intervalSeconds, int seconds) {
     long interval = intervalSeconds * SECOND;
     shard.broker().enable(fixture.now);
-    shard.broker().onConnected(1, fixture.now);
+    shard.broker().onConnected(1, fixture.now, fixture.now);
     fixture.pass(10 * MILLI);
     int row =
         fixture.register(
@@ -84,7 +84,7 @@ class CeilingTest {
     long from = fixture.now;
     while (shard.verdict(row) != Verdict.DEAD) {
       fixture.pass(100 * MILLI);
-      shard.broker().onConnected(1, fixture.now);
+      shard.broker().onConnected(1, fixture.now, fixture.now);
     }
     assertThat((fixture.now - from) / 1e9).isCloseTo(seconds, within(2.0));
     assertThat(fixture.last().reason()).contains(ClientReasonText.ceiling(seconds * SECOND));
