@@ -204,7 +204,11 @@ final class AlertRules {
         && openAt(limitMillis, fits).isEmpty()) {
       String when = " at " + seconds(limitMillis) + ", after a deadline at ";
       String text = what + when + seconds(wait.fromMillis()) + ", and no alert says why";
-      findUnlessLost(Rule.PROMISE, id, text, wait.fromMillis(), limitMillis);
+      Optional.ofNullable(fates.get(id))
+          .flatMap(fate -> fate.lostWait(limitMillis))
+          .ifPresentOrElse(
+              why -> lose(Rule.PROMISE, id, text, why),
+              () -> findUnlessLost(Rule.PROMISE, id, text, wait.fromMillis(), limitMillis));
     }
   }
 
@@ -216,7 +220,7 @@ final class AlertRules {
       boolean isNew = before == null || notice.key().isEmpty() || notice.count() > before.count();
       if (isNew && notice.news() != News.CLOSED && reader != Reader.LIST) {
         lackOfCause(notice, sinceMillis(notice.atMillis(), reader.boundMillis), notice.atMillis())
-            .ifPresent(why -> find(Rule.FALSE_ALARMS, idOf(notice), why + ", but " + told(notice)));
+            .ifPresent(why -> findFalse(Rule.FALSE_ALARMS, notice, why + ", but " + told(notice)));
       }
     }
     open.remove("");
@@ -225,7 +229,7 @@ final class AlertRules {
       // The examples and the count are as old as the last message.
       lackOfCause(notice.withoutNumbers(), fromMillis, endMillis)
           .ifPresent(
-              why -> find(Rule.RESOLUTION, idOf(notice), why + ", but still " + told(notice)));
+              why -> findFalse(Rule.RESOLUTION, notice, why + ", but still " + told(notice)));
     }
   }
 
@@ -392,9 +396,20 @@ final class AlertRules {
     clients.stream()
         .flatMap(fate -> fate.lostState(fromMillis, atMillis).stream())
         .findFirst()
-        .ifPresentOrElse(
-            why -> losses.add(new Finding(rule, id, reader + ": " + text + "; " + why)),
-            () -> find(rule, id, text));
+        .ifPresentOrElse(why -> lose(rule, id, text, why), () -> find(rule, id, text));
+  }
+
+  /** Records an alert without a cause, unless the nodes have lost its client's last statement. */
+  private void findFalse(Rule rule, Notice notice, String text) {
+    if (notice.kind() == Kind.CLIENT) {
+      findUnlessLost(rule, idOf(notice), text, notice.atMillis(), notice.atMillis());
+    } else {
+      find(rule, idOf(notice), text);
+    }
+  }
+
+  private void lose(Rule rule, String id, String text, String why) {
+    losses.add(new Finding(rule, id, reader + ": " + text + "; " + why));
   }
 
   private void find(Rule rule, String id, String text) {

@@ -202,12 +202,34 @@ public final class Checker {
 
   /** Returns the client's latest own deadline for the silence that begins with an act. */
   long deadlineMillis(Act act) {
-    return deadlines.latestMillis(act);
+    return Math.max(
+        deadlines.latestMillis(act), lastTaken(act).map(deadlines::latestMillis).orElse(0L));
   }
 
   /** Returns by when the silence that begins with an act must be reported. */
   private long limitMillis(Act act) {
-    return limits.computeIfAbsent(act, this::computeLimitMillis);
+    Long limit = limits.get(act);
+    if (limit == null) {
+      limit = Math.max(computeLimitMillis(act), lastTaken(act).map(this::limitMillis).orElse(0L));
+      limits.put(act, limit);
+    }
+    return limit;
+  }
+
+  /**
+   * Returns the statement that still holds for the nodes, because they have taken none of the
+   * client's acts from then up to this one.
+   */
+  private Optional<Act> lastTaken(Act act) {
+    for (int i = acts.indexOf(act); i >= 0; i--) {
+      Act earlier = acts.get(i);
+      if (earlier.isAcknowledged() && !wasTurnedAway(i)) {
+        return Optional.of(earlier)
+            .filter(it -> it.action() == Action.QUIET || it.action() == Action.EXPECT)
+            .filter(it -> !it.equals(act));
+      }
+    }
+    return Optional.empty();
   }
 
   private long computeLimitMillis(Act act) {
@@ -276,6 +298,11 @@ public final class Checker {
     return lostState.evidence(act, atMillis);
   }
 
+  /** As above, for the alert that a long wait must open. */
+  Optional<String> lostWait(Act act, long atMillis) {
+    return lostState.evidenceOfWait(act, atMillis);
+  }
+
   /** True if a partition kept the client from the majority at some time in a period. */
   boolean isCutOff(long fromMillis, long untilMillis) {
     return Story.isWithMinority(id) && partitions(fromMillis, untilMillis).findAny().isPresent();
@@ -284,6 +311,11 @@ public final class Checker {
   private Stream<Outage> partitions(long fromMillis, long untilMillis) {
     return history.outages(fromMillis, untilMillis).stream()
         .filter(outage -> outage.fault().kind() == NodeFault.Kind.PARTITION);
+  }
+
+  private boolean isByMinority(Event event) {
+    return partitions(event.atMillis(), event.atMillis())
+        .anyMatch(it -> event.isBy(it.fault().node()));
   }
 
   private boolean isJob() {
@@ -308,11 +340,19 @@ public final class Checker {
       // A further start does not extend the time that a run has.
       boolean isSameWait = next.action() == Action.RUN && acts.get(index).action() == Action.RUN;
       if (next.isAcknowledged() && !isSameWait) {
-        long crossingMillis = next.action().isBeating() ? CROSSING_MILLIS : 0;
+        long crossingMillis = next.action().isBeating() ? crossingMillis(acts.get(index), next) : 0;
         return fromMillis <= next.endMillis() && atMillis <= next.endMillis() + crossingMillis;
       }
     }
     return true;
+  }
+
+  /** A loss of packets delays a verdict that was due, and the beat that ends it just as much. */
+  private long crossingMillis(Act silence, Act back) {
+    boolean wasDue =
+        back.endMillis() >= deadlines.earliestMillis(silence)
+            && back.endMillis() >= silence.beginMillis() + RECONNECT_MILLIS;
+    return CROSSING_MILLIS + (history.isLossy() && wasDue ? Delays.LOSS_MILLIS : 0);
   }
 
   private long deadFrom(Act act) {
@@ -462,7 +502,8 @@ public final class Checker {
         find(Rule.STATEMENTS, "not retired: " + act);
       }
       since.stream()
-          .dropWhile(e -> !e.is(LEFT))
+          // A minority cannot confirm a goodbye, so the client connects again to repeat it.
+          .dropWhile(e -> !e.is(LEFT) || (e.isPartial() && isByMinority(e)))
           .filter(e -> !e.is(LEFT) && !e.isPartial())
           .forEach(
               e -> find(Rule.STATEMENTS, act, e.atMillis(), e.verdict() + " again after: " + act));

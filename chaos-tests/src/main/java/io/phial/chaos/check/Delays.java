@@ -16,7 +16,7 @@ final class Delays {
   private static final long PUBLISH_MILLIS = 1_000;
 
   /** After a fault, the time that clients need to find a node, besides one interval. */
-  private static final long RETURN_MILLIS = 7_000;
+  static final long RETURN_MILLIS = 7_000;
 
   /** After that, the time that a job has to repeat its report. */
   private static final long RETRY_MILLIS = 3_000;
@@ -31,13 +31,13 @@ final class Delays {
   private static final long REJOIN_MILLIS = 15_000;
 
   /** What a steady loss of packets between the nodes explains. */
-  private static final long LOSS_MILLIS = 15_000;
+  static final long LOSS_MILLIS = 15_000;
 
   private static final long CROWD_MILLIS = 15_000;
   private static final int CROWD_MIN = 20;
 
   /** Below this share of all services, those who die are not half of any node's services. */
-  private static final double CROWD_SHARE_MIN = 0.4;
+  private static final double CROWD_SHARE_MIN = 1.0 / 3;
 
   /** Deaths within this time are together. */
   private static final long TOGETHER_MILLIS = 2_000;

@@ -102,6 +102,11 @@ final class Fate {
     return truth.lostState(actAt(fromMillis), atMillis).map(why -> id + ": " + why);
   }
 
+  /** Returns why a node did not know how long it had waited for this client. */
+  Optional<String> lostWait(long atMillis) {
+    return truth.lostWait(actAt(atMillis), atMillis);
+  }
+
   boolean isCutOff(long fromMillis, long untilMillis) {
     return truth.isCutOff(fromMillis, untilMillis);
   }

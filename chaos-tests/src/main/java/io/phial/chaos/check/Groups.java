@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -22,13 +21,6 @@ final class Groups {
 
   /** A node reuses a count for a moment, and a first beat may still be on its way. */
   private static final long AGE_MILLIS = 5_000;
-
-  private static final Set<NodeFault.Kind> RESTARTS =
-      Set.of(
-          NodeFault.Kind.KILL,
-          NodeFault.Kind.STOP,
-          NodeFault.Kind.KILL_ALL,
-          NodeFault.Kind.STOP_ALL);
 
   private Groups() {}
 
@@ -100,6 +92,6 @@ final class Groups {
         && partial.answeredMillis() - complete.askedMillis() < Checker.BOUND_MILLIS
         && history.outages(complete.askedMillis(), partial.answeredMillis()).stream()
             .map(History.Outage::fault)
-            .noneMatch(fault -> fault.hits(partial.node()) && RESTARTS.contains(fault.kind()));
+            .noneMatch(fault -> fault.hits(partial.node()) && fault.kind().isRestart());
   }
 }

@@ -72,6 +72,16 @@ public final class History {
       return beginMillis + fault.lastsMillis();
     }
 
+    /** Returns when the fault began, and when each further pause did. */
+    List<Long> onsetsMillis() {
+      List<Long> onsets = new ArrayList<>(List.of(beginMillis));
+      List<Long> turns = fault.kind() == NodeFault.Kind.PAUSES ? fault.pausesMillis() : List.of();
+      for (int i = 2; i < turns.size(); i += 2) {
+        onsets.add(onsets.get(onsets.size() - 1) + turns.get(i - 2) + turns.get(i - 1));
+      }
+      return onsets;
+    }
+
     boolean overlaps(long fromMillis, long untilMillis) {
       return beginMillis <= untilMillis && fromMillis <= endMillis;
     }

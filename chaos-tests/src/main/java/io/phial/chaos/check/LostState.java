@@ -5,6 +5,7 @@ import static io.phial.chaos.check.History.seconds;
 import io.phial.chaos.check.History.Act;
 import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.History.Outage;
+import io.phial.chaos.check.Story.Action;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -48,24 +49,27 @@ final class LostState {
       NodeFault.Kind kind = outage.fault().kind();
       boolean isSince = heardMillis(outage) >= act.beginMillis();
       if (kind == NodeFault.Kind.PARTITION
-          && isSince
-          && wasLastWithMinority(outage, act, atMillis)) {
+          && ((isSince && wasLastWithMinority(outage, act, atMillis))
+              || wasLastDecidedByMinority(outage, act, atMillis))) {
         return Optional.of("only the minority knew, until " + seconds(outage.healedMillis()));
       } else if (kind.isRestartOfAll()
           && isSince
-          && !isRepaired(outage, act)
+          && !isRepaired(outage, act, atMillis)
           && hasChangedAfterSnapshot(outage, act)) {
         return Optional.of(
             "it changed after the last snapshot before " + seconds(outage.beginMillis()));
       } else if (kind == NodeFault.Kind.KILL_ALL
           && isSince
-          && !isRepaired(outage, act)
+          && !isRepaired(outage, act, atMillis)
           && haveSlotsMoved(outage)) {
         return Optional.of(
             "slots moved after the last snapshot before " + seconds(outage.beginMillis()));
-      } else if (wasUnsaved(outage, act)) {
-        return Optional.of(
-            "its owner failed at " + seconds(outage.beginMillis()) + ", before it had saved it");
+      }
+      for (long onsetMillis : outage.onsetsMillis()) {
+        if (onsetMillis <= atMillis && wasUnsaved(outage.fault(), onsetMillis, act)) {
+          return Optional.of(
+              "its owner failed at " + seconds(onsetMillis) + ", before it had saved it");
+        }
       }
     }
     return evidenceOfClock(atMillis);
@@ -155,27 +159,45 @@ final class LostState {
   }
 
   /**
+   * The majority goes on from its own record. A suspicion changes nothing, unless it undoes one.
+   */
+  private boolean wasLastDecidedByMinority(Outage partition, Act act, long atMillis) {
+    List<Event> before = events.stream().filter(e -> e.atMillis() < atMillis).toList();
+    if (before.isEmpty() || atMillis < partition.healedMillis() || act.action().isBeating()) {
+      return false;
+    }
+    Event last = before.get(before.size() - 1);
+    return last.isBy(partition.fault().node())
+        && partition.overlaps(last.atMillis(), last.atMillis() + WRITE_MILLIS)
+        && (!last.is("SUSPECT") || (before.size() > 1 && before.get(before.size() - 2).is("DEAD")));
+  }
+
+  /** Returns why nobody was told of a long wait for an expected client. */
+  Optional<String> evidenceOfWait(Act act, long atMillis) {
+    return history.outages(act.endMillis(), atMillis).stream()
+        .filter(it -> act.action() == Action.EXPECT && it.fault().kind().isRestart())
+        .findFirst()
+        .map(it -> "a node that restarts does not know for how long the client has been expected");
+  }
+
+  /**
    * An event does not wait for the store, but the acknowledgement of a statement does. The event
    * must be the client's last before the act, or a later one.
    */
-  private boolean wasUnsaved(Outage outage, Act act) {
-    NodeFault fault = outage.fault();
+  private boolean wasUnsaved(NodeFault fault, long onsetMillis, Act act) {
     if (!OWNER_FAULTS.contains(fault.kind())
         || (act.action().isStatement()
             && act.isAcknowledged()
-            && act.endMillis() < outage.beginMillis()
+            && act.endMillis() < onsetMillis
             && !act.action().isByOperator()
-            && lastEvent(outage.beginMillis()) <= act.endMillis())) {
+            && lastEvent(onsetMillis) <= act.endMillis())) {
       return false;
     }
     long writeMillis = history.isLossy() ? LOSSY_WRITE_MILLIS : WRITE_MILLIS;
-    long fromMillis = Math.max(outage.beginMillis() - writeMillis, lastEvent(act.beginMillis()));
+    long fromMillis = Math.max(onsetMillis - writeMillis, lastEvent(act.beginMillis()));
     return events.stream()
         .anyMatch(
-            e ->
-                e.isBy(fault.node())
-                    && e.atMillis() >= fromMillis
-                    && e.atMillis() <= outage.beginMillis());
+            e -> e.isBy(fault.node()) && e.atMillis() >= fromMillis && e.atMillis() <= onsetMillis);
   }
 
   private long lastEvent(long untilMillis) {
@@ -186,9 +208,11 @@ final class LostState {
         .orElse(0);
   }
 
-  /** A client that goes on beating needs no record. */
-  private boolean isRepaired(Outage restart, Act act) {
+  /** A client that goes on beating needs no record, once it has found a node again. */
+  private boolean isRepaired(Outage restart, Act act, long atMillis) {
+    long backMillis = Delays.RETURN_MILLIS + act.step().timing().intervalMillis();
     return act.action().isBeating()
+        && atMillis > heardMillis(restart) + backMillis
         && history.acts(id).stream()
             .noneMatch(
                 later ->

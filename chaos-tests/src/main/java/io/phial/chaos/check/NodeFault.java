@@ -56,6 +56,11 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
       this.secondsMax = secondsMax;
     }
 
+    /** Returns whether a node's process ends and starts again. */
+    public boolean isRestart() {
+      return this == STOP || this == KILL || isRestartOfAll();
+    }
+
     /** Returns whether the store and the event log begin anew. */
     public boolean isRestartOfAll() {
       return this == STOP_ALL || this == KILL_ALL;
