@@ -122,6 +122,7 @@ public final class Notifier {
   private long roundMillis;
   private long notBeforeMillis;
   private long acceptedAtMillis;
+  private boolean isAtWork;
   private boolean isCutOff;
   private boolean hasFailed;
   private long holdUntilMillis;
@@ -159,6 +160,8 @@ public final class Notifier {
       roundMillis = nowMillis;
       repeated.clear();
     }
+    boolean hasPolled = isAtWork;
+    isAtWork = true;
     List<Notice> all = pending(alerts, isMuted, nowMillis);
     List<Notice> pending = withoutStale(all, nowMillis);
     boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
@@ -173,7 +176,7 @@ public final class Notifier {
       failures = Math.max(failures, FAILURES_OF_A_PROBLEM);
     }
     if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
-      pendingSinceMillis = nowMillis;
+      pendingSinceMillis = hasPolled ? nowMillis : oldestMillis(pending, nowMillis);
     }
     // An alert about blind time is promised within a minute, and there are only a few causes.
     boolean isUrgent =
@@ -196,6 +199,14 @@ public final class Notifier {
             .limit(isMirror ? MIRRORED_PER_REQUEST_MAX : Long.MAX_VALUE)
             .toList();
     return sending;
+  }
+
+  /** News that has waited at the last sending node does not wait for more news again. */
+  private static long oldestMillis(List<Notice> pending, long nowMillis) {
+    return pending.stream()
+        .filter(notice -> notice.news() == News.OPENED)
+        .mapToLong(notice -> notice.alert().openedAtMillis())
+        .reduce(nowMillis, Math::min);
   }
 
   /**

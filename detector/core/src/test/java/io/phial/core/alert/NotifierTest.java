@@ -41,6 +41,14 @@ class NotifierTest {
     change(id, 1, nowMillis);
   }
 
+  @Test
+  void shouldNotGatherNewsAgainOnTheNextNode() {
+    open("a");
+    assertThat(pass(4)).isEmpty();
+    notifier = new Notifier(false, HOUR_MILLIS, false, notifier.state());
+    assertThat(pass(1)).hasSize(1);
+  }
+
   private void beMirror() {
     notifier = new Notifier(true, HOUR_MILLIS, false, Notifier.State.EMPTY);
   }
@@ -205,7 +213,7 @@ class NotifierTest {
   @Test
   void shouldTellOfACloseThatHappensDuringTheRequest() {
     open("a");
-    pass(5);
+    pass(4);
     nowMillis += 1_000;
     assertThat(poll()).hasSize(1);
     close("a");
