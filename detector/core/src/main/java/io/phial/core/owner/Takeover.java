@@ -76,7 +76,11 @@ public final class Takeover {
 
   /** How the records of one load came to this node. */
   private record Source(
-      @Nullable View before, Set<String> running, long outageNanos, long spreadNanos) {
+      @Nullable View before,
+      Set<String> running,
+      long outageNanos,
+      long spreadNanos,
+      long joinedNanos) {
     /** Whether a node had the right to judge a client after this record was saved. */
     boolean wasOwner(String node, ClientRecord stored) {
       return node.equals(stored.home())
@@ -135,6 +139,8 @@ public final class Takeover {
   private final List<Delivery> earlyRequests = new ArrayList<>();
   private BitSet owned = new BitSet();
   private @Nullable View view;
+  private boolean isHandoverLate;
+  private long joinedNanos;
   private long lastLoad;
   private long releasedEpoch = -1;
 
@@ -155,6 +161,7 @@ public final class Takeover {
   public void onView(View next, long nowNanos) {
     View before = view;
     view = next;
+    joinedNanos = before == null ? nowNanos : joinedNanos;
     BitSet now = new BitSet();
     IntStream.range(0, Slots.COUNT)
         .filter(slot -> next.owner(slot).id().equals(selfId))
@@ -232,9 +239,15 @@ public final class Takeover {
     for (String node : List.copyOf(load.awaited)) {
       if (router.isListed(node) && load.asked.add(node)) {
         router.ask(
-            node, new Report.Handover(load.epoch), reply -> load.awaited.remove(node), nowNanos);
+            node, new Report.Handover(load.epoch), reply -> onAnswer(load, node, reply), nowNanos);
       }
     }
+  }
+
+  private void onAnswer(Load load, String node, Reply reply) {
+    load.awaited.remove(node);
+    // The read has not waited for this node, so it may lack the clients that came there last.
+    isHandoverLate |= load.isReading && reply instanceof Reply.Applied;
   }
 
   /** Drops all clients without events or writes, because other nodes judge them now. */
@@ -283,6 +296,10 @@ public final class Takeover {
 
   /** Starts the reads that are due. Call it after each {@link Router#flush}. */
   public void onTick(long nowNanos) {
+    if (isHandoverLate) {
+      isHandoverLate = false;
+      reload(nowNanos);
+    }
     loads.forEach(
         (number, load) -> {
           if (!load.awaited.isEmpty() && nowNanos - load.startNanos < HANDOVER_NANOS_MAX) {
@@ -339,7 +356,8 @@ public final class Takeover {
                 .filter(node -> !load.isFirst || load.nodes.contains(node))
                 .collect(Collectors.toSet()),
             load.outageNanos,
-            spreadNanos / SPREAD_RECORDS * Math.min(count, SPREAD_RECORDS));
+            spreadNanos / SPREAD_RECORDS * Math.min(count, SPREAD_RECORDS),
+            joinedNanos);
     // While a first load is pending, an earlier read could hide its newer records.
     load.slots.and(withoutFirstLoads(owned));
     byShard.forEach(
@@ -389,7 +407,14 @@ public final class Takeover {
     Verdict verdict = stored.verdict();
     long statedMillis = stored.statedEpochMillis();
     List<PastVerdict> history = new ArrayList<>(stored.history());
-    Verdict published = event == null ? verdict : event.verdict.verdict();
+    long epochMillis = owner.epochMillisAt(nowNanos);
+    // The log does not reach back beyond a restart of all nodes.
+    boolean mustBeLogged =
+        verdict.isOver()
+            && ClientRecord.nanosSince(stored.changedEpochMillis(), epochMillis)
+                < Math.min(nowNanos - source.joinedNanos, Router.AGE_NANOS_MAX);
+    Verdict unlogged = mustBeLogged ? Verdict.UNKNOWN : verdict;
+    Verdict published = event == null ? unlogged : event.verdict.verdict();
     boolean isEventNewer =
         event != null && event.verdict.atEpochMillis() > stored.changedEpochMillis();
     if (isEventNewer
@@ -408,8 +433,7 @@ public final class Takeover {
             && !isEventNewer
             && published != verdict
             && verdict != Verdict.UNKNOWN;
-    long returnNanos =
-        source.returnNanos(stored, owner.shard().blind(), owner.epochMillisAt(nowNanos));
+    long returnNanos = source.returnNanos(stored, owner.shard().blind(), epochMillis);
     ClientRecord record = stored.with(verdict, history, statedMillis);
     owner.restore(record, isUnpublished ? published : null, returnNanos, nowNanos);
   }

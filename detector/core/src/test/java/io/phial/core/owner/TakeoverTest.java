@@ -117,6 +117,16 @@ class TakeoverTest {
   }
 
   @Test
+  void shouldPublishADeathOfWhichTheLogHasNothing() {
+    f.n3.register(udp(1));
+    f.pass(20_000);
+    f.events.clear();
+    f.lastEvents.clear();
+    f.kill(f.n1);
+    assertThat(f.verdicts()).containsExactly(DEAD);
+  }
+
+  @Test
   void shouldApplyEarlyReportsInOrderAfterTheRecords() {
     int session = f.n3.register(udp(1));
     f.store = Store.SLOW;
@@ -190,6 +200,16 @@ class TakeoverTest {
     f.adopt(f.drained());
     f.pass(3_100);
     assertThat(f.verdict()).isEqualTo(UNKNOWN);
+  }
+
+  @Test
+  void shouldReadAgainWhenTheOldOwnerHandsOverLate() {
+    f.adopt(f.drained(), f.n1);
+    f.pass(3_500);
+    assertThat(f.n1.request(http(udp(1)))).containsExactly(APPLIED);
+    f.adopt(f.view);
+    f.pass(500);
+    assertThat(f.n2.verdict(ID)).isEqualTo(UNKNOWN);
   }
 
   @Test
