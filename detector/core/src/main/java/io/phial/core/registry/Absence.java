@@ -25,6 +25,9 @@ final class Absence {
   /** Whether its last owner has excused one interval of this silence. */
   boolean isExcused;
 
+  /** Whether its last owner has suspected it, and so may have waited for a crowd already. */
+  boolean wasSuspect;
+
   /** Whether it comes from a record, and may still be looking for a node. */
   boolean isReturning;
 

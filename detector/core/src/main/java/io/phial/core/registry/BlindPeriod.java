@@ -40,6 +40,12 @@ record BlindPeriod(
     return new BlindPeriod(cause, Scope.ALL, fromNanos, nowNanos, nowNanos + returnNanos);
   }
 
+  /** Returns this period, cut off at an instant after the end of its cause. */
+  BlindPeriod until(long nanos) {
+    return new BlindPeriod(
+        cause, scope, fromNanos, causeEndNanos, Deadlines.earlier(untilNanos, nanos));
+  }
+
   /** Returns whether any of this period lies after an instant. */
   boolean endsAfter(long nanos) {
     return untilNanos - nanos > 0;

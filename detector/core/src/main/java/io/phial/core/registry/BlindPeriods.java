@@ -54,6 +54,7 @@ public final class BlindPeriods {
   private long lastEndNanos;
   private long lagNanos;
   private long lateUntilNanos;
+  private long nodeAwayNanos;
   private long tickNanos;
   private boolean isCrowdSilent;
   private boolean isImpaired;
@@ -68,6 +69,7 @@ public final class BlindPeriods {
     this.tickNanos = nowNanos;
     this.lastEndNanos = nowNanos - Long.MAX_VALUE / 4;
     this.lateUntilNanos = lastEndNanos;
+    this.nodeAwayNanos = lastEndNanos;
   }
 
   /** Uses the counts of all shards of the node. Call it before the first client is listed. */
@@ -171,13 +173,17 @@ public final class BlindPeriods {
     isInMinority = value;
   }
 
-  /** Sets whether some node does not answer. That delays nothing, but clients may be with it. */
+  /** Sets whether some node does not answer. Clients may be with it, or be waiting for it. */
   public void nodeAway(boolean value) {
     isNodeAway = value;
   }
 
   boolean isNodeAway() {
     return isNodeAway;
+  }
+
+  boolean wasNodeAwayAfter(long nanos) {
+    return isNodeAway || nodeAwayNanos - nanos > 0;
   }
 
   /** Sets whether clients may be missing, because their records have not been read yet. */
@@ -238,6 +244,9 @@ public final class BlindPeriods {
     }
     if (isInMinority) {
       goOn(BlindCause.PARTITION, Scope.SILENT_SINCE_START, tickNanos, nowNanos, REJOIN_NANOS);
+    }
+    if (isNodeAway) {
+      nodeAwayNanos = nowNanos;
     }
     if (isLoading) {
       extend(BlindCause.TAKEOVER, Scope.UNLISTED, tickNanos, nowNanos, 0);

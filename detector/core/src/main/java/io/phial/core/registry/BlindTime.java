@@ -45,6 +45,12 @@ final class BlindTime {
     return this;
   }
 
+  /** Drops what the periods of crowds have after an instant. */
+  void endCrowdsAt(long nanos) {
+    periods.removeIf(it -> it.cause() == BlindCause.CROWD && it.fromNanos() - nanos >= 0);
+    periods.replaceAll(it -> it.cause() == BlindCause.CROWD ? it.until(nanos) : it);
+  }
+
   /** Excuses one interval. A second call changes nothing. */
   void excuse(BlindCause cause, long intervalNanos) {
     if (excuse == null) {
@@ -111,10 +117,6 @@ final class BlindTime {
     if (excuse != null) {
       nanos.merge(excuse, excusedNanos, Long::sum);
     }
-    if (nanos.isEmpty()) {
-      // A lost node delays a client that turns to it, even after its period.
-      periods.forEach(period -> nanos.put(period.cause(), 0L));
-    }
     return nanos.keySet().stream().sorted(Comparator.comparing(nanos::get).reversed()).toList();
   }
 
@@ -126,6 +128,18 @@ final class BlindTime {
   boolean has(BlindCause cause) {
     for (int i = 0; i < periods.size(); i++) {
       if (periods.get(i).cause() == cause) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether the client may still be beating at a node that this one cannot reach. */
+  boolean mayBeCutOff() {
+    for (int i = 0; i < periods.size(); i++) {
+      BlindPeriod period = periods.get(i);
+      if (period.cause() == BlindCause.PARTITION
+          || (period.cause() == BlindCause.NODE_LOST && period.scope() != Scope.RECONNECTING)) {
         return true;
       }
     }

@@ -334,12 +334,9 @@ final class ClientJudge {
     } else if (clients.is(row, RowFlags.UNHEARD)) {
       return true;
     }
-    return verdict(row) == Verdict.DEAD ? marks.outOfSight.get(row) : mayBeCutOff(row);
-  }
-
-  private boolean mayBeCutOff(int row) {
-    BlindTime time = deadlines.blindTime(row);
-    return time.has(BlindCause.NODE_LOST) || time.has(BlindCause.PARTITION);
+    return verdict(row) == Verdict.DEAD
+        ? marks.outOfSight.get(row)
+        : deadlines.blindTime(row).mayBeCutOff();
   }
 
   private boolean isReported(int row) {

@@ -21,6 +21,9 @@ final class Deadlines {
   /** A client whose first beats got no answer leaves again within this time. */
   private static final long SETTLED_NANOS = 2 * SECOND;
 
+  /** The failover rules let a client wait 1.5 intervals for an answer, up to this time. */
+  private static final long ANSWER_NANOS_MAX = 5 * SECOND;
+
   /** How long a restored client may stay unheard before that is worth an alert. */
   private static final long FIRST_REPORTS_NANOS = 10 * SECOND;
 
@@ -80,12 +83,7 @@ final class Deadlines {
     long dueNanos = blind.plusBlindSince(deadlineNanos, lastNanos + intervalNanos);
     if (clients.is(row, RowFlags.CLOSED)) {
       long closedNanos = clients.absence(row).closedNanos;
-      // It may have turned to the lost node, and wait there for an answer.
-      long detourNanos =
-          blind.has(BlindCause.NODE_LOST)
-              ? Math.min(intervalNanos, BlindPeriods.WAIT_NANOS_MAX)
-              : 0;
-      long waitNanos = isDead ? reconnectNanos + detourNanos : 0;
+      long waitNanos = isDead ? reconnectNanos : 0;
       return earlier(dueNanos, blind.plusBlindSince(closedNanos + waitNanos, closedNanos));
     }
     return dueNanos;
@@ -132,14 +130,30 @@ final class Deadlines {
         add(row, isTakenOver ? period.from(sinceNanos) : period);
       }
     }
+    if (absence != null
+        && clients.is(row, RowFlags.CLOSED)
+        && periods.wasNodeAwayAfter(absence.closedNanos)) {
+      found.add(detour(absence.closedNanos, clients.intervalNanos(row)));
+    }
     if (absence != null && own != null) {
       own = found.has(BlindCause.RESTART) ? own.withCause(BlindCause.RESTART) : own;
       add(row, own);
       if (absence.isExcused) {
         found.excuse(own.cause(), clients.intervalNanos(row));
       }
+      // Each new owner sees the same crowd again, and so does the end of the wait after a restart.
+      if (found.has(BlindCause.CROWD) && (absence.wasSuspect || found.has(BlindCause.RESTART))) {
+        found.endCrowdsAt(deadlineNanos(row, Verdict.DEAD) + BlindPeriods.CROWD_NANOS);
+      }
     }
     return found;
+  }
+
+  /** A client that connects again may first wait for a node that does not answer. */
+  private static BlindPeriod detour(long closedNanos, long intervalNanos) {
+    long untilNanos = closedNanos + Math.min(intervalNanos * 3 / 2, ANSWER_NANOS_MAX);
+    return new BlindPeriod(
+        BlindCause.NODE_LOST, Scope.RECONNECTING, closedNanos, untilNanos, untilNanos);
   }
 
   private boolean isInScope(int row, BlindPeriod period) {

@@ -287,6 +287,7 @@ final class RegistrationHandler {
     absence.period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, nowNanos - blindNanos, nowNanos, returnNanos);
     absence.isExcused = record.isExcused();
+    absence.wasSuspect = record.verdict() == Verdict.SUSPECT;
     boolean wasOverdue =
         record.verdict() != Verdict.ALIVE && observedNanos >= clients.intervalNanos(row);
     absence.unsavedNanos = wasOverdue ? 0 : blindNanos;

@@ -308,14 +308,15 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldWaitForAClientThatMayHaveMovedToTheLostNode() {
-    int row = f.register(ShardFixture.tcp("a", false, 5 * SECOND));
-    f.pass(SECOND / 2);
-    f.shard.blind().onNodeLost(f.now);
-    f.pass(4 * SECOND);
+  void shouldWaitForAClientThatMayHaveMovedToASilentNode() {
+    int row = f.register(ShardFixture.tcp("a", false, 10 * SECOND));
+    f.shard.blind().nodeAway(true);
     f.shard.onClosed(row, f.now);
-    assertDeadIn(row, 3 + 5);
+    f.pass(SECOND);
+    f.shard.blind().nodeAway(false);
+    assertDeadIn(row, 3 + 5 - 1);
     assertThat(f.last().reason()).contains("moved by 5", BlindCause.NODE_LOST.text());
+    assertThat(f.shard.isOutOfSight(row)).isFalse();
   }
 
   @Test
@@ -397,6 +398,16 @@ class BlindPeriodsTest {
     fleet(30);
     close(30);
     assertDeadIn(rows[0], 3);
+  }
+
+  @Test
+  void shouldNotWaitForTheSameCrowdAgainAtTheNextOwner() {
+    int row = timeout(10);
+    f.pass(8 * SECOND);
+    row = restart(row, 20);
+    fleet(40);
+    close(40);
+    assertDeadIn(row, 2 + 1);
   }
 
   @Test
