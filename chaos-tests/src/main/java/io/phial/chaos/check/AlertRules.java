@@ -321,7 +321,8 @@ final class AlertRules {
 
   /** Returns by when this reader must know of something. */
   private long limitMillis(long fromMillis) {
-    return limitMillis(fromMillis, reader.boundMillis);
+    return limitMillis(
+        fromMillis, reader.boundMillis + (history.isLossy() ? Delays.LOSS_MILLIS : 0));
   }
 
   private long limitMillis(long fromMillis, long boundMillis) {

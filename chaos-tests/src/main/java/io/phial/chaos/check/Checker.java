@@ -249,6 +249,7 @@ public final class Checker {
     long interval = timing.intervalMillis();
     long fromMillis = act.beginMillis() + act.step().silenceMillis() - interval;
     long limit = delays.limitMillis(fromMillis, savedMillis, deadlineMillis(act), interval);
+    limit = Math.max(limit, delays.awaitedMillis(deadlines.settledMillis(act), limit));
     return Devices.isDevice(id) ? Devices.limitMillis(history, fromMillis, limit) : limit;
   }
 

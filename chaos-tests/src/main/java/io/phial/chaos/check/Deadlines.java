@@ -3,6 +3,7 @@ package io.phial.chaos.check;
 import io.phial.chaos.check.History.Act;
 import io.phial.chaos.check.History.Beat;
 import io.phial.chaos.check.Story.Action;
+import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
 
@@ -30,6 +31,9 @@ final class Deadlines {
 
   /** A run that is this early counts for the next time of a cron expression. */
   private static final long EARLY_MILLIS = 5_000;
+
+  /** After a restart of all nodes, a client has arrived once it has been heard for this long. */
+  private static final long SETTLED_MILLIS = 2_000;
 
   private final List<Act> acts;
   private final List<Beat> beats;
@@ -86,6 +90,17 @@ final class Deadlines {
             && act.step().protocol() != Protocol.UDP;
     long floorMillis = interval * (interval > Story.INTERVAL_MILLIS ? 2 : FLOOR);
     return isClosed ? act.beginMillis() : Math.max(act.beginMillis(), lastMillis + floorMillis);
+  }
+
+  /** Returns the last time at which a new owner could still hear the client for two seconds. */
+  long settledMillis(Act act) {
+    long[] sent =
+        beats.stream().mapToLong(Beat::sentMillis).filter(at -> at <= act.endMillis()).toArray();
+    long lastMillis = sent.length == 0 ? act.beginMillis() : sent[sent.length - 1];
+    return Arrays.stream(sent)
+        .filter(at -> at <= lastMillis - SETTLED_MILLIS)
+        .max()
+        .orElse(act.beginMillis());
   }
 
   private long silenceMillisMax(Timing timing, long atMillis) {

@@ -163,7 +163,7 @@ final class Delays {
    * Returns the end of the minute after a restart of all nodes, if an owner may not have heard the
    * client in it. Otherwise returns 0.
    */
-  private long awaitedMillis(long fromMillis, long limitMillis) {
+  long awaitedMillis(long fromMillis, long limitMillis) {
     long awaited = 0;
     for (Outage outage : history.outages(fromMillis - RESTART_MILLIS, limitMillis)) {
       boolean mayBeUnheard =
@@ -181,9 +181,10 @@ final class Delays {
 
   /** Returns by when something must have happened that is due at a time, such as a job's DEAD. */
   long limitMillis(long dueMillis) {
-    long limit = dueMillis + PUBLISH_MILLIS + (isLossy ? LOSS_MILLIS : 0);
+    long lossMillis = isLossy ? LOSS_MILLIS : 0;
+    long limit = dueMillis + PUBLISH_MILLIS + lossMillis;
     for (Period period : periods) {
-      long endMillis = period.endMillis + RETRY_MILLIS + PUBLISH_MILLIS;
+      long endMillis = period.endMillis + RETRY_MILLIS + PUBLISH_MILLIS + lossMillis;
       if (period.beginMillis <= limit && endMillis > limit) {
         limit = Math.min(endMillis, limit + period.millisMax);
       }

@@ -136,6 +136,8 @@ final class Fate {
         acts.stream()
             .filter(act -> act.beginMillis() <= untilMillis && ENDS_OF_RUNS.contains(act.action()))
             .count();
+    // A partition ends its connection too.
+    crashes += isCutOff(0, untilMillis) ? 1 : 0;
     boolean isExpected = acts.get(0).action() == Action.EXPECT;
     return (crashes >= CRASHES_OF_A_LOOP && !isJob())
         || isCutOff(fromMillis, untilMillis)

@@ -22,16 +22,17 @@ final class LostState {
   /** In a cluster, a statement is acknowledged without waiting for the disk. */
   private static final long JOURNAL_MILLIS = 1_000;
 
-  /** A node that stops goes on judging while it hands over its slots. */
-  private static final long STOP_MILLIS = 6_000;
-
   /** The time that a record may need to reach the store, without and with a loss of packets. */
   private static final long WRITE_MILLIS = 1_000;
 
   private static final long LOSSY_WRITE_MILLIS = 10_000;
 
   private static final Set<NodeFault.Kind> OWNER_FAULTS =
-      Set.of(NodeFault.Kind.KILL, NodeFault.Kind.FREEZE, NodeFault.Kind.PAUSES);
+      Set.of(
+          NodeFault.Kind.KILL,
+          NodeFault.Kind.FREEZE,
+          NodeFault.Kind.PAUSES,
+          NodeFault.Kind.PARTITION);
 
   private final History history;
   private final String id;
@@ -100,12 +101,19 @@ final class LostState {
       long sinceMillis = last.atMillis() - restart.beginMillis();
       if (kind == NodeFault.Kind.KILL_ALL
           ? sinceMillis >= -SNAPSHOT_AGE_MILLIS && sinceMillis <= 0
-          : kind == NodeFault.Kind.STOP_ALL && sinceMillis >= 0 && sinceMillis <= STOP_MILLIS) {
+          : kind == NodeFault.Kind.STOP_ALL
+              && sinceMillis >= 0
+              && last.atMillis() <= stoppedMillis(restart)) {
         return Optional.of(
             "it changed after the last snapshot before " + seconds(restart.beginMillis()));
       }
     }
     return Optional.empty();
+  }
+
+  /** A node that stops goes on judging while it hands over its slots, until this time at most. */
+  private static long stoppedMillis(Outage stop) {
+    return stop.endMillis() - stop.fault().lastsMillis();
   }
 
   /** Returns from when the client's beats reach the nodes again after a fault. */
@@ -197,7 +205,10 @@ final class LostState {
     long fromMillis = Math.max(onsetMillis - writeMillis, lastEvent(act.beginMillis()));
     return events.stream()
         .anyMatch(
-            e -> e.isBy(fault.node()) && e.atMillis() >= fromMillis && e.atMillis() <= onsetMillis);
+            e ->
+                e.isBy(fault.node())
+                    && e.seenMillis() >= fromMillis
+                    && e.atMillis() <= onsetMillis);
   }
 
   private long lastEvent(long untilMillis) {
@@ -232,7 +243,7 @@ final class LostState {
   private boolean hasChangedAfterSnapshot(Outage restart, Act act) {
     boolean isKill = restart.fault().kind() == NodeFault.Kind.KILL_ALL;
     long savedMillis = restart.beginMillis() - (isKill ? SNAPSHOT_AGE_MILLIS : 0);
-    long endedMillis = restart.beginMillis() + (isKill ? 0 : STOP_MILLIS);
+    long endedMillis = isKill ? restart.beginMillis() : stoppedMillis(restart);
     boolean isOnDisk =
         act.action().isStatement()
             && !act.action().isByOperator()

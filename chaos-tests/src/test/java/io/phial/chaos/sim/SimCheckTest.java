@@ -43,12 +43,11 @@ class SimCheckTest {
   @ParameterizedTest
   @ValueSource(doubles = {0.1, 0.3})
   void shouldBeLateAtWorstWhileNodesLosePackets(double lossShare) {
-    Set<Result.Rule> aboutTime = Set.of(Result.Rule.DETECTION_TIME, Result.Rule.DELIVERY);
     for (long seed = 1; seed <= 3; seed++) {
       Result result = new SimCheck(plan(seed, Set.of()), lossShare).play();
       assertThat(result.findings())
           .as("seed %d%n%s", seed, result.details())
-          .allMatch(finding -> aboutTime.contains(finding.rule()));
+          .allMatch(finding -> finding.rule() == Result.Rule.DETECTION_TIME);
     }
   }
 
