@@ -171,9 +171,12 @@ final class SimShard implements Owner.Actions {
   }
 
   @Override
-  public void onRestored(ClientRecord record) {
+  public void onRestored(ClientRecord record, boolean wasListed) {
     if (process.run.isTraced(Slots.slotOf(record.spec().id()))) {
       process.log("restores " + record.withHistory(List.of()));
+    }
+    if (!wasListed) {
+      histories.remove(record.spec().id());
     }
     remember(record.spec().id(), record.history(), List.of());
   }

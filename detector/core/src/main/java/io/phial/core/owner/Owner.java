@@ -137,8 +137,12 @@ public final class Owner {
     /** A full shard has dropped a DEAD job before its time. */
     default void onJobEvicted(String id) {}
 
-    /** A record was read. Its client is listed, either from it or from before. */
-    default void onRestored(ClientRecord record) {}
+    /**
+     * A record was read, and its client is listed.
+     *
+     * @param wasListed false if all that this node still remembers of the client is out of date
+     */
+    default void onRestored(ClientRecord record, boolean wasListed) {}
   }
 
   /** What this node may do with the reports of a slot. */
@@ -742,7 +746,7 @@ public final class Owner {
           false,
           nowNanos);
     }
-    actions.onRestored(record);
+    actions.onRestored(record, wasListed);
     if (!wasListed) {
       long ageNanos = Math.max(0, epochMillis - record.statedEpochMillis());
       ageNanos = Math.min(ageNanos, Router.AGE_NANOS_MAX / MILLI) * MILLI;

@@ -411,6 +411,7 @@ public final class Takeover {
     // The log does not reach back beyond a restart of all nodes.
     boolean mustBeLogged =
         verdict.isOver()
+            && stored.changedEpochMillis() <= epochMillis
             && ClientRecord.nanosSince(stored.changedEpochMillis(), epochMillis)
                 < Math.min(nowNanos - source.joinedNanos, Router.AGE_NANOS_MAX);
     Verdict unlogged = mustBeLogged ? Verdict.UNKNOWN : verdict;

@@ -524,7 +524,7 @@ final class ClusterFixture {
     }
 
     @Override
-    public void onRestored(ClientRecord record) {
+    public void onRestored(ClientRecord record, boolean wasListed) {
       histories.put(record.spec().id(), record.history());
     }
 

@@ -268,9 +268,13 @@ final class ShardHost implements Owner.Actions {
   }
 
   @Override
-  public void onRestored(ClientRecord record) {
-    histories.merge(record, loop.shard());
+  public void onRestored(ClientRecord record, boolean wasListed) {
     String id = record.spec().id();
+    if (wasListed) {
+      histories.merge(record, loop.shard());
+    } else {
+      histories.put(id, record.history());
+    }
     charge(loop.shard().rowOf(id), record);
     if (record.log().length > 0 && payloads.of(id) == null) {
       long ageMillis = Math.max(0, System.currentTimeMillis() - record.lastSeenEpochMillis());

@@ -59,6 +59,17 @@ class VerdictHistoriesTest {
   }
 
   @Test
+  void shouldNotPreferWhatANodeRemembersFromItsLastTimeAsOwner() {
+    first.register(ShardsFixture.udp(ID));
+    View away = ShardsFixture.after(view, "n2");
+    first.adopt(away);
+    second.adopt(away);
+    second.pass(Duration.ofSeconds(30));
+    first.adopt(ShardsFixture.after(away, "n1"));
+    assertThat(history(first)).isEqualTo(history(second)).hasSize(3);
+  }
+
+  @Test
   void shouldKeepTheLastFiveAndNotCountAHandover() {
     int session = first.register(ShardsFixture.udp(ID));
     for (int beat = 1; beat <= 2; beat++) {
