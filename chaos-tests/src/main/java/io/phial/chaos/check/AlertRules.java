@@ -400,10 +400,12 @@ final class AlertRules {
         .ifPresentOrElse(why -> lose(rule, id, text, why), () -> find(rule, id, text));
   }
 
-  /** Records an alert without a cause, unless the nodes have lost its client's last statement. */
+  /** Records an alert without a cause, unless its sender lacked what the nodes had stored. */
   private void findFalse(Rule rule, Notice notice, String text) {
     if (notice.kind() == Kind.CLIENT) {
       findUnlessLost(rule, idOf(notice), text, notice.atMillis(), notice.atMillis());
+    } else if (notice.kind() == Kind.GROUP && hasRestarted(notice.atMillis(), notice.atMillis())) {
+      lose(rule, idOf(notice), text, "a disk was still missing");
     } else {
       find(rule, idOf(notice), text);
     }

@@ -348,12 +348,13 @@ public final class Checker {
     return true;
   }
 
-  /** A loss of packets delays a verdict that was due, and the beat that ends it just as much. */
+  /** A fault delays a verdict that was due, and may delay the beat that ends it just as much. */
   private long crossingMillis(Act silence, Act back) {
     boolean wasDue =
         back.endMillis() >= deadlines.earliestMillis(silence)
             && back.endMillis() >= silence.beginMillis() + RECONNECT_MILLIS;
-    return CROSSING_MILLIS + (history.isLossy() && wasDue ? Delays.LOSS_MILLIS : 0);
+    return CROSSING_MILLIS
+        + (wasDue && (history.isLossy() || isNearFault(back)) ? Delays.LOSS_MILLIS : 0);
   }
 
   private long deadFrom(Act act) {
