@@ -422,7 +422,7 @@ public final class Takeover {
         && event != null
         && source.wasOwner(event.judge, stored)
         && published != verdict
-        && published != Verdict.UNKNOWN) {
+        && mayFollow(verdict, published)) {
       verdict = published;
       history.add(event.verdict);
       // It may come from a goodbye or a failure, which the client is still repeating.
@@ -437,6 +437,15 @@ public final class Takeover {
     long returnNanos = source.returnNanos(stored, owner.shard().blind(), epochMillis);
     ClientRecord record = stored.with(verdict, history, statedMillis);
     owner.restore(record, isUnpublished ? published : null, returnNanos, nowNanos);
+  }
+
+  /** A minority may have gone on suspecting a client whose end the others know. */
+  private static boolean mayFollow(Verdict stored, Verdict published) {
+    return switch (published) {
+      case ALIVE, LEFT -> true;
+      case SUSPECT, DEAD -> !stored.isOver();
+      case UNKNOWN -> false;
+    };
   }
 
   private BitSet withoutFirstLoads(BitSet slots) {

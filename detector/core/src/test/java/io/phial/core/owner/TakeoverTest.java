@@ -20,6 +20,8 @@ import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
 import io.phial.core.report.Reply.Status;
 import java.util.List;
 import java.util.Map;
@@ -124,6 +126,17 @@ class TakeoverTest {
     f.lastEvents.clear();
     f.kill(f.n1);
     assertThat(f.verdicts()).containsExactly(DEAD);
+  }
+
+  @Test
+  void shouldNotLetALaterSuspicionInTheLogUndoAGoodbye() {
+    f.n3.request(http(udp(1)));
+    f.n3.request(goodbye());
+    f.pass(5_000);
+    var stale = new PastVerdict(f.n1.epochMillisAt(f.now), SUSPECT, Evidence.SILENCE, "");
+    f.lastEvents.put(ID, new Takeover.LastEvent("n1", stale));
+    f.kill(f.n1);
+    assertThat(f.verdict()).isEqualTo(LEFT);
   }
 
   @Test
