@@ -36,8 +36,8 @@ final class Delays {
   private static final long CROWD_MILLIS = 15_000;
   private static final int CROWD_MIN = 20;
 
-  /** Below this share of all services, those who die are not half of any node's services. */
-  private static final double CROWD_SHARE_MIN = 1.0 / 3;
+  /** Up to a third of all services are not half of any node's services. */
+  private static final int CROWD_DIVISOR = 3;
 
   /** Deaths within this time are together. */
   private static final long TOGETHER_MILLIS = 2_000;
@@ -101,8 +101,7 @@ final class Delays {
       while (last < deaths.length && deaths[last] - atMillis <= TOGETHER_MILLIS) {
         last++;
       }
-      if (last - first >= CROWD_MIN
-          && last - first >= CROWD_SHARE_MIN * beating(clients, atMillis)) {
+      if (last - first >= CROWD_MIN && last - first > beating(clients, atMillis) / CROWD_DIVISOR) {
         // A fault can keep the nodes from noticing the crowd until its deadline has passed.
         long noticedMillis =
             afterFaults(
