@@ -10,8 +10,9 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Serves the ping URLs of expected jobs, by the convention of healthchecks.io. Unlike the
@@ -35,11 +36,7 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
     } else if (job != null) {
       // Only now may the connection send a long log. More jobs give a tenant no higher rate.
       routes.trust(request, "pings of " + ClientIds.tenant(job.id()));
-      ping(
-          request,
-          job,
-          parts[0],
-          parts.length == 1 || parts[1].isEmpty() ? suffixOfQuery(request) : parts[1]);
+      ping(request, job, parts[0], suffix(parts.length == 1 ? "" : parts[1], request));
     } else if (table.mayBeOutdated()) {
       request.response().putHeader("retry-after", "1");
       routes.refuse(request, 503, "this node may not know the ping URL yet, try again");
@@ -49,10 +46,19 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
     return true;
   }
 
-  /** People mix these up with the URLs of beats, and {@code ?exit=3} must not be a success. */
-  private static String suffixOfQuery(HttpServerRequest request) {
-    Matcher step = STEP.matcher(Objects.requireNonNullElse(request.query(), ""));
-    return step.find() ? Objects.requireNonNullElse(step.group(1), "no value") : "";
+  /**
+   * People mix these up with the URLs of beats, and {@code ?exit=3} must not be a success. Steps
+   * that contradict each other make a suffix that is refused.
+   */
+  private static String suffix(String ofPath, HttpServerRequest request) {
+    Stream<String> ofQuery =
+        STEP.matcher(Objects.requireNonNullElse(request.query(), ""))
+            .results()
+            .map(step -> Objects.requireNonNullElse(step.group(1), "no value"));
+    return Stream.concat(Stream.of(ofPath).filter(step -> !step.isEmpty()), ofQuery)
+        .map(step -> ofPath.equals("fail") && step.matches("[1-9][0-9]*") ? ofPath : step)
+        .distinct()
+        .collect(Collectors.joining("/"));
   }
 
   private void ping(HttpServerRequest request, ClientSpec job, String secret, String suffix) {
@@ -68,7 +74,7 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
         };
     if (step == null) {
       String suffixes = "/start, /fail, /log or an exit code of 0 to " + EXIT_CODE_MAX;
-      routes.refuse(request, 400, "the ping URL of " + job.id() + " may end only in " + suffixes);
+      routes.refuse(request, 400, "the ping URL of " + job.id() + " takes only one of " + suffixes);
     } else {
       ingress.ping(request, job, step, Math.max(0, code), secret);
     }
