@@ -41,6 +41,11 @@ final class Precedence {
 
   private final Map<String, Entry> entries = new LinkedHashMap<>();
 
+  private record Run(String id, long incarnation) {}
+
+  /** When each named run ended. A job repeats its report, perhaps while its next run goes on. */
+  private final Map<Run, Long> endedNanos = new LinkedHashMap<>();
+
   /** Stands in for the entries that did not fit. */
   private @Nullable Entry evicted;
 
@@ -55,6 +60,19 @@ final class Precedence {
 
   void onDeath(String id, long nowNanos) {
     put(id, new Entry(nowNanos, false, null));
+  }
+
+  void onRunEnded(String id, long incarnation, long nowNanos) {
+    if (incarnation != 0) {
+      endedNanos.put(new Run(id, incarnation), nowNanos);
+    }
+    if (endedNanos.size() > ENTRIES_MAX) {
+      endedNanos.remove(endedNanos.keySet().iterator().next());
+    }
+  }
+
+  boolean hasRunEnded(String id, long incarnation) {
+    return endedNanos.containsKey(new Run(id, incarnation));
   }
 
   private void put(String id, Entry entry) {
@@ -100,6 +118,10 @@ final class Precedence {
     Iterator<Entry> oldest = entries.values().iterator();
     while (oldest.hasNext() && nowNanos - oldest.next().atNanos > Router.AGE_NANOS_MAX) {
       oldest.remove();
+    }
+    Iterator<Long> ends = endedNanos.values().iterator();
+    while (ends.hasNext() && nowNanos - ends.next() > Router.AGE_NANOS_MAX) {
+      ends.remove();
     }
   }
 }

@@ -498,13 +498,7 @@ final class ReportHandler {
     if (known == null && mayBeKnown && (!isEnd || spec.intervalNanos() == 0)) {
       // The record may have a failure that a start must not end, or the job's schedule.
       return Status.NOT_NOW;
-    } else if (known != null
-        && known.isJob()
-        && spec.incarnation() != 0
-        && spec.incarnation() == known.incarnation()
-        && (shard.runs().isRunning(listedRow)
-            ? run.step() == Step.START
-            : hasJustReported(listedRow, nowNanos))) {
+    } else if (known != null && known.isJob() && isRepeat(run, known, listedRow, nowNanos)) {
       // This run has started already or has just ended, so the report is a copy or was overtaken.
       return Reply.APPLIED;
     } else if (isOutdated(delivery, Weight.RUN, listedRow, nowNanos)) {
@@ -524,6 +518,7 @@ final class ReportHandler {
         spec.id(), spec.transport() == Transport.TCP ? "tcp" : "http", run.payload(), nowNanos);
     int row = shard.rowOf(spec.id());
     if (isEnd) {
+      precedence.onRunEnded(spec.id(), spec.incarnation(), nowNanos);
       endRun(delivery, row, run.step() == Step.FAILURE ? failureOf(run) : null, nowNanos);
       return Reply.APPLIED;
     } else if (run.step() == Step.START) {
@@ -532,6 +527,17 @@ final class ReportHandler {
     precedence.onStatement(spec.id(), delivery);
     changed.add(spec.id());
     return Reply.APPLIED;
+  }
+
+  private boolean isRepeat(Report.Run run, ClientSpec known, int row, long nowNanos) {
+    long incarnation = run.spec().incarnation();
+    if (incarnation != known.incarnation()) {
+      return precedence.hasRunEnded(known.id(), incarnation);
+    }
+    return incarnation != 0
+        && (shard.runs().isRunning(row)
+            ? run.step() == Step.START
+            : hasJustReported(row, nowNanos));
   }
 
   /**

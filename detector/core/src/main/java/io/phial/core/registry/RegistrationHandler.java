@@ -168,16 +168,21 @@ final class RegistrationHandler {
     } else if (known.isJob() && schedule.isOf(known) && !hasLeft) {
       return;
     }
+    boolean wasDue = known.isJob() && isRunDue(row);
     declareJob(known.withSession(0, 0).withSchedule(schedule));
-    if (hasLeft) {
+    if (hasLeft || (!known.isJob() && judge.verdict(row) == Verdict.SUSPECT)) {
       clients.jobs().restart(row, clock.nowNanos());
       judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "its next run is expected");
-    } else if (!Objects.requireNonNull(clients.jobs().of(row)).isRunning
-        && judge.verdict(row) != Verdict.DEAD) {
+    } else if (!wasDue && isRunDue(row) && judge.verdict(row) != Verdict.DEAD) {
       // The job cannot have missed a time that nobody had asked for.
       clients.jobs().restart(row, clock.nowNanos());
       judge.arm(row);
     }
+  }
+
+  private boolean isRunDue(int row) {
+    Job job = Objects.requireNonNull(clients.jobs().of(row));
+    return !job.isRunning && clock.nowNanos() - job.lastNanos >= job.waitNanos(clock);
   }
 
   /** Implements {@link Shard#onMissing}. */

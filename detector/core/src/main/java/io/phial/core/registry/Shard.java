@@ -161,7 +161,10 @@ public final class Shard {
     clients.jobs().expect(byId);
   }
 
-  /** Starts this schedule now, unless the client has it already and is not LEFT. */
+  /**
+   * Gives a client this schedule. A job's wait goes on counting from its last run, unless only the
+   * new schedule makes a run overdue.
+   */
   public void reschedule(int row, Schedule schedule, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);

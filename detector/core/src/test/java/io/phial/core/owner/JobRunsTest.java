@@ -152,6 +152,30 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldNotLetTheRepeatedSuccessOfAnEarlierRunEndAFailure() {
+    ClientSpec earlier = ClusterFixture.job(ClusterFixture.udp(7));
+    report(earlier, SUCCESS);
+    report(ClusterFixture.job(ClusterFixture.udp(8)), FAILURE);
+    report(earlier, SUCCESS);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotTakeAChangeOfTheScheduleForARun() {
+    expectFor(18, Map.of(ID, new Schedule("", "", 20 * SECOND, 4 * SECOND, 0)));
+    expectFor(4, Map.of(ID, new Schedule("", "", 20 * SECOND, 5 * SECOND, 0)));
+    expectFor(6, Map.of(ID, new Schedule("", "", 20 * SECOND, 6 * SECOND, 0)));
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotMissARunThatOnlyTheNewScheduleAsksFor() {
+    expectFor(60, Map.of(ID, new Schedule("", "", 3_600 * SECOND, SECOND, 0)));
+    expectFor(19, Map.of(ID, new Schedule("", "", 20 * SECOND, SECOND, 0)));
+    assertThat(f.verdicts()).isEmpty();
+  }
+
+  @Test
   void shouldNotTakeARepeatedStartForAnotherRun() {
     Schedule brief = new Schedule("", "", 3_600 * SECOND, 0, 4 * SECOND);
     ClientSpec run = ClusterFixture.udp(7).withSchedule(brief);
