@@ -90,7 +90,7 @@ public final class Cron {
     String text =
         NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT).replace("sun", "0");
     String bound = "five fields such as 0 3 * * 1-5";
-    check(text.length() <= CHARS_MAX, "cron", "at most " + CHARS_MAX + " characters", shown);
+    check(expression.length() <= CHARS_MAX, "cron", "at most " + CHARS_MAX + " characters", shown);
     check(FIELDS.matcher(text).matches(), "cron", bound, shown);
     try {
       var fields = PARSER.parse(text);

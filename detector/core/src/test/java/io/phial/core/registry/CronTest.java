@@ -82,6 +82,13 @@ class CronTest {
   }
 
   @Test
+  void shouldRefuseAnExpressionThatARecordCannotHold() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new Cron("0 3 * * sun" + ",sun".repeat(40), "UTC"))
+        .withMessageContaining("at most 100 characters");
+  }
+
+  @Test
   void shouldRefuseARangeThatRunsBackwards() {
     for (String bad : List.of("0 0 * * fri-sun", "0 0 * * 5-0", "0 0 * * 7-2", "0 22-2 * * *")) {
       assertThatIllegalArgumentException()
