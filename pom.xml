@@ -70,6 +70,7 @@
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
     <cron-utils.version>9.2.1</cron-utils.version>
+    <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <xz.version>1.12</xz.version>
@@ -261,6 +262,11 @@
         <groupId>org.jctools</groupId>
         <artifactId>jctools-core</artifactId>
         <version>${jctools.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.xerial</groupId>
+        <artifactId>sqlite-jdbc</artifactId>
+        <version>${sqlite-jdbc.version}</version>
       </dependency>
       <dependency>
         <groupId>com.cronutils</groupId>
@@ -556,6 +562,8 @@
             <!-- Some tests read the operating system's error messages. -->
             <environmentVariables>
               <LANGUAGE>C</LANGUAGE>
+              <!-- A node that a test starts must not use the user's state directory. -->
+              <PHIAL_NODE_DATA_DIR>none</PHIAL_NODE_DATA_DIR>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
             <runOrder>alphabetical</runOrder>

@@ -177,6 +177,7 @@ final class SimShard implements Owner.Actions {
     }
     if (!wasListed) {
       histories.remove(record.spec().id());
+      process.disk.put(record);
     }
     remember(record.spec().id(), record.history(), List.of());
   }
@@ -186,7 +187,7 @@ final class SimShard implements Owner.Actions {
     String id = record.spec().id();
     ClientRecord whole = withHistory(record);
     process.store.putRecords(List.of(whole));
-    process.disk.onChange(whole, statement != 0 || record.spec().isJob());
+    process.disk.put(whole);
     if (statement != 0) {
       process
           .store

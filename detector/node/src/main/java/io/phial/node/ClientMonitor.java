@@ -16,6 +16,9 @@ import io.phial.node.api.ExpectationsApi;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
+import io.phial.node.disk.Database;
+import io.phial.node.disk.SavedFacts;
+import io.phial.node.disk.SavedNodeState;
 import io.phial.node.events.EventLogService;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.VerdictEvent;
@@ -27,8 +30,6 @@ import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
 import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.RecordCheckpointer;
-import io.phial.node.owner.SavedNodeState;
-import io.phial.node.owner.SavedValue;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.WarmRestart;
@@ -75,6 +76,7 @@ final class ClientMonitor {
   private final Routing routing;
 
   private final RecordCheckpointer checkpoint;
+  private final Database database;
   private final WarmRestart warm;
   private final ClusterQueries queries;
   private final Delivery delivery;
@@ -113,7 +115,8 @@ final class ClientMonitor {
     routing = new Routing(vertx, config, shards, cluster, events::lastEvents, meters);
 
     checkpoint = new RecordCheckpointer(shards, store);
-    warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
+    database = new Database(vertx, config.get(Settings.NODE_DATA_DIR), meters);
+    warm = new WarmRestart(vertx, config, shards, store, gossip::all, database);
     queries =
         new ClusterQueries(
             vertx,
@@ -124,8 +127,8 @@ final class ClientMonitor {
             gossip,
             warm::memory,
             this::problemTexts);
-    mutes = new Mutes(vertx, config.get(Settings.NODE_DATA_DIR), cluster, warm);
-    expectations = new Expectations(vertx, config, shards, cluster, warm);
+    mutes = new Mutes(vertx, cluster, database);
+    expectations = new Expectations(vertx, config, shards, cluster, database);
     expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
     var survey =
@@ -140,7 +143,7 @@ final class ClientMonitor {
             expectationCounts,
             machines,
             this::problems);
-    var saved = new SavedValue(vertx, config, warm, "alerts");
+    var saved = new SavedFacts(database, "alerts");
     alerts =
         new AlertService(
             vertx, config, cluster, survey, mutes, saved, delivery, events.journal()::end, meters);
@@ -187,6 +190,7 @@ final class ClientMonitor {
     problems.addAll(routing.problems());
     problems.addAll(Cause.EVENT_FLOOD.of(events.problems()));
     problems.addAll(delivery.problems());
+    problems.addAll(Cause.DATA_DIR.of(database.problems()));
     problems.addAll(Cause.DATA_DIR.of(warm.problems()));
     problems.addAll(Cause.DEVICES_REFUSED.of(ingressProblems.get()));
     problems.addAll(Cause.MACHINES.of(machines.problems()));
@@ -256,7 +260,9 @@ final class ClientMonitor {
     if (config.protocols().broker() != null) {
       shards.command((shard, now) -> shard.shard().broker().enable(now));
     }
-    return warm.load()
+    return database
+        .open()
+        .compose(opened -> warm.load())
         .compose(loaded -> mutes.start())
         .compose(loaded -> expectations.start())
         .compose(loaded -> alerts.load())
@@ -319,6 +325,19 @@ final class ClientMonitor {
         .compose(written -> vertx.timer(RECORDS_SETTLE_MILLIS));
   }
 
+  /** Writes the last changes and releases the data directory. Never fails. */
+  Future<?> closeDatabase() {
+    return warm.saved()
+        .flush()
+        .timeout(1, TimeUnit.SECONDS)
+        .eventually(database::close)
+        .otherwiseEmpty();
+  }
+
+  Database database() {
+    return database;
+  }
+
   /** Loads the clients of gained slots and drops those of lost ones. */
   void onView(@Nullable View previous, View next) {
     warm.onFormatLevel(next.formatLevel());
@@ -375,12 +394,20 @@ final class ClientMonitor {
         store.putRecords(List.of(record));
       }
       if (!isStatement && !record.spec().isJob()) {
-        warm.onChange(record);
+        warm.saved().put(record);
         return Future.succeededFuture();
       }
-      Future<Void> onDisk = warm.saveEarly(record);
+      Future<Void> onDisk = warm.saved().putNow(record);
       // A store of one member is only this node's memory.
       return !isStatement || store.members() == 1 ? onDisk : store.whenWritten(record.spec().id());
+    }
+
+    @Override
+    public void onTakenOver(ClientRecord record) {
+      // A single node gets records only from its own disk.
+      if (!isSingleNode()) {
+        warm.saved().put(record);
+      }
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
+import io.phial.node.disk.Database;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLogService;
 import io.phial.node.gossip.GossipService;
@@ -162,7 +163,7 @@ public final class PhialNode implements NodeHandle {
     Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
     events.drain();
-    // A failed start must not replace snapshots that this node has not restored.
+    // A failed start must not replace state that this node has not restored.
     Future<Void> saved = isRestored ? clients.save() : Future.succeededFuture();
     return saved
         .eventually(ingresses::leaveBroker)
@@ -178,6 +179,7 @@ public final class PhialNode implements NodeHandle {
         .eventually(api::stop)
         .eventually(health::stop)
         .eventually(cluster.store()::stop)
+        .eventually(clients::closeDatabase)
         .andThen(stopped -> authenticator.stop())
         .eventually(vertx::close)
         .onComplete(done -> metrics.close());
@@ -191,6 +193,11 @@ public final class PhialNode implements NodeHandle {
   @Override
   public Future<Void> drainRequested() {
     return Future.any(admin.drainRequested(), view.formatLevel().excluded()).mapEmpty();
+  }
+
+  /** Returns the database, for tests that make it fail. */
+  Database database() {
+    return clients.database();
   }
 
   @Override

@@ -222,7 +222,7 @@ class AlertsTest {
   void shouldRaiseForAnExpectedClientThatStaysAwayAndForAProblem() throws Exception {
     settings.putAll(Map.of("expect.ids", "db", "expect.within", "1s"));
     Files.createDirectories(directory.resolve("n1"));
-    Files.writeString(directory.resolve("n1/alerts.snapshot"), "garbage");
+    Files.writeString(directory.resolve("n1/phial.db"), "garbage".repeat(100));
     PhialNode node = start("n1");
     beat(node, "db", "interval=59s", "");
     call(node, "DELETE", "/v1/clients/db/beat", "");
@@ -230,7 +230,7 @@ class AlertsTest {
     while (metric(node, "phial_alerts_open{kind=\"PHIAL\"}") == 0) {
       Thread.sleep(200);
     }
-    assertThat(call(node, "GET", "/v1/alerts", "").body()).contains("alerts.snapshot is damaged");
+    assertThat(call(node, "GET", "/v1/alerts", "").body()).contains("phial.db was damaged");
   }
 
   @Test

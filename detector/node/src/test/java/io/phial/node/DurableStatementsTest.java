@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.node.cli.Main;
+import io.phial.node.disk.Disks;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,23 +61,20 @@ class DurableStatementsTest {
     until("the records are loaded", () -> !json(node, "/v1/summary").path("partial").asBoolean());
   }
 
-  /** Copies the files as a crash would leave them. A snapshot has what the journal forgets. */
   private Path crashCopy() throws Exception {
-    Path copy = Files.createTempDirectory(copies, "crash");
-    for (String name : List.of("clients.journal", "clients.snapshot")) {
-      if (Files.exists(directory.resolve(name))) {
-        Files.write(copy.resolve(name), Files.readAllBytes(directory.resolve(name)));
-      }
-    }
-    return copy;
+    return Disks.crashCopy(node.database(), directory, Files.createTempDirectory(copies, "crash"));
+  }
+
+  private int status(String method, String path) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + address + path))
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .build();
+    return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
   }
 
   private void send(String method, String id, String query) throws Exception {
-    URI uri = URI.create("http://" + address + "/v1/clients/" + id + "/beat" + query);
-    HttpRequest request =
-        HttpRequest.newBuilder(uri).method(method, HttpRequest.BodyPublishers.noBody()).build();
-    assertThat(http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode())
-        .isEqualTo(200);
+    assertThat(status(method, "/v1/clients/" + id + "/beat" + query)).isEqualTo(200);
   }
 
   private void leave(String id) throws Exception {
@@ -156,7 +155,7 @@ class DurableStatementsTest {
   }
 
   @Test
-  void shouldKeepGoodbyesThatAreNewerThanTheirSliceOfTheSnapshot() throws Exception {
+  void shouldKeepGoodbyesThatAreNewerThanTheLastCheckpoint() throws Exception {
     start(directory, Map.of("cluster.checkpoint", "1s"));
     int count = 64;
     for (int i = 0; i < count; i++) {
@@ -171,7 +170,6 @@ class DurableStatementsTest {
       // Spreads the goodbyes over several rounds.
       Thread.sleep(40);
     }
-    until("the journal is empty", () -> Files.size(directory.resolve("clients.journal")) < 40);
 
     for (int i = 0; i < crashes.size(); i++) {
       stop();
@@ -193,24 +191,54 @@ class DurableStatementsTest {
     }
     start(crashCopy(), Map.of("clients.max", "20"));
     assertThat(verdict("job")).isEqualTo("ALIVE");
-    assertThat(problems()).contains("room for 30 records (records lost: at least 11)");
+    assertThat(problems()).contains("room for 30 records (rows lost: 11)");
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);
   }
 
   @Test
-  void shouldConfirmAndShowProblemsWhileTheDiskFails() throws Exception {
-    Path journal = Files.createDirectory(directory.resolve("clients.journal.new"));
-    Path snapshot = Files.createDirectory(directory.resolve("clients.snapshot.new"));
+  void shouldKeepANewServiceAndADeathWithoutACheckpoint() throws Exception {
+    start(directory, Map.of());
+    send("PUT", "new", "?interval=1h");
+    send("PUT", "dead", "?interval=100ms&grace=100ms");
+    String query = "SELECT group_concat(verdict) FROM clients";
+    until("both are saved", () -> Disks.ask(node.database(), query).equals("DEAD,ALIVE"));
+    start(crashCopy(), Map.of());
+    assertThat(verdict("new")).isEqualTo("UNKNOWN");
+    assertThat(verdict("dead")).isEqualTo("DEAD");
+  }
+
+  @Test
+  void shouldRefuseChangesAndShowProblemsWhileTheDiskFails() throws Exception {
     start(directory, Map.of("cluster.checkpoint", "1s"));
+    Disks.fail(node.database(), true);
     leave("left");
-    for (String part : List.of("write its journal", "write its snapshot", "confirms goodbyes")) {
+    assertThat(status("PUT", "/v1/expectations/backup?interval=1h")).isEqualTo(503);
+    assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(503);
+    for (String part : List.of("write its clients", "write its mutes", "confirms goodbyes")) {
       until(part, () -> problems().contains(part));
     }
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);
-    Files.delete(journal);
-    Files.delete(snapshot);
+
+    Disks.fail(node.database(), false);
+    assertThat(status("PUT", "/v1/expectations/backup?interval=1h")).isEqualTo(200);
+    assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(200);
     until("the problems end", () -> problems().equals("[]"));
     start(crashCopy(), Map.of());
     assertThat(verdict("left")).isEqualTo("LEFT");
+    assertThat(json(node, "/v1/expectations").toString()).contains("backup");
+  }
+
+  @Test
+  void shouldGiveVerdictsAndAlertsWhileTheDiskHangs() throws Exception {
+    start(directory, Map.of());
+    CountDownLatch hang = Disks.hang(node.database());
+    try {
+      send("PUT", "pump", "?interval=100ms&grace=100ms");
+      until("the alert", () -> json(node, "/v1/alerts").toString().contains("pump"));
+      assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(503);
+      until("the problem", () -> problems().contains("node.data-dir does not answer"));
+    } finally {
+      hang.countDown();
+    }
   }
 }

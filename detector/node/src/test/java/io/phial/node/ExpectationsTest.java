@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
+import io.phial.node.disk.Disks;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -19,7 +20,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -129,7 +129,7 @@ class ExpectationsTest {
   }
 
   @Test
-  void shouldSurviveARestartAndShowADamagedFile() throws Exception {
+  void shouldSurviveARestartAndShowAnUnreadableRow() throws Exception {
     var settings = Map.of("node.data-dir", directory.toString(), "expect.within", "1s");
     PhialNode first = start(settings);
     for (String id : List.of("a", "b?min=3", "c")) {
@@ -138,14 +138,22 @@ class ExpectationsTest {
     send(first, "DELETE", ALL + "/c");
     untilLast(first, "a", "DEAD");
     stop();
-    Files.write(
-        directory.resolve("expectations.snapshot"), new byte[] {1}, StandardOpenOption.APPEND);
+    Disks.ask(directory, "INSERT INTO facts VALUES ('expectations', 'bad', 'garbage')");
 
     PhialNode second = start(Map.of("node.data-dir", directory.toString(), "expect.within", "1h"));
     untilUnmet(second, "a", "b");
     assertThat(json(second, "/v1/clients/a").at("/reason").asText()).startsWith("is expected");
     assertThat(json(second, "/v1/nodes").at("/problems").toString())
-        .contains("expectations.snapshot is damaged");
+        .contains("some of its expectations are unreadable");
+  }
+
+  @Test
+  void shouldSaveWhatAPeerHasAfterItsDatabaseWasDamaged(@TempDir Path damaged) throws Exception {
+    Files.writeString(damaged.resolve("phial.db"), "garbage".repeat(100));
+    running.addAll(NodeFixture.two(Map.of(), Map.of("node.data-dir", damaged.toString())));
+    send(running.get(0), "PUT", ALL + "/g?min=8");
+    String query = "SELECT id FROM facts WHERE kind = 'expectations'";
+    until("n2 has saved it", () -> Disks.ask(running.get(1).database(), query).equals("g"));
   }
 
   @Test

@@ -10,10 +10,10 @@ import io.phial.core.placement.Slots;
 import io.phial.core.wire.FormatLevels;
 import io.phial.node.cli.CommandLineFixture;
 import io.phial.node.config.StartException;
+import io.phial.node.disk.Disks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,7 @@ class FormatLevelsTest {
     assertThat(run(first, "--raise=1")).contains("the format level cannot fall from 2 to 1");
 
     stop(upgraded);
-    Files.delete(directory.resolve("n2/nodes.snapshot"));
+    Files.delete(directory.resolve("n2/phial.db"));
     assertThatThrownBy(() -> start(2, THIS, "hazelcast"))
         .hasCauseInstanceOf(StartException.class)
         .hasMessageContaining(
@@ -83,21 +83,18 @@ class FormatLevelsTest {
 
   @Test
   void shouldSaveTheLevelAtOnceAndRefuseADirectoryThatItCannotRead() throws Exception {
-    Path nodes = directory.resolve("n1/nodes.snapshot");
     PhialNode first = start(1, NEXT, "embedded");
-    until("level 1 is saved", () -> Files.exists(nodes));
-    byte[] before = Files.readAllBytes(nodes);
     run(first, "--raise=2");
-    until("level 2 is saved", () -> !Arrays.equals(Files.readAllBytes(nodes), before));
-    byte[] atCrash = Files.readAllBytes(nodes);
+    until(
+        "level 2 is saved",
+        () -> Disks.ask(first.database(), "SELECT format_level FROM self").equals("2"));
     stopAll();
-    Files.write(nodes, atCrash);
-    byte[] clients = Files.readAllBytes(directory.resolve("n1/clients.snapshot"));
+    byte[] before = Files.readAllBytes(directory.resolve("n1/phial.db"));
 
     assertThatThrownBy(() -> start(1, THIS, "embedded"))
         .hasMessageContaining("node.data-dir has format level 2");
     stopAll();
-    assertThat(directory.resolve("n1/clients.snapshot")).hasBinaryContent(clients);
+    assertThat(directory.resolve("n1/phial.db")).hasBinaryContent(before);
     assertThat(level(start(1, new FormatLevels(1, 3), "embedded"))).isEqualTo(2);
   }
 

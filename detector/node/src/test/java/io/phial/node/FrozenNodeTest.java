@@ -81,14 +81,14 @@ class FrozenNodeTest {
   }
 
   @Test
-  void shouldRestoreEveryFileAndAcceptThePingUrl() throws Exception {
+  void shouldRestoreEveryTableAndAcceptThePingUrl() throws Exception {
     awaitAnswer("/v1/clients/backup", "disk full");
-    awaitAnswer("/v1/clients/report", "\"intervalMs\":86400000"); // only in the journal
+    awaitAnswer("/v1/clients/report", "\"intervalMs\":86400000");
     awaitAnswer("/v1/expectations", "\"min\":2");
     awaitAnswer("/v1/expectations", "Europe/Berlin");
     awaitAnswer("/v1/mutes", "upgrade");
     awaitAnswer("/v1/alerts", "\"openedAt\":1712004625041");
-    assertThat(data).as("copies of damaged files").isDirectoryNotContaining("glob:**.kept-*");
+    assertThat(data).as("copies of damaged files").isDirectoryNotContaining("glob:**.damaged-*");
 
     awaitAnswer(Files.readString(FILES.resolve("ping-path")).strip(), "backup");
     awaitAnswer("/v1/clients/backup", "\"verdict\":\"ALIVE\"");

@@ -44,7 +44,7 @@ class NodeLayeringTest {
         .check(classes);
     above.add("io.phial.node");
     for (String name :
-        "kubernetes alerts query api ingress routing expect owner auth events view store gossip sockets datagram logging metrics config"
+        "kubernetes alerts query api ingress routing expect owner auth events view store gossip disk sockets datagram logging metrics config"
             .split(" ", -1)) {
       String layer = "io.phial.node." + name + "..";
       noClasses()
@@ -71,6 +71,17 @@ class NodeLayeringTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("com.hazelcast..", "io.vertx.spi.cluster.hazelcast..")
+        .check(classes);
+  }
+
+  @Test
+  void shouldKeepSqlInOnePackage() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("io.phial.node.disk..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("java.sql..", "org.sqlite..")
         .check(classes);
   }
 

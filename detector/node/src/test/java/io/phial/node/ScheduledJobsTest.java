@@ -14,6 +14,7 @@ import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.node.cli.CommandLineFixture;
+import io.phial.node.disk.Disks;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -378,14 +379,12 @@ class ScheduledJobsTest {
   }
 
   @Test
-  void shouldKeepTheLastRunThroughACrash() throws Exception {
-    Path file = directory.resolve("clients.journal");
+  void shouldKeepTheLastRunThroughACrash(@TempDir Path atCrash) throws Exception {
     put("a", "?interval=24h&grace=1h&exit=0");
     long beatMillis = System.currentTimeMillis();
-    byte[] atCrash = Files.readAllBytes(file);
+    Disks.crashCopy(node.database(), directory, atCrash);
     stop();
-    Files.write(file, atCrash);
-    Files.delete(directory.resolve("clients.snapshot"));
+    directory = atCrash;
     start();
     assertDeadAfterHours("a", 25);
     long passedMillis = System.currentTimeMillis() - beatMillis;

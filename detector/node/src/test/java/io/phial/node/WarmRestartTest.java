@@ -7,6 +7,7 @@ import static io.phial.node.NodeFixture.json;
 import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.Transport;
@@ -93,27 +94,23 @@ class WarmRestartTest {
   }
 
   @Test
-  void shouldStartWithoutADamagedSnapshot() throws Exception {
-    Files.write(directory.resolve("clients.snapshot"), new byte[] {1, 2, 3});
-    Files.write(directory.resolve("nodes.snapshot"), new byte[100]);
+  void shouldStartWithoutADamagedDatabase() throws Exception {
+    Files.writeString(directory.resolve("phial.db"), "garbage".repeat(100));
     PhialNode node = node(Map.of());
     await(node.start());
     assertThat(json(node, "/v1/clients").at("/total").asInt()).isZero();
-    untilProblem(node, "clients.snapshot is damaged");
-    assertThat(directory.resolve("clients.snapshot.kept-1")).hasBinaryContent(new byte[] {1, 2, 3});
+    untilProblem(node, "phial.db was damaged, and is kept as phial.db.damaged-1");
     await(node.stop());
   }
 
   @Test
-  void shouldShowThatItCannotWriteUntilItCanAgain() throws Exception {
-    // A directory in the place of the temporary file fails a write, as a full disk does.
-    Path obstacle = Files.createDirectory(directory.resolve("clients.snapshot.new"));
-    PhialNode node = node(Map.of("cluster.checkpoint", "1s"));
-    await(node.start());
-    untilProblem(node, "cannot write its snapshot");
-    Files.delete(obstacle);
-    until("no problem", () -> json(node, "/v1/nodes").path("problems").isEmpty());
-    await(node.stop());
+  void shouldRefuseTheDirectoryOfARunningNode() throws Exception {
+    PhialNode first = node(Map.of());
+    await(first.start());
+    PhialNode second = node(Map.of());
+    assertThatThrownBy(() -> await(second.start())).hasMessageContaining("in use by another node");
+    await(second.stop());
+    await(first.stop());
   }
 
   @Test

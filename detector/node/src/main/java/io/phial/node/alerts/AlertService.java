@@ -14,9 +14,9 @@ import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
+import io.phial.node.disk.SavedFacts;
 import io.phial.node.expect.Mutes;
 import io.phial.node.logging.RateLimitedLog;
-import io.phial.node.owner.SavedValue;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.NodeBus;
 import io.phial.node.store.SharedLog;
@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -54,7 +55,7 @@ public final class AlertService {
   private final long steadyMillis;
   private final ClusterBackend cluster;
   private final ClusterSurvey survey;
-  private final SavedValue file;
+  private final SavedFacts disk;
   private final Delivery delivery;
   private final Mutes mutes;
   private final LongSupplier eventCount;
@@ -70,7 +71,7 @@ public final class AlertService {
       ClusterBackend cluster,
       ClusterSurvey survey,
       Mutes mutes,
-      SavedValue file,
+      SavedFacts disk,
       Delivery delivery,
       LongSupplier eventCount,
       MeterRegistry meters) {
@@ -80,7 +81,7 @@ public final class AlertService {
     this.cluster = cluster;
     this.survey = survey;
     this.mutes = mutes;
-    this.file = file;
+    this.disk = disk;
     this.delivery = delivery;
     this.eventCount = eventCount;
     evaluator =
@@ -111,9 +112,8 @@ public final class AlertService {
           evaluator.onWake();
           return Future.succeededFuture(Buffer.buffer());
         });
-    return file.read()
-        .compose(json -> decode(json, Stamped.class))
-        .compose(saved -> saved.isEmpty() ? Future.succeededFuture() : evaluator.load(saved.get()))
+    return disk.read(json -> Json.decode(Buffer.buffer(json).getBytes(), Stamped.class))
+        .compose(saved -> saved.isEmpty() ? Future.succeededFuture() : evaluator.load(saved.get(0)))
         .otherwiseEmpty();
   }
 
@@ -300,7 +300,7 @@ public final class AlertService {
 
     @Override
     public Future<?> writeDisk(Stamped copy) {
-      return encode(copy).compose(file::write);
+      return encode(copy).compose(json -> disk.replace(Map.of("all", json.toString())));
     }
 
     @Override

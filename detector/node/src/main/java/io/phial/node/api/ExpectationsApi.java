@@ -140,14 +140,19 @@ public final class ExpectationsApi {
         new Outcome(403, "this request needs the expect right for " + id));
   }
 
+  private static Future<Outcome> explain(Throwable cause) {
+    if (cause instanceof ReplicatedTable.RefusedException) {
+      return Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())));
+    } else if (cause instanceof ReplicatedTable.UnsavedException) {
+      return Future.succeededFuture(new Outcome(503, String.valueOf(cause.getMessage())));
+    }
+    return Future.failedFuture(cause);
+  }
+
   static void answer(HttpResponses answers, HttpServerRequest request, Future<Outcome> outcome) {
     answers.later(
         request,
-        outcome.recover(
-            cause ->
-                cause instanceof ReplicatedTable.RefusedException
-                    ? Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())))
-                    : Future.failedFuture(cause)),
+        outcome.recover(ExpectationsApi::explain),
         done -> {
           if (done.status() == 200) {
             answers.json(request, 200, done.body());

@@ -13,7 +13,6 @@ import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
-import io.phial.node.owner.SnapshotFile;
 import io.vertx.core.Future;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -91,7 +90,6 @@ final class NodeCommand implements Callable<Integer> {
     if (secret.isGenerated() && !config.get(Settings.NODE_DATA_DIR).isEmpty()) {
       try {
         Path directory = Path.of(config.get(Settings.NODE_DATA_DIR));
-        SnapshotFile.requireOwnVersion(directory);
         PrivateFiles.prepareDataDirectory(directory);
         KeyFiles.addClientSecret(directory.resolve(PrivateFiles.SAVED_SECRET), secret.bytes());
       } catch (IOException e) {
@@ -156,6 +154,7 @@ final class NodeCommand implements Callable<Integer> {
   }
 
   private static void logReady(NodeConfig config, NodeInfo info) {
+    String dataDir = config.get(Settings.NODE_DATA_DIR);
     LOG.atInfo()
         .addKeyValue("id", info.id())
         .addKeyValue("cluster", config.get(Settings.CLUSTER_NAME))
@@ -164,6 +163,7 @@ final class NodeCommand implements Callable<Integer> {
         .addKeyValue("tcp", Objects.toString(info.tcp(), "off"))
         .addKeyValue("udp", Objects.toString(info.udp(), "off"))
         .addKeyValue("http", Objects.toString(info.http(), "off"))
+        .addKeyValue("data", dataDir.isEmpty() ? "none" : dataDir)
         .addKeyValue("page", info.url() + "/")
         .log("node ready");
   }

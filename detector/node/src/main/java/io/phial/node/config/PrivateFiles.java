@@ -23,6 +23,9 @@ public final class PrivateFiles {
   /** The file in {@code node.data-dir} that keeps a generated clients' secret. */
   public static final String SAVED_SECRET = "clients-secret";
 
+  /** The database in {@code node.data-dir}. Its other files have names that begin like this. */
+  public static final String DATABASE = "phial.db";
+
   private static final int SECRET_BYTES_MAX = KeyRing.TEXT_CHARS_MAX;
 
   private PrivateFiles() {}
@@ -30,10 +33,21 @@ public final class PrivateFiles {
   /**
    * Creates {@code node.data-dir} and its parents. An existing directory may be shared and keeps
    * its mode, but the node's files in it become private.
+   *
+   * @throws StartException if it has the files of Phial 0.1; it is then unchanged
    */
   public static Path prepareDataDirectory(Path directory) throws IOException {
     Files.createDirectories(directory, mode(directory, "rwx------"));
-    String own = "{*.snapshot,*.snapshot.*,clients.journal*," + SAVED_SECRET + "}";
+    try (var old = Files.newDirectoryStream(directory, "{*.snapshot,clients.journal}")) {
+      if (old.iterator().hasNext()) {
+        throw new StartException(
+            "node.data-dir "
+                + directory
+                + " was written by Phial 0.1, and this version cannot read it. Nothing in it was"
+                + " changed. Move it away or set another directory, then declare your expectations again");
+      }
+    }
+    String own = "{" + DATABASE + "*," + SAVED_SECRET + "}";
     try (var files = Files.newDirectoryStream(directory, own)) {
       for (Path file : files) {
         restrict(file);

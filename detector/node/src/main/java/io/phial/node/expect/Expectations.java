@@ -6,10 +6,10 @@ import io.phial.core.registry.Schedule;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
+import io.phial.node.disk.Database;
 import io.phial.node.expect.ReplicatedTable.RefusedException;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
-import io.phial.node.owner.WarmRestart;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -71,17 +71,15 @@ public final class Expectations {
 
   /** Creates the table with the expectations of the settings. */
   public Expectations(
-      Vertx vertx, NodeConfig config, Shards shards, ClusterBackend cluster, WarmRestart warm) {
+      Vertx vertx, NodeConfig config, Shards shards, ClusterBackend cluster, Database database) {
     this.vertx = vertx;
     this.config = config;
     this.shards = shards;
-    String dataDir = config.get(Settings.NODE_DATA_DIR);
-    this.hasDataDir = !dataDir.isEmpty();
+    this.hasDataDir = database.isOnDisk();
     this.idsOfSettings =
         config.get(Settings.EXPECT_IDS).stream().map(Expectation::id).collect(Collectors.toSet());
     this.table =
-        new ReplicatedTable<>(
-            "expectations", new Stored(), vertx, dataDir, cluster, warm, this::adopt);
+        new ReplicatedTable<>("expectations", new Stored(), vertx, cluster, database, this::adopt);
   }
 
   /** Reads the data directory and starts to follow the store. Call it before the store starts. */

@@ -3,7 +3,7 @@ package io.phial.node.expect;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.wire.ClientIds;
-import io.phial.node.owner.WarmRestart;
+import io.phial.node.disk.Database;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -68,9 +68,8 @@ public final class Mutes {
   private volatile Set<String> mutedKeys = Set.of();
 
   /** Creates an empty table. */
-  public Mutes(Vertx vertx, String dataDir, ClusterBackend cluster, WarmRestart warm) {
-    table =
-        new ReplicatedTable<>("mutes", new Stored(), vertx, dataDir, cluster, warm, this::adopt);
+  public Mutes(Vertx vertx, ClusterBackend cluster, Database database) {
+    table = new ReplicatedTable<>("mutes", new Stored(), vertx, cluster, database, this::adopt);
   }
 
   private void adopt(List<Mute> stored) {

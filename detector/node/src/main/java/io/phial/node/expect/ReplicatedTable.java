@@ -1,22 +1,24 @@
 package io.phial.node.expect;
 
+import static java.util.stream.Collectors.toMap;
+
 import io.phial.core.FairShares;
 import io.phial.core.wire.ClientIds;
-import io.phial.node.owner.SnapshotFile;
-import io.phial.node.owner.WarmRestart;
+import io.phial.node.disk.Database;
+import io.phial.node.disk.SavedFacts;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -38,6 +40,8 @@ public final class ReplicatedTable<T> {
 
   private static final long TICK_MILLIS = 1_000;
 
+  private static final long DISK_MILLIS_MAX = 5_000;
+
   private static final int WAITING_MAX = 64;
   private static final int WAITING_PER_RIGHT_MAX = 8;
   private static final int ATTEMPTS_MAX = 8;
@@ -51,6 +55,19 @@ public final class ReplicatedTable<T> {
 
     RefusedException(String message) {
       super(message, null, false, false);
+    }
+  }
+
+  /** A change that is in effect, but that a restart may undo. The message is for the caller. */
+  public static final class UnsavedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    UnsavedException() {
+      super(
+          "this node cannot write to node.data-dir, so a restart may undo the change; try again",
+          null,
+          false,
+          false);
     }
   }
 
@@ -99,12 +116,10 @@ public final class ReplicatedTable<T> {
   private final Format<T> format;
   private final Vertx vertx;
   private final ClusterBackend cluster;
-  private final WarmRestart warm;
-  private final @Nullable SnapshotFile file;
+  private final SavedFacts disk;
   private final Consumer<List<T>> onRows;
   private final List<List<String>> waiting = new CopyOnWriteArrayList<>();
   private volatile Map<String, Change<T>> changes = Map.of();
-  private volatile Map<String, Change<T>> onDisk = Map.of();
   private volatile boolean isCurrent;
   private volatile boolean wasRead;
   private Future<?> last = Future.succeededFuture();
@@ -113,44 +128,36 @@ public final class ReplicatedTable<T> {
   /**
    * Creates an empty table.
    *
-   * @param name the rows' name in the plural, for the store, the file and messages
+   * @param name the rows' name in the plural, for the store, the disk and messages
    * @param onRows gets all rows at the start and after each exchange, one call at a time
    */
   ReplicatedTable(
       String name,
       Format<T> format,
       Vertx vertx,
-      String dataDir,
       ClusterBackend cluster,
-      WarmRestart warm,
+      Database database,
       Consumer<List<T>> onRows) {
     this.name = name;
     this.format = format;
     this.vertx = vertx;
     this.cluster = cluster;
-    this.warm = warm;
+    this.disk = new SavedFacts(database, name);
     this.onRows = onRows;
-    this.file =
-        dataDir.isEmpty()
-            ? null
-            : new SnapshotFile(Path.of(dataDir, name + ".snapshot"), Integer.MAX_VALUE);
   }
 
   /** Reads the data directory and starts to follow the store. Call it before the store starts. */
   Future<Void> start() {
-    cluster.bus().listen(name, hint -> sync(List.of()));
-    return vertx.executeBlocking(
-        () -> {
-          Map<String, Change<T>> saved = new HashMap<>();
-          if (file != null) {
-            warm.read(file, (index, entry) -> parse(Buffer.buffer(entry).toString()))
-                .forEach(change -> change.addTo(saved));
-          }
-          onDisk = saved;
-          adopt(saved);
-          vertx.setPeriodic(TICK_MILLIS, timer -> tick());
-          return null;
-        });
+    return disk.read(this::parse)
+        .map(
+            rows -> {
+              Map<String, Change<T>> saved = new HashMap<>();
+              rows.forEach(change -> change.addTo(saved));
+              adopt(saved);
+              cluster.bus().listen(name, hint -> sync(List.of()));
+              vertx.setPeriodic(TICK_MILLIS, timer -> tick());
+              return null;
+            });
   }
 
   /** Returns whether the last exchange with the store succeeded. */
@@ -175,7 +182,7 @@ public final class ReplicatedTable<T> {
    *     RefusedException}, and runs again if another node wrote first.
    */
   Future<Void> put(String id, List<String> granted, Function<@Nullable T, T> edit) {
-    return update(
+    return change(
         granted,
         table -> {
           Change<T> before = table.get(id);
@@ -206,7 +213,7 @@ public final class ReplicatedTable<T> {
 
   /** Removes the row with this row's id. */
   Future<Void> remove(T unwanted, List<String> granted) {
-    return update(granted, table -> record(table, unwanted, true, granted));
+    return change(granted, table -> record(table, unwanted, true, granted));
   }
 
   private void record(
@@ -243,6 +250,16 @@ public final class ReplicatedTable<T> {
     return update(granted, table -> {});
   }
 
+  /** Succeeds only when the store and this node's disk have the change. */
+  private Future<Void> change(List<String> granted, Consumer<Map<String, Change<T>>> edit) {
+    return update(granted, edit)
+        .compose(
+            stored ->
+                save()
+                    .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
+                    .recover(e -> Future.failedFuture(new UnsavedException())));
+  }
+
   /** Runs one exchange with the store at a time. One tenant cannot fill the queue. */
   private synchronized Future<Void> update(
       List<String> granted, Consumer<Map<String, Change<T>>> edit) {
@@ -273,7 +290,7 @@ public final class ReplicatedTable<T> {
         .readMark(name)
         .map(mark -> mark.map(Buffer::buffer).map(Buffer::toJsonObject).orElseGet(JsonObject::new))
         .compose(stored -> merge(stored, edit))
-        .compose(isStored -> isStored ? save() : exchange(edit, attempts - 1));
+        .compose(isStored -> isStored ? Future.succeededFuture() : exchange(edit, attempts - 1));
   }
 
   /**
@@ -318,28 +335,13 @@ public final class ReplicatedTable<T> {
 
   private void adopt(Map<String, Change<T>> next) {
     changes = next;
+    save();
     onRows.accept(next.values().stream().filter(row -> !isGone(row)).map(Change::row).toList());
   }
 
   /** A failed write shows as a problem, and the next exchange repeats it. */
-  private Future<Void> save() {
-    Map<String, Change<T>> now = changes;
-    SnapshotFile target = file;
-    if (target == null || now.equals(onDisk)) {
-      return Future.succeededFuture();
-    }
-    return vertx
-        .<Void>executeBlocking(
-            () -> {
-              var entries =
-                  now.values().stream().map(change -> Buffer.buffer(change.json()).getBytes());
-              target.write(System.currentTimeMillis(), entries.toList());
-              onDisk = now;
-              return null;
-            },
-            false)
-        .andThen(result -> warm.onWrite(name, result))
-        .otherwiseEmpty();
+  private synchronized Future<Void> save() {
+    return disk.replace(changes.values().stream().collect(toMap(Change::id, Change::json)));
   }
 
   private void tick() {

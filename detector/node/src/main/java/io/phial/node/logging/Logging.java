@@ -62,6 +62,8 @@ public final class Logging implements AutoCloseable {
       context.getLogger("io.netty.util.internal.MacAddressUtil").setLevel(Level.ERROR);
       // The broker connector reports failed attempts itself, at a bounded rate.
       context.getLogger("io.vertx.mqtt").setLevel(Level.OFF);
+      // It prints stack traces for a directory that the node then replaces by another.
+      context.getLogger("org.sqlite.SQLiteJDBCLoader").setLevel(Level.OFF);
     }
     context.getLogger(HAZELCAST_JOINER).setLevel(context.getLogger(HAZELCAST).getEffectiveLevel());
     // At INFO, this logger prints the Hazelcast cluster name, which would let anyone join.

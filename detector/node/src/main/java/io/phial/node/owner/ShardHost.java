@@ -274,6 +274,7 @@ final class ShardHost implements Owner.Actions {
       histories.merge(record, loop.shard());
     } else {
       histories.put(id, record.history());
+      outputs.onTakenOver(record);
     }
     charge(loop.shard().rowOf(id), record);
     if (record.log().length > 0 && payloads.of(id) == null) {

@@ -65,6 +65,9 @@ public final class Shards {
     /** Queues a record. For a statement, the result completes once the record is safe. */
     Future<Void> save(ClientRecord record, boolean isStatement);
 
+    /** A client was listed from a record that the store has. */
+    default void onTakenOver(ClientRecord record) {}
+
     /** Returns the secret of datagram clients. */
     SessionMasterSecret secret();
   }

@@ -229,8 +229,7 @@ class SecretLeaksTest {
   void shouldMakeOldFilesPrivateButLeaveASharedDirectoryAlone() throws IOException {
     Path data = Files.createDirectory(folder.resolve("data"));
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-xr-x"));
-    var own =
-        List.of("clients-secret", "clients.journal", "clients.snapshot.kept-2", "nodes.snapshot");
+    var own = List.of("clients-secret", "phial.db", "phial.db-wal", "phial.db.damaged-2");
     for (String name : Stream.concat(own.stream(), Stream.of("clients.csv")).toList()) {
       Path file = Files.createFile(data.resolve(name));
       Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
@@ -347,9 +346,9 @@ class SecretLeaksTest {
     try (Stream<Path> files = Files.list(data)) {
       for (Path file : files.toList()) {
         assertThat(mode(file)).as("%s", file).isEqualTo("rw-------");
-        Files.writeString(file, "damaged");
+        Files.writeString(file, "damaged".repeat(100));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-rw-"));
-        Files.copy(file, Path.of(file + ".kept-2"), StandardCopyOption.COPY_ATTRIBUTES);
+        Files.copy(file, Path.of(file + ".damaged-2"), StandardCopyOption.COPY_ATTRIBUTES);
       }
     }
     Process node = node(new HashMap<>(), freePort(), stored);
@@ -357,7 +356,7 @@ class SecretLeaksTest {
     node.waitFor();
     try (Stream<Path> files = Files.list(data)) {
       assertThat(files)
-          .contains(data.resolve("clients-secret"), data.resolve("nodes.snapshot.kept-1"))
+          .contains(data.resolve("clients-secret"), data.resolve("phial.db.damaged-1"))
           .allSatisfy(file -> assertThat(mode(file)).isEqualTo("rw-------"));
     }
     assertThat(List.of(mode(data), mode(data.getParent()))).containsOnly("rwx------");

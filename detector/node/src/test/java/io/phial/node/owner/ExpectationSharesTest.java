@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.disk.Database;
 import io.phial.node.expect.Expectations;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingStore;
@@ -33,7 +34,7 @@ class ExpectationSharesTest {
           config,
           node.shards,
           new ClusterBackend(store, node.bus, null),
-          new WarmRestart(vertx, config, node.shards, store, () -> null, node.meters));
+          new Database(vertx, "", node.meters));
 
   @AfterEach
   void close() throws Exception {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Row;
+import io.phial.node.disk.Database;
 import io.phial.node.expect.Mutes;
 import io.phial.node.expect.Mutes.Mute;
 import io.phial.node.store.ClusterBackend;
@@ -13,7 +14,6 @@ import io.phial.node.store.RecordingStore;
 import io.phial.node.store.SharedLog;
 import io.vertx.core.Vertx;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,11 +29,7 @@ class MutedAlertsTest {
   private final ShardsFixture node = new ShardsFixture("n1", store);
   private final Mutes mutes =
       new Mutes(
-          vertx,
-          "",
-          new ClusterBackend(store, node.bus, null),
-          new WarmRestart(
-              vertx, ShardsFixture.config(Map.of()), node.shards, store, () -> null, node.meters));
+          vertx, new ClusterBackend(store, node.bus, null), new Database(vertx, "", node.meters));
 
   @AfterEach
   void close() throws Exception {

@@ -17,9 +17,6 @@ import io.phial.node.events.VerdictEvent;
 import io.phial.node.store.SharedValueDecoder;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -117,36 +114,5 @@ class StoredBytesFuzzTest {
     byte[] bytes = new Fuzz(seed).bytes(valid);
     Fuzz.check(
         bytes, body -> ClientEndpoints.decode(Buffer.buffer(body)), IllegalArgumentException.class);
-  }
-
-  @Property(tries = 5_000)
-  void shouldReadTheMemoryOfNodesOrRefuseIt(@ForAll long seed) {
-    SavedNodeState memory =
-        new SavedNodeState(
-            7, "era", 1, List.of(new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7)));
-    List<byte[]> valid = memory.encode();
-    Fuzz fuzz = new Fuzz(seed);
-    byte[] own = fuzz.bytes(valid);
-    Fuzz.check(
-        fuzz.bytes(valid), bytes -> SavedNodeState.decode(List.of(own, bytes)), IOException.class);
-  }
-
-  @Property(tries = 500)
-  void shouldReadAnyDamagedSnapshotFile(@ForAll long seed) throws IOException {
-    Path path = Files.createTempFile("phial-fuzz", ".snapshot");
-    try {
-      SnapshotFile file = new SnapshotFile(path, 1_000_000);
-      file.write(5, List.of(ClientRecordCodec.encode(RECORD), new byte[300]));
-      byte[] damaged = new Fuzz(seed).bytes(List.of(Files.readAllBytes(path)));
-      Fuzz.check(
-          damaged,
-          bytes -> {
-            Files.write(path, bytes);
-            file.read((index, entry) -> SharedValueDecoder.decode(entry));
-          },
-          IOException.class);
-    } finally {
-      Files.delete(path);
-    }
   }
 }

@@ -1,0 +1,250 @@
+package io.phial.node.disk;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.phial.node.config.PrivateFiles;
+import io.phial.node.config.StartException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteErrorCode;
+
+/** Opens, locks, checks and migrates the SQLite file. All methods block. Not thread-safe. */
+final class DatabaseFile {
+  private static final Logger LOG = LoggerFactory.getLogger(DatabaseFile.class);
+
+  /** The number of the last migration. Each is a resource beside this class, such as 1.sql. */
+  private static final int VERSION = 1;
+
+  /** Those that nothing else can bring back come first. */
+  private static final List<String> TABLES = List.of("facts", "self", "nodes", "clients");
+
+  private static final int DAMAGED_KEPT_MAX = 3;
+
+  /** A supervisor may start the next process while the last one is still ending. */
+  private static final int LOCK_MILLIS_MAX = 2_000;
+
+  private static final int WAL_BYTES_KEPT = 4 << 20;
+
+  private final Connection connection;
+  private int version;
+
+  private DatabaseFile(Connection connection, int version) {
+    this.connection = connection;
+    this.version = version;
+  }
+
+  /**
+   * Opens the database of a directory, or replaces a damaged one by what can still be read of it.
+   *
+   * @param onDamage gets a clause that says what has happened
+   * @throws StartException if the directory is in use or of another version; it is then unchanged
+   */
+  static DatabaseFile open(Path directory, Consumer<String> onDamage)
+      throws IOException, SQLException {
+    PrivateFiles.prepareDataDirectory(directory);
+    NativeLibrary.load(directory);
+    Path path = directory.resolve(PrivateFiles.DATABASE);
+    try {
+      return openIntact(path);
+    } catch (SQLException e) {
+      if (is(e, SQLiteErrorCode.SQLITE_BUSY)) {
+        throw new StartException(
+            "node.data-dir "
+                + directory
+                + " is in use by another node; give each node its own node.id or node.data-dir",
+            e);
+      } else if (!is(e, SQLiteErrorCode.SQLITE_CORRUPT) && !is(e, SQLiteErrorCode.SQLITE_NOTADB)) {
+        throw e;
+      }
+      LOG.warn("{} is damaged: {}", path, e.getMessage());
+      Path kept = keepAside(path);
+      onDamage.accept(path.getFileName() + " was damaged, and is kept as " + kept.getFileName());
+      DatabaseFile fresh = openIntact(path);
+      fresh.salvage(kept);
+      return fresh;
+    }
+  }
+
+  private static boolean is(SQLException e, SQLiteErrorCode code) {
+    return (e.getErrorCode() & 0xFF) == code.code;
+  }
+
+  private static DatabaseFile openIntact(Path path) throws IOException, SQLException {
+    if (!Files.exists(path)) {
+      // SQLite gives its other files the mode of this one.
+      PrivateFiles.open(path, StandardOpenOption.APPEND).close();
+    }
+    Connection connection = connect(path);
+    try {
+      int version = Integer.parseInt(first(connection, "PRAGMA user_version"));
+      if (version > VERSION) {
+        throw new StartException(
+            ("node.data-dir %s was written by a later version of Phial (schema %s; this version"
+                    + " reads up to %s). Nothing in it was changed")
+                .formatted(path.getParent(), version, VERSION));
+      }
+      String verdict = first(connection, "PRAGMA quick_check(1)");
+      if (!verdict.equals("ok")) {
+        throw new SQLException(verdict, null, SQLiteErrorCode.SQLITE_CORRUPT.code);
+      }
+      DatabaseFile file = new DatabaseFile(connection, version);
+      file.tryToMigrate();
+      return file;
+    } catch (SQLException | RuntimeException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /**
+   * The exclusive mode keeps other processes out for as long as the connection is open. It also
+   * needs no file for shared memory, so a database on a full disk can still be read.
+   */
+  private static Connection connect(Path path) throws SQLException {
+    SQLiteConfig config = new SQLiteConfig();
+    config.setBusyTimeout(LOCK_MILLIS_MAX);
+    config.setGetGeneratedKeys(false);
+    Connection connection = config.createConnection("jdbc:sqlite:" + path.toUri().toASCIIString());
+    try {
+      execute(connection, "PRAGMA locking_mode = EXCLUSIVE");
+      return connection;
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /** A full disk must not keep a node from judging. The next write tries again, and shows why. */
+  private void tryToMigrate() throws SQLException {
+    try {
+      write(connection -> true);
+    } catch (SQLException e) {
+      if (!is(e, SQLiteErrorCode.SQLITE_FULL) && !is(e, SQLiteErrorCode.SQLITE_IOERR)) {
+        throw e;
+      }
+    }
+  }
+
+  Connection connection() {
+    return connection;
+  }
+
+  boolean hasSchema() {
+    return version > 0;
+  }
+
+  /** Runs changes as one transaction, after any migrations that are missing. */
+  void write(Database.Work<?> changes) throws SQLException {
+    if (version < VERSION) {
+      execute(connection, "PRAGMA journal_mode = WAL");
+    }
+    execute(connection, "PRAGMA synchronous = FULL; PRAGMA journal_size_limit = " + WAL_BYTES_KEPT);
+    execute(connection, "BEGIN IMMEDIATE");
+    try {
+      for (int next = version + 1; next <= VERSION; next++) {
+        execute(connection, migration(next) + "PRAGMA user_version = " + next);
+      }
+      changes.run(connection);
+      execute(connection, "COMMIT");
+      version = VERSION;
+    } catch (SQLException | RuntimeException e) {
+      try {
+        execute(connection, "ROLLBACK");
+      } catch (SQLException rolledBackAlready) {
+        e.addSuppressed(rolledBackAlready);
+      }
+      throw e;
+    }
+  }
+
+  private static String migration(int number) {
+    try (InputStream in = DatabaseFile.class.getResourceAsStream(number + ".sql")) {
+      return new String(Objects.requireNonNull(in).readAllBytes(), UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Moves a database to {@code NAME.damaged-1}. Earlier ones move up, and the oldest goes. */
+  private static Path keepAside(Path path) throws IOException {
+    for (int number = DAMAGED_KEPT_MAX; number >= 1; number--) {
+      for (String suffix : List.of("", "-wal")) {
+        Path from = Path.of(path + (number == 1 ? "" : ".damaged-" + (number - 1)) + suffix);
+        Path to = Path.of(path + ".damaged-" + number + suffix);
+        if (Files.exists(from)) {
+          Files.move(from, to, StandardCopyOption.REPLACE_EXISTING);
+        } else {
+          Files.deleteIfExists(to);
+        }
+      }
+    }
+    return Path.of(path + ".damaged-1");
+  }
+
+  /** Copies the rows before and behind the damage, because a single node has no peer to ask. */
+  private void salvage(Path damaged) {
+    try (Connection old = connect(damaged)) {
+      for (String table : TABLES) {
+        String key = table.equals("facts") ? "rowid" : "id";
+        for (String order : List.of("ASC", "DESC")) {
+          String query = "SELECT * FROM %s ORDER BY %s %s".formatted(table, key, order);
+          write(fresh -> copy(old, query, table));
+        }
+      }
+    } catch (SQLException e) {
+      LOG.warn("cannot copy from {}: {}", damaged, e.getMessage());
+    }
+  }
+
+  private boolean copy(Connection old, String query, String table) {
+    try (Statement statement = old.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      int columns = rows.getMetaData().getColumnCount();
+      String marks = String.join(",", Collections.nCopies(columns, "?"));
+      try (PreparedStatement insert =
+          connection.prepareStatement(
+              "INSERT OR IGNORE INTO %s VALUES (%s)".formatted(table, marks))) {
+        while (rows.next()) {
+          for (int column = 1; column <= columns; column++) {
+            insert.setObject(column, rows.getObject(column));
+          }
+          insert.executeUpdate();
+        }
+      }
+      return true;
+    } catch (SQLException e) {
+      LOG.warn("cannot copy all of the table {}: {}", table, e.getMessage());
+      return false;
+    }
+  }
+
+  private static void execute(Connection connection, String statements) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.executeUpdate(statements);
+    }
+  }
+
+  private static String first(Connection connection, String query) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      return rows.next() ? rows.getString(1) : "";
+    }
+  }
+}
