@@ -18,7 +18,8 @@ COPY lib/phial.jar lib/phial-agent.jar /opt/phial/
 COPY image/node.jvm image/agent.jvm /opt/phial/
 # A new volume on /var/lib/phial takes its owner from this directory.
 COPY --from=runtime --chown=1000:1000 /empty /var/lib/phial
-ENV PATH=/opt/phial/java/bin:/usr/bin:/bin JAVA_HOME=/opt/phial/java LANG=C.UTF-8
+ENV PATH=/opt/phial/java/bin:/usr/bin:/bin JAVA_HOME=/opt/phial/java LANG=C.UTF-8 STATE_DIRECTORY=/var/lib/phial
+VOLUME /var/lib/phial
 USER 1000:1000
 WORKDIR /opt/phial
 LABEL org.opencontainers.image.title="phial" \

@@ -95,6 +95,7 @@ class DocumentedCommandsIT {
                 "-C",
                 dir.resolve("home").toString(),
                 "PATH=" + ROOT.resolve("bin") + ":" + System.getenv("PATH"),
+                "XDG_STATE_HOME=" + dir.resolve("state"),
                 "sh",
                 "-c",
                 ISOLATED + "sh -c " + quoted(reader)));
@@ -133,6 +134,7 @@ class DocumentedCommandsIT {
         Files.readString(Path.of("src/test/resources/page-runner.sh")) + script);
     List<String> command = new ArrayList<>(List.of("env", "-C", dir.toString(), "ROOT=" + ROOT));
     command.add("PATH=" + ROOT.resolve("bin") + ":" + System.getenv("PATH"));
+    command.add("XDG_STATE_HOME=" + dir.resolve("state"));
     command.addAll(List.of(environment));
     command.addAll(List.of("sh", "-c", ISOLATED + "bash page.sh"));
     Tool.Result result = Tool.attempt(limit, command);

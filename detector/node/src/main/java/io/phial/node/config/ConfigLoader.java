@@ -87,6 +87,9 @@ public final class ConfigLoader {
     Map<String, Object> values = new HashMap<>();
     List<EffectiveSetting> settings = new ArrayList<>();
     options.forEach(option -> settings.add(parse(option, values)));
+    if (problems.isEmpty()) {
+      resolveDataDir(environment, values, settings);
+    }
     ConfigRules rules = new ConfigRules(values, quoted, problems, warnings);
     if (problems.isEmpty()) {
       rules.check();
@@ -99,6 +102,26 @@ public final class ConfigLoader {
       }
     }
     throw new ConfigException(problems);
+  }
+
+  /** Afterwards, the value is a directory, or empty if the node has none. */
+  private static void resolveDataDir(
+      Map<String, String> environment,
+      Map<String, Object> values,
+      List<EffectiveSetting> settings) {
+    String name = Settings.NODE_DATA_DIR.name();
+    if ("".equals(values.get(name))) {
+      String usual =
+          StateDirectory.of(
+              environment,
+              System.getProperty("os.name"),
+              String.valueOf(values.get(Settings.CLUSTER_NAME.name())),
+              String.valueOf(values.get(Settings.NODE_ID.name())));
+      values.put(name, usual);
+      settings.replaceAll(
+          it -> it.name().equals(name) ? new EffectiveSetting(name, usual, DEFAULT) : it);
+    }
+    values.replace(name, StateDirectory.NONE, "");
   }
 
   /** Reads the custom profile names, which determine what other settings exist. */

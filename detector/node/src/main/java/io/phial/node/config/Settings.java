@@ -70,8 +70,9 @@ public final class Settings {
   public static final Setting<String> NODE_DATA_DIR =
       option("node.data-dir", ValueTypes.path(), "")
           .help(
-              "Directory for this node's snapshots and journal. Empty: restarting all nodes at once "
-                  + "forgets the clients.");
+              "Directory for this node's database. Empty: `$STATE_DIRECTORY`, or else"
+                  + " `phial/CLUSTER/ID` in the user's state directory, such as `~/.local/state`."
+                  + " `none`: restarting all nodes at once forgets everything.");
   public static final Setting<String> NODE_RECORD =
       option("node.record", ValueTypes.path(), "")
           .alias("--record")
@@ -99,7 +100,7 @@ public final class Settings {
   public static final Setting<Duration> CLUSTER_CHECKPOINT =
       option("cluster.checkpoint", ValueTypes.duration("1s", "10m"), "10s")
           .help(
-              "How often client statistics and snapshots are saved. Longer: less traffic. "
+              "How often client statistics are saved. Longer: less traffic. "
                   + "Shorter: fresher data after a takeover or restart.");
 
   static final Setting<Integer> GOSSIP_PORT =
