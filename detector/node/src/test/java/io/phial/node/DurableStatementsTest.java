@@ -210,7 +210,10 @@ class DurableStatementsTest {
   @Test
   void shouldRefuseChangesAndShowProblemsWhileTheDiskFails() throws Exception {
     start(directory, Map.of("cluster.checkpoint", "1s"));
+    assertThat(status("PUT", "/v1/mutes/old/")).isEqualTo(200);
     Disks.fail(node.database(), true);
+    assertThat(status("DELETE", "/v1/mutes/old/")).isEqualTo(503);
+    assertThat(status("DELETE", "/v1/mutes/old/")).as("the repetition").isEqualTo(503);
     leave("left");
     assertThat(status("PUT", "/v1/expectations/backup?interval=1h")).isEqualTo(503);
     assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(503);

@@ -88,7 +88,7 @@ class RollingUpgradeIT {
     assertThat(refusal.exitCode()).isNotZero();
     assertThat(refusal.output()).contains("cannot read format level " + NextVersion.LEVEL + ": n3");
     // An old node keeps expectations as it got them, so the field shows on its disk.
-    awaitText(directory.resolve("n3-data/phial.db-wal"), "+row");
+    awaitText(directory.resolve("n3-data/phial.db"), "+row");
     replace(2, next);
     for (Member node : nodes.regular()) {
       for (String field : NextVersion.FIELDS) {

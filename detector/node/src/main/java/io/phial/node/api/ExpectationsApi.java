@@ -21,6 +21,8 @@ import java.util.function.Supplier;
 /** Serves {@code /v1/expectations} on the API's event loop, and logs who changed what. */
 public final class ExpectationsApi {
 
+  private static final String NEW_URL_HINT = ", with new-url=true if you still need a ping URL";
+
   /** A response that is not ready when the request's handler returns. */
   record Outcome(int status, Object body) {}
 
@@ -101,7 +103,12 @@ public final class ExpectationsApi {
               }
               AdminApi.audit(request, rights, change);
               return new Outcome(200, body);
-            });
+            })
+        .recover(
+            cause ->
+                cause instanceof ReplicatedTable.UnsavedException && wanted.schedule() != null
+                    ? Future.succeededFuture(new Outcome(503, cause.getMessage() + NEW_URL_HINT))
+                    : Future.failedFuture(cause));
   }
 
   private Future<Outcome> forget(HttpServerRequest request, String id, Rights rights) {

@@ -2,6 +2,7 @@ package io.phial.node.disk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.core.Nanos;
 import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.StartException;
 import java.io.IOException;
@@ -42,10 +43,16 @@ final class DatabaseFile {
 
   private static final int WAL_BYTES_KEPT = 4 << 20;
 
+  /** SQLite takes damage in its log for the end of that log, so little must be only there. */
+  private static final long LOG_NANOS_MAX = 5 * Nanos.SECOND;
+
+  private final Path path;
   private final Connection connection;
   private int version;
+  private long checkpointNanos = System.nanoTime() - LOG_NANOS_MAX;
 
-  private DatabaseFile(Connection connection, int version) {
+  private DatabaseFile(Path path, Connection connection, int version) {
+    this.path = path;
     this.connection = connection;
     this.version = version;
   }
@@ -61,8 +68,11 @@ final class DatabaseFile {
     PrivateFiles.prepareDataDirectory(directory);
     NativeLibrary.load(directory);
     Path path = directory.resolve(PrivateFiles.DATABASE);
+    // It outlasts a crash or a full disk, so that the next start goes on.
+    Path unsalvaged = Path.of(path + ".unsalvaged");
+    DatabaseFile file;
     try {
-      return openIntact(path);
+      file = openIntact(path);
     } catch (SQLException e) {
       if (is(e, SQLiteErrorCode.SQLITE_BUSY)) {
         throw new StartException(
@@ -74,20 +84,33 @@ final class DatabaseFile {
         throw e;
       }
       LOG.warn("{} is damaged: {}", path, e.getMessage());
-      Path kept = keepAside(path);
-      onDamage.accept(path.getFileName() + " was damaged, and is kept as " + kept.getFileName());
-      DatabaseFile fresh = openIntact(path);
-      fresh.salvage(kept);
-      return fresh;
+      PrivateFiles.open(unsalvaged, StandardOpenOption.APPEND).close();
+      keepAside(path);
+      file = openIntact(path);
     }
+    if (Files.exists(unsalvaged)) {
+      Path kept = Path.of(path + ".damaged-1");
+      onDamage.accept(path.getFileName() + " was damaged, and is kept as " + kept.getFileName());
+      if (!Files.exists(kept) || file.salvage(kept)) {
+        Files.delete(unsalvaged);
+      }
+    }
+    return file;
   }
 
   private static boolean is(SQLException e, SQLiteErrorCode code) {
     return (e.getErrorCode() & 0xFF) == code.code;
   }
 
+  private static SQLException damage(String what) {
+    return new SQLException(what, null, SQLiteErrorCode.SQLITE_CORRUPT.code);
+  }
+
   private static DatabaseFile openIntact(Path path) throws IOException, SQLException {
-    if (!Files.exists(path)) {
+    if (path.toFile().length() == 0 && Path.of(path + "-wal").toFile().length() > 0) {
+      // SQLite would drop that log, and take the database for a new one.
+      throw damage("only its log is left");
+    } else if (!Files.exists(path)) {
       // SQLite gives its other files the mode of this one.
       PrivateFiles.open(path, StandardOpenOption.APPEND).close();
     }
@@ -100,11 +123,11 @@ final class DatabaseFile {
                     + " reads up to %s). Nothing in it was changed")
                 .formatted(path.getParent(), version, VERSION));
       }
-      String verdict = first(connection, "PRAGMA quick_check(1)");
+      String verdict = first(connection, "PRAGMA integrity_check(1)");
       if (!verdict.equals("ok")) {
-        throw new SQLException(verdict, null, SQLiteErrorCode.SQLITE_CORRUPT.code);
+        throw damage(verdict);
       }
-      DatabaseFile file = new DatabaseFile(connection, version);
+      DatabaseFile file = new DatabaseFile(path, connection, version);
       file.tryToMigrate();
       return file;
     } catch (SQLException | RuntimeException e) {
@@ -152,7 +175,9 @@ final class DatabaseFile {
 
   /** Runs changes as one transaction, after any migrations that are missing. */
   void write(Database.Work<?> changes) throws SQLException {
-    if (version < VERSION) {
+    if (!Files.exists(path)) {
+      throw new SQLException(path + " was deleted; restart this node");
+    } else if (version < VERSION) {
       execute(connection, "PRAGMA journal_mode = WAL");
     }
     execute(connection, "PRAGMA synchronous = FULL; PRAGMA journal_size_limit = " + WAL_BYTES_KEPT);
@@ -172,6 +197,18 @@ final class DatabaseFile {
       }
       throw e;
     }
+    checkpointIfDue();
+  }
+
+  private void checkpointIfDue() {
+    if (System.nanoTime() - checkpointNanos >= LOG_NANOS_MAX) {
+      checkpointNanos = System.nanoTime();
+      try {
+        execute(connection, "PRAGMA wal_checkpoint");
+      } catch (SQLException e) {
+        LOG.debug("the log keeps the last changes: {}", e.getMessage());
+      }
+    }
   }
 
   private static String migration(int number) {
@@ -183,7 +220,7 @@ final class DatabaseFile {
   }
 
   /** Moves a database to {@code NAME.damaged-1}. Earlier ones move up, and the oldest goes. */
-  private static Path keepAside(Path path) throws IOException {
+  private static void keepAside(Path path) throws IOException {
     for (int number = DAMAGED_KEPT_MAX; number >= 1; number--) {
       for (String suffix : List.of("", "-wal")) {
         Path from = Path.of(path + (number == 1 ? "" : ".damaged-" + (number - 1)) + suffix);
@@ -195,12 +232,16 @@ final class DatabaseFile {
         }
       }
     }
-    return Path.of(path + ".damaged-1");
   }
 
-  /** Copies the rows before and behind the damage, because a single node has no peer to ask. */
-  private void salvage(Path damaged) {
+  /**
+   * Copies the rows before and behind the damage, because a single node has no peer to ask. Returns
+   * false if this database did not take them.
+   */
+  private boolean salvage(Path damaged) {
     try (Connection old = connect(damaged)) {
+      // Otherwise SQLite reads nothing of a file that is too short.
+      execute(old, "PRAGMA writable_schema = ON");
       for (String table : TABLES) {
         String key = table.equals("facts") ? "rowid" : "id";
         for (String order : List.of("ASC", "DESC")) {
@@ -208,8 +249,10 @@ final class DatabaseFile {
           write(fresh -> copy(old, query, table));
         }
       }
+      return true;
     } catch (SQLException e) {
       LOG.warn("cannot copy from {}: {}", damaged, e.getMessage());
+      return is(e, SQLiteErrorCode.SQLITE_CORRUPT) || is(e, SQLiteErrorCode.SQLITE_NOTADB);
     }
   }
 

@@ -154,7 +154,7 @@ public final class ReplicatedTable<T> {
               Map<String, Change<T>> saved = new HashMap<>();
               rows.forEach(change -> change.addTo(saved));
               adopt(saved);
-              cluster.bus().listen(name, hint -> sync(List.of()));
+              cluster.bus().listen(name, hint -> follow());
               vertx.setPeriodic(TICK_MILLIS, timer -> tick());
               return null;
             });
@@ -245,9 +245,16 @@ public final class ReplicatedTable<T> {
     return change.isRemoval() || format.hasEnded(change.row());
   }
 
-  /** Merges this node's copy with the store's, for a caller's right or for none. */
+  /**
+   * Merges this node's copy with the store's, for a caller's right or for none. It waits for the
+   * disk too, because a caller who repeats a removal finds nothing left to remove.
+   */
   Future<Void> sync(List<String> granted) {
-    return update(granted, table -> {});
+    return change(granted, table -> {});
+  }
+
+  private void follow() {
+    update(List.of(), table -> {});
   }
 
   /** Succeeds only when the store and this node's disk have the change. */
@@ -346,7 +353,7 @@ public final class ReplicatedTable<T> {
 
   private void tick() {
     if ((++ticks % format.syncSeconds() == 0 || !isCurrent) && waiting.isEmpty()) {
-      sync(List.of());
+      follow();
     }
   }
 }

@@ -2,6 +2,7 @@ package io.phial.node.disk;
 
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -190,6 +191,59 @@ class DatabaseTest {
     assertThat(directory.resolve("phial.db.damaged-1")).hasBinaryContent(bytes);
     assertThat(savedFacts()).containsExactly("1");
     assertThat(saved()).hasSizeBetween(2_900, 2_999).contains("c1000 ALIVE", "c3999 ALIVE");
+  }
+
+  @Test
+  void shouldSaveWhatIsReadableOfAFileThatIsTooShort() throws Exception {
+    await(facts.replace(Map.of("x", "1")));
+    IntStream.range(1_000, 2_000).forEach(i -> clients.put(record("c" + i, Verdict.ALIVE)));
+    await(clients.flush());
+    await(database.close());
+    byte[] bytes = Files.readAllBytes(directory.resolve("phial.db"));
+    Files.write(directory.resolve("phial.db"), Arrays.copyOf(bytes, bytes.length - PAGE_BYTES));
+    open();
+    assertThat(savedFacts()).containsExactly("1");
+    assertThat(saved()).hasSizeBetween(900, 999);
+  }
+
+  @Test
+  void shouldGoOnAfterACrashWhileItCopiedADamagedDatabase() throws Exception {
+    await(facts.replace(Map.of("x", "1")));
+    await(database.close());
+    Files.createFile(directory.resolve("phial.db.unsalvaged"));
+    Files.move(directory.resolve("phial.db"), directory.resolve("phial.db.damaged-1"));
+    open();
+    assertThat(database.problems()).hasSize(1);
+    assertThat(savedFacts()).containsExactly("1");
+    reopen();
+    assertThat(database.problems()).isEmpty();
+  }
+
+  @Test
+  void shouldNotTakeALogWithoutItsDatabaseForANewOne(@TempDir Path crashed) throws Exception {
+    await(facts.replace(Map.of("x", "1")));
+    directory = Disks.crashCopy(database, directory, crashed);
+    Files.write(directory.resolve("phial.db"), new byte[0]);
+    reopen();
+    assertThat(database.problems()).singleElement().asString().contains("was damaged");
+  }
+
+  @Test
+  void shouldSoonHaveAChangeOutsideItsLog() throws Exception {
+    await(facts.replace(Map.of("x", "needle")));
+    until(
+        "a checkpoint",
+        () -> {
+          await(SavedNodeState.NONE.write(database));
+          return Files.readString(directory.resolve("phial.db"), ISO_8859_1).contains("needle");
+        });
+  }
+
+  @Test
+  void shouldNotWriteToADatabaseThatWasDeleted() throws Exception {
+    Files.delete(directory.resolve("phial.db"));
+    assertThatThrownBy(() -> await(facts.replace(Map.of("x", "1"))))
+        .hasMessageContaining("deleted");
   }
 
   @Test
