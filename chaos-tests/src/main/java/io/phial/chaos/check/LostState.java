@@ -127,7 +127,8 @@ final class LostState {
   Optional<String> evidenceOfLostEvent() {
     long atMillis = history.acts(id).get(0).endMillis();
     return history.outages(atMillis, atMillis + WRITE_MILLIS).stream()
-        .filter(it -> events.isEmpty() && OWNER_FAULTS.contains(it.fault().kind()))
+        .map(it -> it.fault().kind())
+        .filter(kind -> events.isEmpty() && (OWNER_FAULTS.contains(kind) || kind.isRestartOfAll()))
         .findFirst()
         .map(it -> "its owner failed before it had sent its first event");
   }
