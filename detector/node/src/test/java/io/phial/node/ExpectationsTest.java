@@ -191,7 +191,8 @@ class ExpectationsTest {
     untilUnmet(first);
     var stopped = running.remove(1).stop();
     do {
-      assertThat(json(first, ALL).at("/expectations/0/met").asBoolean()).isTrue();
+      var answer = json(first, ALL);
+      assertThat(answer.at("/expectations/0/met").asBoolean()).as("%s", answer).isTrue();
     } while (!stopped.isComplete() || json(first, ALL).at("/partial").asBoolean());
   }
 

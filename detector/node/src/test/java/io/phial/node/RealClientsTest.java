@@ -68,7 +68,8 @@ class RealClientsTest {
                       Locale.ROOT, "probed-404 http://127.0.0.1:%d/no interval=1s,", HTTP_PORT)
                   + String.format(
                       Locale.ROOT,
-                      "probed-grpc grpc://127.0.0.1:%d/orders interval=200ms",
+                      "probed-grpc grpc://127.0.0.1:%d/orders interval=200ms,"
+                          + "probed-stock grpc://127.0.0.1:%<d/stock interval=200ms",
                       GRPC_PORT)));
   private static PhialNode node;
 
@@ -244,9 +245,12 @@ class RealClientsTest {
       untilLast(node, "probed-grpc", "DEAD");
       health.setStatus("orders", ServingStatus.SERVING);
       untilLast(node, "probed-grpc", "ALIVE");
+      // Another target, because the outage has made the deadline of the first as long as the test.
+      health.setStatus("stock", ServingStatus.SERVING);
+      untilLast(node, "probed-stock", "ALIVE");
       // The server as a whole is still SERVING, but answers NOT_FOUND for this service.
-      health.clearStatus("orders");
-      untilLast(node, "probed-grpc", "DEAD");
+      health.clearStatus("stock");
+      untilLast(node, "probed-stock", "DEAD");
     } finally {
       server.shutdownNow().awaitTermination();
     }
