@@ -60,7 +60,9 @@ record Pod(Manifests manifests, String name, String address, Path files) {
       String path = mount.path("mountPath").asText();
       Map<String, String> content = manifests.filesOf(volume);
       if (content.isEmpty()) {
-        emptyDirs.put(path, "rw,exec,mode=1777");
+        // Over a directory of the image, the runtime replaces the mode with that directory's.
+        String user = manifests.pod().at("/securityContext/runAsUser").asText("0");
+        emptyDirs.put(path, "rw,exec,mode=1777,uid=" + user);
         continue;
       }
       Path directory = Files.createDirectories(files.resolve(Manifests.name(mount)));
