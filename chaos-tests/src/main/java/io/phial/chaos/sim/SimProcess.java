@@ -354,6 +354,7 @@ final class SimProcess {
               return views.stop();
             })
         .compose(done -> whenAnswered(cluster.time.now() + 2 * SECOND))
+        .compose(done -> Future.any(store.whenAllWritten(any -> true), timer(3 * SECOND)))
         .compose(
             done -> {
               node.leave();

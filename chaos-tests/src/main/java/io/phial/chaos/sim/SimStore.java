@@ -390,7 +390,7 @@ final class SimStore implements ClusterStore {
     return whenAllWritten(id -> slots.get(Slots.slotOf(id)));
   }
 
-  private Future<Void> whenAllWritten(Predicate<String> ids) {
+  Future<Void> whenAllWritten(Predicate<String> ids) {
     for (Batch batch : List.of(waiting, underWay)) {
       if (batch.records.keySet().stream().anyMatch(ids)) {
         return batch.written.future();

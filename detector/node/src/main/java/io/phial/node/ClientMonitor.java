@@ -1,5 +1,7 @@
 package io.phial.node;
 
+import io.phial.core.placement.Slots;
+import java.util.BitSet;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Problem.Cause;
@@ -59,6 +61,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientMonitor {
   private static final long RECORDS_SETTLE_MILLIS = 300;
+  private static final long STORED_SECONDS_MAX = 3;
 
   /** Bus topic: a node has restored client records from its disk. */
   private static final String RESTORED = "warm";
@@ -323,6 +326,13 @@ final class ClientMonitor {
     return warm.saveAll()
         .compose(saved -> isSingleNode() ? Future.<Void>succeededFuture() : checkpoint.writeAll())
         .compose(written -> vertx.timer(RECORDS_SETTLE_MILLIS));
+  }
+
+  /** Completes when the store has all records, or when it has had a few seconds. Never fails. */
+  Future<?> whenStored() {
+    BitSet all = new BitSet();
+    all.set(0, Slots.COUNT);
+    return store.whenWritten(all).timeout(STORED_SECONDS_MAX, TimeUnit.SECONDS).otherwiseEmpty();
   }
 
   /** Writes the last changes and releases the data directory. Never fails. */

@@ -174,6 +174,8 @@ public final class PhialNode implements NodeHandle {
         .eventually(view::stop)
         .eventually(ingresses::stop)
         .eventually(clients.routing()::stop)
+        // The goodbye makes the others read the store, without asking for a handover.
+        .eventually(clients::whenStored)
         .eventually(gossip::leave)
         .eventually(clients::stopRecording)
         .eventually(api::stop)
