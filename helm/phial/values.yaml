@@ -126,7 +126,7 @@ services:
 # with --cascade=orphan.
 persistence:
   enabled: true
-  size: 1Gi          # about 200 bytes per client, and any damaged copies; also limits the emptyDir
+  size: 1Gi          # history.megabytes-max (512) and a damaged copy; also limits the emptyDir
   storageClass: ""   # the cluster's default when empty
 
 resources:

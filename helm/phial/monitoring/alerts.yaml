@@ -101,7 +101,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Node {{ $labels.instance }} lost verdict events.
-          description: You may have missed a death. List the DEAD clients, and raise events.capacity.
+          description: You may have missed a death. List the DEAD clients, check the node's disk, and raise events.capacity.
 
       - alert: PhialWebhooksFailing
         expr: increase(phial_webhooks_requests_failed_total{job="phial"}[3m]) > 0

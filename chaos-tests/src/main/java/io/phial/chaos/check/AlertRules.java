@@ -310,7 +310,7 @@ final class AlertRules {
 
   private static boolean maySeemLost(String node, Outage outage) {
     NodeFault fault = outage.fault();
-    return node.equals(Backend.name(fault.node()))
+    return node.equals(Backend.name(fault.node())) != (fault.kind() == NodeFault.Kind.SHRINK)
         || fault.kind().isRestartOfAll()
         || (fault.kind() == NodeFault.Kind.CUT && node.equals(Backend.name(fault.peer())));
   }

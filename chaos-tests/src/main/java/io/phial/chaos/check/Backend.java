@@ -48,6 +48,12 @@ public interface Backend {
   /** Returns the broker of {@link Protocol#BROKER}. Without one, the run has no devices. */
   Optional<Broker> broker();
 
+  /** Returns the API for the {@link Operator}. Without one, the run has none. */
+  Optional<Api> api();
+
+  /** Copies a node's disk as it is now, for a later {@link NodeFault.Kind#OLD_DISK}. */
+  void copyDisk(int node);
+
   /** Returns the node that is alone on its side of a partition now, if there is one. */
   OptionalInt cutOffNode();
 

@@ -121,6 +121,7 @@ public final class Checker {
           .ifPresent(findings::add);
     }
     findings.addAll(AlertRules.check(history, fates, endMillis, losses));
+    findings.addAll(MemoryRules.check(history));
     long lastMillis = history.overMillis() - BOUND_MILLIS;
     if (!groups.isEmpty()
         && !history.isLossy()
@@ -287,7 +288,7 @@ public final class Checker {
     long waitMillis = deadlineMillis(act) - act.endMillis();
     long limit = delays.limitMillis(deadlineMillis(act));
     for (Outage outage : history.outages(act.beginMillis(), NEVER)) {
-      if (outage.fault().kind() == NodeFault.Kind.CLOCK && outage.beginMillis() <= limit) {
+      if (outage.fault().kind().isOfClock() && outage.beginMillis() <= limit) {
         limit = Math.max(limit, delays.limitMillis(outage.endMillis() + waitMillis));
       }
     }
@@ -652,22 +653,12 @@ public final class Checker {
     String listed = snapshot.verdicts().getOrDefault(id, UNLISTED);
     String text = "at the end " + listed + " on " + Backend.name(snapshot.node());
     Act act = acts.get(acts.size() - 1);
-    if (last == null) {
-      last = lastBeforeRestart();
-    }
     if (listed.equals("UNKNOWN") && !act.action().isBeating() && limitMillis(act) >= endMillis) {
       return; // a takeover makes it UNKNOWN without an event, and it has not beaten since
     }
     if (!listed.equals(last == null ? UNLISTED : last.verdict())) {
       String logged = last == null ? "no event" : last.verdict() + " as the last event";
-      Optional<String> evidence = lostState(act, endMillis);
-      if (evidence.isEmpty()) {
-        evidence =
-            last == null
-                ? lostState.evidenceOfLostEvent()
-                : lostState.evidence(last, actAt(last.atMillis()), endMillis);
-      }
-      find(Rule.AGREEMENT, evidence, text + ", whose log has " + logged);
+      find(Rule.AGREEMENT, act, endMillis, text + ", whose log has " + logged);
     }
     Set<String> expected = isKnownAfter(acts.size() - 1) ? finalVerdicts(act) : Set.of();
     if (!expected.isEmpty() && !expected.contains(listed)) {
@@ -675,15 +666,6 @@ public final class Checker {
       boolean isBroken = mustHold(act) && !expected.contains(DEAD);
       find(isBroken ? Rule.STATEMENTS : otherwise, act, endMillis, text + ", after: " + act);
     }
-  }
-
-  /** The event log does not survive a restart of all nodes. */
-  private @Nullable Event lastBeforeRestart() {
-    return history.outages(0, endMillis).stream()
-        .filter(outage -> outage.fault().kind().isRestartOfAll())
-        .reduce((a, b) -> b)
-        .map(restart -> lastBefore(restart.endMillis()))
-        .orElse(null);
   }
 
   /** Returns the right verdicts at the end of the run, or none if the truth does not decide. */

@@ -67,7 +67,8 @@ final class Delays {
   Delays(History history) {
     this.history = history;
     isLossy = history.isLossy();
-    history.outages(0, Long.MAX_VALUE).forEach(outage -> periods.add(periodOf(outage)));
+    // A full disk may delay no verdict.
+    history.outages(0, Long.MAX_VALUE).stream().filter(outage -> outage.fault().kind() != NodeFault.Kind.FULL_DISK).forEach(outage -> periods.add(periodOf(outage)));
     periods.sort(Comparator.comparingLong(Period::beginMillis));
     addCrowds(history);
   }
@@ -81,8 +82,8 @@ final class Delays {
       case PARTITION ->
           new Period(
               begin, end, Math.max(end, outage.healedMillis() + REJOIN_MILLIS), unlimited, true);
-      case PAUSES, KILL_ALL -> new Period(begin, end, unlimited, true);
-      case STOP_ALL -> new Period(begin, end, unlimited, false);
+      case PAUSES, KILL_ALL, ONE_BY_ONE -> new Period(begin, end, unlimited, true);
+      case STOP_ALL, SHRINK, WRONG_CLOCK -> new Period(begin, end, unlimited, false);
       default -> new Period(begin, end, TAKEOVER_MILLIS_MAX, true);
     };
   }

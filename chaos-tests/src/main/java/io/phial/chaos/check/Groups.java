@@ -58,10 +58,8 @@ final class Groups {
       if (!wrong.isEmpty()) {
         String where = " on " + Backend.name(count.node()) + " at " + seconds(untilMillis);
         Optional<String> evidence =
-            isMet == null
-                ? new LostState(history, group, List.of()).evidence(declared, untilMillis)
-                : Optional.of("a disk was still missing")
-                    .filter(it -> !isMet && isRestarting(history, fromMillis, untilMillis));
+            Optional.of("a disk was still missing")
+                .filter(it -> Boolean.FALSE.equals(isMet) && isRestarting(history, fromMillis, untilMillis));
         if (evidence.isEmpty()) {
           return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
         } else if (!hasLost) {

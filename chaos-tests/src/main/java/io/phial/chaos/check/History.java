@@ -1,5 +1,6 @@
 package io.phial.chaos.check;
 
+import java.util.stream.Collectors;
 import io.phial.chaos.check.BrokerFault.Absence;
 import io.phial.chaos.check.Link.Outcome;
 import io.phial.chaos.check.Notice.Reader;
@@ -163,6 +164,8 @@ public final class History {
   private final Map<Reader, List<Notice>> notices = new EnumMap<>(Reader.class);
   private final List<List<Notice>> alertLists = new ArrayList<>();
   private final Set<String> groups = new LinkedHashSet<>();
+  private final Map<String, List<Operator.Attempt>> attempts = new LinkedHashMap<>();
+  private final List<Api.Kept> kept = new ArrayList<>();
   private long overMillis;
 
   /**
@@ -186,6 +189,37 @@ public final class History {
   public synchronized void add(Snapshot snapshot) {
     snapshots.add(snapshot);
     snapshot.log().forEach(this::add);
+  }
+
+  /** Adds what a node has kept until the end. */
+  public synchronized void add(Api.Kept ofNode) {
+    kept.add(ofNode);
+  }
+
+  synchronized void add(Operator.Attempt attempt) {
+    attempts.computeIfAbsent(attempt.call().id(), first -> new ArrayList<>()).add(attempt);
+  }
+
+  /** Returns the ids of the operator's jobs and mutes. */
+  public synchronized List<String> operatedIds() {
+    return List.copyOf(attempts.keySet());
+  }
+
+  /** Returns the secrets of all ping URLs that the operator was given. */
+  public synchronized Set<String> secrets() {
+    return attempts.values().stream()
+        .flatMap(List::stream)
+        .map(attempt -> attempt.answer().secret())
+        .filter(secret -> !secret.isEmpty())
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  synchronized List<Operator.Attempt> attempts(String id) {
+    return List.copyOf(attempts.getOrDefault(id, List.of()));
+  }
+
+  synchronized List<Api.Kept> kept() {
+    return List.copyOf(kept);
   }
 
   /** Adds a node's answer about the groups. */
@@ -212,9 +246,9 @@ public final class History {
     List.of(readers).forEach(reader -> notices.put(reader, new ArrayList<>()));
   }
 
-  /** Adds the alerts that one node lists at the end. */
+  /** Adds the alerts that one node lists at the end, without those that the operator has muted. */
   public synchronized void addAlertList(List<Notice> open) {
-    alertLists.add(open);
+    alertLists.add(open.stream().filter(it -> !it.subject().startsWith(Operator.PREFIX)).toList());
   }
 
   /** Returns the groups that were given a minimum so far. */
@@ -289,7 +323,7 @@ public final class History {
   }
 
   synchronized List<Act> acts(String id) {
-    return List.copyOf(acts.get(id));
+    return List.copyOf(acts.getOrDefault(id, List.of()));
   }
 
   synchronized List<Beat> beats(String id) {

@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Recognises the findings that come from a known limit of what the nodes store. Each needs evidence
- * in the history that the only copy of what a client did was dropped.
+ * Recognises the findings that come from a known limit of how the nodes store services. Each needs
+ * evidence in the history that the only copy of what a service did was dropped. Nothing excuses the
+ * loss of a job's state or of an expectation.
  */
 final class LostState {
   /** A node's snapshot is written every 10 s, from rows that may be another 10 s old. */
@@ -30,6 +31,8 @@ final class LostState {
   private static final Set<NodeFault.Kind> OWNER_FAULTS =
       Set.of(
           NodeFault.Kind.KILL,
+          NodeFault.Kind.EMPTY_DISK,
+          NodeFault.Kind.OLD_DISK,
           NodeFault.Kind.FREEZE,
           NodeFault.Kind.PAUSES,
           NodeFault.Kind.PARTITION);
@@ -46,6 +49,9 @@ final class LostState {
 
   /** Returns why the nodes no longer knew of an act at some time, if a known limit explains it. */
   Optional<String> evidence(Act act, long atMillis) {
+    if (act.step().timing().isJob() || act.action() == Action.EXPECT) {
+      return evidenceOfTakeoverByClock(atMillis);
+    }
     for (Outage outage : history.outages(0, atMillis)) {
       NodeFault.Kind kind = outage.fault().kind();
       boolean isSince = heardMillis(outage) >= act.beginMillis();
@@ -59,7 +65,7 @@ final class LostState {
           && hasChangedAfterSnapshot(outage, act)) {
         return Optional.of(
             "it changed after the last snapshot before " + seconds(outage.beginMillis()));
-      } else if (kind == NodeFault.Kind.KILL_ALL
+      } else if (kind.isKillOfAll()
           && isSince
           && !isRepaired(outage, act, atMillis)
           && haveSlotsMoved(outage)) {
@@ -73,42 +79,30 @@ final class LostState {
         }
       }
     }
-    return evidenceOfClock(atMillis);
+    return evidenceOfClock(atMillis).or(() -> evidenceOfTakeoverByClock(atMillis));
+  }
+
+  /** A record has times of day, so an owner whose clock is ahead takes its deadline for passed. */
+  private Optional<String> evidenceOfTakeoverByClock(long atMillis) {
+    return history.outages(0, atMillis).stream()
+        .filter(it -> it.fault().kind() == NodeFault.Kind.WRONG_CLOCK && it.fault().stepMillis() > 0)
+        .filter(it -> events.stream().anyMatch(e -> isSuspicionBy(it, e) && e.atMillis() <= atMillis))
+        .findFirst()
+        .map(it -> "an owner whose clock was ahead took it over");
+  }
+
+  private static boolean isSuspicionBy(Outage outage, Event event) {
+    return event.isBy(outage.fault().node())
+        && outage.overlaps(event.atMillis(), event.atMillis())
+        && (event.is("SUSPECT") || event.is("DEAD"));
   }
 
   /** Returns the only known limit that can explain a false verdict about a client that beats. */
   Optional<String> evidenceOfClock(long atMillis) {
     return history.outages(0, atMillis).stream()
-        .filter(it -> it.fault().kind() == NodeFault.Kind.CLOCK && isMisordered(it, atMillis))
+        .filter(it -> it.fault().kind().isOfClock() && isMisordered(it, atMillis))
         .findFirst()
         .map(it -> "its next owner ordered its verdicts by a clock that had stepped");
-  }
-
-  /** As above, for an event that the act has caused, and that is still the last in some log. */
-  Optional<String> evidence(Event last, Act act, long atMillis) {
-    return history.outages(last.atMillis(), last.atMillis()).stream()
-        .filter(it -> it.fault().kind() == NodeFault.Kind.PARTITION && last.isBy(it.fault().node()))
-        .findFirst()
-        .map(it -> "only the minority knew, until " + seconds(it.healedMillis()))
-        .or(() -> evidenceOfRestart(last, atMillis))
-        .or(() -> evidence(act, atMillis));
-  }
-
-  /** Beats repair a record, but a node that does not know of an event cannot take it back. */
-  private Optional<String> evidenceOfRestart(Event last, long atMillis) {
-    for (Outage restart : history.outages(last.atMillis(), atMillis)) {
-      NodeFault.Kind kind = restart.fault().kind();
-      long sinceMillis = last.atMillis() - restart.beginMillis();
-      if (kind == NodeFault.Kind.KILL_ALL
-          ? sinceMillis >= -SNAPSHOT_AGE_MILLIS && sinceMillis <= 0
-          : kind == NodeFault.Kind.STOP_ALL
-              && sinceMillis >= 0
-              && last.atMillis() <= stoppedMillis(restart)) {
-        return Optional.of(
-            "it changed after the last snapshot before " + seconds(restart.beginMillis()));
-      }
-    }
-    return Optional.empty();
   }
 
   /** A node that stops goes on judging while it hands over its slots, until this time at most. */
@@ -121,16 +115,6 @@ final class LostState {
     return Devices.isDevice(id)
         ? Devices.heardMillis(history, outage.endMillis())
         : outage.endMillis();
-  }
-
-  /** Returns why a listed client has no event at all: its first owner may not have sent it. */
-  Optional<String> evidenceOfLostEvent() {
-    long atMillis = history.acts(id).get(0).endMillis();
-    return history.outages(atMillis, atMillis + WRITE_MILLIS).stream()
-        .map(it -> it.fault().kind())
-        .filter(kind -> events.isEmpty() && (OWNER_FAULTS.contains(kind) || kind.isRestartOfAll()))
-        .findFirst()
-        .map(it -> "its owner failed before it had sent its first event");
   }
 
   /** A takeover merges the stored verdicts with the event log by their times of day. */
@@ -242,7 +226,7 @@ final class LostState {
 
   /** A node that stops takes its last snapshot first. A statement goes to the disk at once. */
   private boolean hasChangedAfterSnapshot(Outage restart, Act act) {
-    boolean isKill = restart.fault().kind() == NodeFault.Kind.KILL_ALL;
+    boolean isKill = restart.fault().kind().isKillOfAll();
     long savedMillis = restart.beginMillis() - (isKill ? SNAPSHOT_AGE_MILLIS : 0);
     long endedMillis = isKill ? restart.beginMillis() : stoppedMillis(restart);
     boolean isOnDisk =

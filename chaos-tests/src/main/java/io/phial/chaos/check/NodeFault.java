@@ -1,5 +1,6 @@
 package io.phial.chaos.check;
 
+import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -46,7 +47,19 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     /** All nodes are killed at once, and start again with their data directories. */
     KILL_ALL(1, 10),
     /** Its wall clock or that of all nodes steps, and later steps back; see {@link #stepMillis}. */
-    CLOCK(10, 30);
+    CLOCK(10, 30),
+    /** All nodes are killed, and start one at a time with this pause; see {@link #order}. */
+    ONE_BY_ONE(3, 20),
+    /** It is killed, and starts again with an empty data directory. */
+    EMPTY_DISK(1, 10),
+    /** It is killed, and starts again with a copy of its disk from the start of the calm time. */
+    OLD_DISK(1, 10),
+    /** Its disk or that of all nodes refuses all writes. */
+    FULL_DISK(10, 30),
+    /** The other nodes stop gracefully in turn. It runs alone for the time, and they start again. */
+    SHRINK(10, 30),
+    /** It stops gracefully, and starts with a wall clock that is wrong for the time. */
+    WRONG_CLOCK(10, 30);
 
     private final int secondsMin;
     private final int secondsMax;
@@ -58,12 +71,25 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
 
     /** Returns whether a node's process ends and starts again. */
     public boolean isRestart() {
-      return this == STOP || this == KILL || isRestartOfAll();
+      return this == STOP || this == SHRINK || this == WRONG_CLOCK || isKill() || isRestartOfAll();
     }
 
-    /** Returns whether the store and the event log begin anew. */
+    /** Returns whether the store begins anew. */
     public boolean isRestartOfAll() {
-      return this == STOP_ALL || this == KILL_ALL;
+      return this == STOP_ALL || isKillOfAll();
+    }
+
+    boolean isKill() {
+      return this == KILL || this == EMPTY_DISK || this == OLD_DISK;
+    }
+
+    boolean isKillOfAll() {
+      return this == KILL_ALL || this == ONE_BY_ONE;
+    }
+
+    /** Returns whether a wall clock is wrong for a while. */
+    public boolean isOfClock() {
+      return this == CLOCK || this == WRONG_CLOCK;
     }
 
     @Override
@@ -105,8 +131,16 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     return turns;
   }
 
+  /** Returns the regular nodes: this one, its peer, and the third. */
+  public List<Integer> order() {
+    return IntStream.concat(IntStream.of(node, peer), IntStream.range(0, Backend.SPARE))
+        .distinct()
+        .boxed()
+        .toList();
+  }
+
   /**
-   * Returns the step of {@link Kind#CLOCK}, forward or back. It is longer than any run, so the time
+   * Returns the step of a wall clock, forward or back. It is longer than any run, so the time
    * of an event shows whether its judge's clock was wrong.
    */
   public long stepMillis() {
@@ -116,19 +150,20 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
 
   /** Returns whether the fault hits a node itself, be it alone or with the others. */
   public boolean hits(int any) {
-    return any == node || isOfAllNodes();
+    return kind == Kind.SHRINK ? any != node : any == node || isOfAllNodes();
   }
 
   private boolean isOfAllNodes() {
     return kind == Kind.STORE_AWAY
         || kind.isRestartOfAll()
-        || (kind == Kind.CLOCK && lastsMillis % 2 == 0);
+        || ((kind == Kind.CLOCK || kind == Kind.FULL_DISK) && lastsMillis % 2 == 0);
   }
 
   @Override
   public String toString() {
-    String subject = isOfAllNodes() ? "" : " " + Backend.name(node);
-    subject += kind == Kind.CLOCK ? " by " + stepMillis() / 1_000 + " s" : "";
+    String subject = isOfAllNodes() ? "" : (kind == Kind.SHRINK ? " to " : " ") + Backend.name(node);
+    subject += kind == Kind.ONE_BY_ONE ? " " + order().stream().map(Backend::name).toList() : "";
+    subject += kind.isOfClock() ? " by " + stepMillis() / 1_000 + " s" : "";
     String target = kind == Kind.CUT ? " to " + Backend.name(peer) : "";
     return kind + subject + target + " for " + History.seconds(lastsMillis);
   }

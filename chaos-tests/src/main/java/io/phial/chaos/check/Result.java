@@ -50,6 +50,10 @@ public record Result(
     FALSE_ALARMS,
     /** What has recovered is resolved in the end, and nothing else is. */
     RESOLUTION,
+    /** Every node keeps each acknowledged job, ping URL, mute and run. */
+    MEMORY,
+    /** No job, ping URL or mute comes back after its removal was acknowledged. */
+    REMOVALS,
     /** The cluster is whole again after each fault, and answers its clients. */
     RECOVERY;
 
@@ -97,7 +101,7 @@ public record Result(
 
   /** Returns the traces of all clients. */
   public String traces() {
-    return history.ids().stream().map(id -> id + "\n" + trace(id)).collect(Collectors.joining());
+    return Stream.concat(history.ids().stream(), history.operatedIds().stream()).map(id -> id + "\n" + trace(id)).collect(Collectors.joining());
   }
 
   /** Lists all that the receivers were told, in the order of time. */
@@ -120,6 +124,7 @@ public record Result(
     record Line(long atMillis, String source, Object what) {}
     List<Line> lines = new ArrayList<>();
     history.acts(id).forEach(act -> lines.add(new Line(act.beginMillis(), "client", act)));
+    history.attempts(id).forEach(call -> lines.add(new Line(call.beginMillis(), "call", call)));
     history.events(id).forEach(event -> lines.add(new Line(event.atMillis(), "event", event)));
     long fromMillis = lines.get(0).atMillis() - BEFORE_MILLIS;
     history
@@ -160,8 +165,12 @@ public record Result(
       partial += history.events(id).stream().filter(Event::isPartial).count();
     }
     lines.add(history.ids().size() + " clients, " + partial + " partial verdicts");
-    lines.add(
-        "statements: " + statements.toString().toLowerCase(Locale.ROOT).replaceAll("[{}]", ""));
+    lines.add("statements: " + counts(statements));
+    Map<Api.Status, Integer> calls = new TreeMap<>();
+    for (String id : history.operatedIds()) {
+      history.attempts(id).forEach(call -> calls.merge(call.answer().status(), 1, Integer::sum));
+    }
+    lines.add("operator's calls: " + counts(calls));
     long partialCounts = history.counts().stream().filter(History.Count::isPartial).count();
     lines.add(history.counts().size() + " answers about groups, " + partialCounts + " partial");
     for (Notice.Reader reader : history.readers()) {
@@ -177,6 +186,10 @@ public record Result(
     gaps.forEach(why -> lines.add("not checked: " + why));
     lines.add(hasPassed() ? "passed" : findings.isEmpty() ? "INCOMPLETE" : "FAILED");
     return String.join("\n", lines);
+  }
+
+  private static String counts(Map<?, Integer> counts) {
+    return counts.toString().toLowerCase(Locale.ROOT).replaceAll("[{}]", "").replace('_', ' ');
   }
 
   private String times(boolean isDuringFault) {

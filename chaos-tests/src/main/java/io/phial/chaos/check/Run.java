@@ -62,6 +62,7 @@ public final class Run {
       backend.later(story.startMillis(), player::nextStep);
     }
     backend.broker().ifPresent(broker -> Devices.play(plan, backend, broker, history, random));
+    backend.api().ifPresent(api -> Operator.play(endMillis, backend, api, history, random.split()));
     count(0);
   }
 
@@ -88,6 +89,9 @@ public final class Run {
     if (fault == null || fault.calmMillis() >= leftMillis) {
       backend.later(leftMillis + SETTLE_MILLIS, this::end);
       return;
+    }
+    if (fault.kind() == NodeFault.Kind.OLD_DISK) {
+      backend.copyDisk(fault.node());
     }
     backend.later(
         fault.calmMillis(),

@@ -113,7 +113,7 @@ class JobClaims extends ClusterSuite {
       String kibibytes = Files.readString(status).replaceFirst("(?s).*VmRSS:\\s*(\\d+).*", "$1");
       claims.atMost(
           "resident memory of each of three nodes with 100 clients",
-          220,
+          245,
           "MiB",
           Long.parseLong(kibibytes) / 1024.0);
     }

@@ -43,7 +43,6 @@ import org.jspecify.annotations.Nullable;
  * and {@code ClusterSurvey} do. Requests between nodes need the store.
  */
 final class SimAlerts implements AlertEvaluator.Port {
-  private static final long TIMEOUT_NANOS = 2 * SECOND;
   private static final long RECEIVER_TIMEOUT_NANOS = 8 * SECOND;
 
   private static final NodeConfig CONFIG = config();
@@ -57,10 +56,11 @@ final class SimAlerts implements AlertEvaluator.Port {
   SimAlerts(SimProcess process) {
     this.process = process;
     var delivery = new Delivery(CONFIG, this::post, () -> "http://page", new SimpleMeterRegistry());
-    evaluator = new AlertEvaluator(process.id, Notice.CLOSE_AFTER_MILLIS, false, delivery, this);
-    if (process.disk.alerts != null) {
-      evaluator.load(process.disk.alerts);
-    }
+    evaluator = new AlertEvaluator(process.id, Notice.CLOSE_AFTER_MILLIS, false, delivery, process.memory, this);
+  }
+
+  Future<?> load() {
+    return evaluator.load();
   }
 
   private static NodeConfig config() {
@@ -126,8 +126,8 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   Future<?> stop() {
     isStopping = true;
-    return turn.transform(done -> limited(evaluator.settled()))
-        .transform(done -> limited(evaluator.stop()))
+    return turn.transform(done -> process.bus.limited(evaluator.settled()))
+        .transform(done -> process.bus.limited(evaluator.stop()))
         .otherwiseEmpty();
   }
 
@@ -154,32 +154,8 @@ final class SimAlerts implements AlertEvaluator.Port {
     return answer.future();
   }
 
-  /** Calls another node over the event bus. */
   private <T> Future<T> request(String node, Function<SimAlerts, T> handler) {
-    Promise<T> reply = Promise.promise();
-    SimProcess other = process.run.process(node);
-    Network network = process.cluster.network;
-    if (other != null
-        && process.store.isSharedWith(other.store)
-        && !network.isBlocked(process.node, other.node)) {
-      other.inbox.later(
-          network.segmentNanos(process.node, other.node),
-          () -> {
-            T value = handler.apply(other.alerts);
-            if (!network.isBlocked(process.node, other.node)) {
-              long backNanos = network.segmentNanos(other.node, process.node);
-              process.inbox.later(backNanos, () -> reply.tryComplete(value));
-            }
-          });
-    }
-    return limited(reply.future());
-  }
-
-  private <T> Future<T> limited(Future<T> work) {
-    Promise<T> result = Promise.promise();
-    work.onComplete(result::tryComplete, result::tryFail);
-    process.inbox.later(TIMEOUT_NANOS, () -> result.tryFail(new TimeoutException()));
-    return result.future();
+    return process.bus.request(node, other -> Future.succeededFuture(handler.apply(other.alerts)));
   }
 
   @Override
@@ -213,13 +189,15 @@ final class SimAlerts implements AlertEvaluator.Port {
             .reduce(Shards::steadySlots)
             .orElse(0);
     List<String> noStore = process.store.isUsable() ? List.of() : List.of("cannot reach the store");
+    List<Problem> problems = new ArrayList<>(Problem.Cause.STORE_AWAY.of(noStore));
+    problems.addAll(process.memory.problems());
     return new Answer(
         process.id,
         evaluator.copy().version(),
         slots,
         process.epochMillis(),
         Findings.sum(found),
-        Problem.Cause.STORE_AWAY.of(noStore),
+        problems,
         List.of());
   }
 
@@ -236,7 +214,7 @@ final class SimAlerts implements AlertEvaluator.Port {
         silent,
         counts.groups(),
         process.gossip().members(),
-        process.expectations.expected(),
+        process.expectations.table.expected(),
         id -> false,
         process.gossip().majority() ? seen : Coverage.MINORITY);
   }
@@ -258,7 +236,7 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   @Override
   public long eventCount() {
-    return process.events.count();
+    return process.events.service.journal().end();
   }
 
   @Override
@@ -278,36 +256,8 @@ final class SimAlerts implements AlertEvaluator.Port {
   }
 
   @Override
-  public Future<Stamped> fetch(String node, @Nullable AlertCopy handedOver) {
-    return request(node, other -> other.evaluator.onFetch(handedOver));
-  }
-
-  @Override
-  public Future<Optional<Stamped>> readStore() {
-    return limited(process.store.call(() -> Optional.ofNullable(process.store.shared().alerts)));
-  }
-
-  @Override
-  public Future<?> writeStore(Stamped copy) {
-    return process.store.callInTime(
-        () -> {
-          SimStore.Shared store = process.store.shared();
-          if (store.alerts == null || store.alerts.copy().version() < copy.copy().version()) {
-            store.alerts = copy;
-          }
-          return true;
-        });
-  }
-
-  @Override
-  public Future<?> writeDisk(Stamped copy) {
-    process.disk.alerts = copy;
-    return Future.succeededFuture();
-  }
-
-  @Override
   public Predicate<Alert> muted(List<AlertTable.Row> rows) {
-    return alert -> false;
+    return process.mutes.apply(rows, process.epochMillis());
   }
 
   @Override

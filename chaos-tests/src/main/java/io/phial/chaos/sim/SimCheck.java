@@ -1,5 +1,9 @@
 package io.phial.chaos.sim;
 
+import java.util.stream.Stream;
+import io.phial.chaos.check.Api;
+import java.util.Comparator;
+import java.util.ArrayList;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
@@ -51,14 +55,17 @@ public final class SimCheck implements Backend {
   final Receivers receivers;
   final SimBroker broker = new SimBroker(this);
 
+  private final SimApi api = new SimApi(this);
   private final Run.Plan plan;
   private final double lossShare;
   private final Scheduler time;
   private final Map<String, SimDisk> disks = new HashMap<>();
+  private final List<Long> pastStepsMillis = new ArrayList<>(List.of(0L));
   private final long[] clockStepsMillis = new long[NODES];
   private final Map<String, SimProcess> processes = new TreeMap<>();
   private final Set<String> clients = new LinkedHashSet<>();
   private SimStore.Shared store;
+  private SimDisk oldDisk = new SimDisk();
   private OptionalInt cutOffNode = OptionalInt.empty();
   private @Nullable Consumer<String> out;
   private int tracedSlot = -1;
@@ -124,12 +131,13 @@ public final class SimCheck implements Backend {
   private void takeSnapshots() {
     for (SimProcess process : processes()) {
       Map<String, String> verdicts = new HashMap<>();
-      for (String client : clients) {
+      for (String client : Stream.concat(clients.stream(), history.operatedIds().stream()).toList()) {
         Verdict verdict = process.lookUp(client);
         if (verdict != null) {
           verdicts.put(client, verdict.name());
         }
       }
+      history.add(api.kept(process));
       history.addAlertList(process.alerts.list());
       history.add(
           new History.Snapshot(
@@ -199,6 +207,40 @@ public final class SimCheck implements Backend {
         processOf(node).kill();
         healLater.accept(() -> start(node));
       }
+      case EMPTY_DISK, OLD_DISK -> {
+        processOf(node).kill();
+        disks.put(node.id, fault.kind() == NodeFault.Kind.OLD_DISK ? oldDisk : new SimDisk());
+        healLater.accept(() -> start(node));
+      }
+      case FULL_DISK -> {
+        processes().forEach(process -> process.disk.isFull = fault.hits(process.node.index));
+        healLater.accept(() -> processes().forEach(process -> process.disk.isFull = false));
+      }
+      case ONE_BY_ONE -> {
+        processes().forEach(SimProcess::kill);
+        store = store.afterRestart();
+        long atMillis = 0;
+        for (int next : fault.order()) {
+          atMillis += fault.lastsMillis();
+          later(atMillis, () -> start(cluster.nodes.get(next)));
+        }
+        later(atMillis, recover);
+      }
+      case SHRINK -> {
+        SimNode third = cluster.nodes.get(fault.order().get(2));
+        processOf(peer)
+            .stop()
+            .compose(ended -> processOf(third).stop())
+            .onSuccess(ended -> healLater.accept(() -> List.of(peer, third).forEach(this::start)));
+      }
+      case WRONG_CLOCK ->
+          processOf(node)
+              .stop()
+              .onSuccess(
+                  ended -> {
+                    healLater.accept(stepClocks(fault));
+                    start(node);
+                  });
       case FREEZE -> {
         processOf(node).freeze();
         healLater.accept(processOf(node)::thaw);
@@ -242,16 +284,30 @@ public final class SimCheck implements Backend {
       case STOP_ALL ->
           Future.all(processes().stream().map(SimProcess::stop).toList())
               .onSuccess(ended -> healLater.accept(this::startAllAgain));
-      case CLOCK -> {
-        Arrays.setAll(clockStepsMillis, each -> fault.hits(each) ? fault.stepMillis() : 0);
-        healLater.accept(() -> Arrays.fill(clockStepsMillis, 0));
-      }
+      case CLOCK -> healLater.accept(stepClocks(fault));
       case STORE_AWAY -> {
         store.isAway = true;
         // TCP has backed off, so the store needs a while to notice.
         healLater.accept(() -> later(cluster.random.nextLong(3_000), () -> store.isAway = false));
       }
     }
+  }
+
+  /** Makes wall clocks wrong, and returns how to correct them. */
+  private Runnable stepClocks(NodeFault fault) {
+    pastStepsMillis.add(fault.stepMillis());
+    Arrays.setAll(clockStepsMillis, each -> fault.hits(each) ? fault.stepMillis() : 0);
+    return () -> Arrays.fill(clockStepsMillis, 0);
+  }
+
+  @Override
+  public void copyDisk(int node) {
+    oldDisk = processOf(cluster.nodes.get(node)).disk.copy();
+  }
+
+  @Override
+  public Optional<Api> api() {
+    return Optional.of(api);
   }
 
   private void startAllAgain() {
@@ -327,6 +383,16 @@ public final class SimCheck implements Backend {
   /** Returns by how much a node's wall clock is ahead of the true time of day. */
   long clockStepMillis(SimNode node) {
     return clockStepsMillis[node.index];
+  }
+
+  /** Returns when, in the time of the run, a clock that may have stepped showed a time of day. */
+  long trueMillis(long shownMillis) {
+    long agoMillis = epochMillis() - shownMillis;
+    return pastStepsMillis.stream()
+        .map(stepMillis -> agoMillis + stepMillis)
+        .min(Comparator.comparingLong(Math::abs))
+        .map(trueAgoMillis -> nowMillis() - trueAgoMillis)
+        .orElseThrow();
   }
 
   /** Returns the true time of day. */

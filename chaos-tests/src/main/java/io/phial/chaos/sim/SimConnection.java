@@ -28,7 +28,7 @@ final class SimConnection implements ConnectionListener {
 
   static final byte[] NO_PAYLOAD = {};
 
-  private static final long HTTP_REPEAT_NANOS = 250 * MILLI;
+  static final long HTTP_REPEAT_MILLIS = 250;
 
   private final SimProcess process;
   private final SimRouting routing;
@@ -175,16 +175,17 @@ final class SimConnection implements ConnectionListener {
 
   private void onRequest(Link.Message message) {
     if (Set.of(Kind.EXPECT, Kind.GROUP, Kind.FORGET).contains(message.kind())) {
-      process.expectations.change(
-          spec.id(),
-          message.kind(),
-          socket,
-          isDone -> {
-            if (isDone) {
-              acknowledge();
-            }
-            reset();
-          });
+      process
+          .expectations
+          .change(spec.id(), message.kind())
+          .otherwise(false)
+          .onSuccess(
+              isDone -> {
+                if (isDone) {
+                  acknowledge();
+                }
+                reset();
+              });
       return;
     }
     Report report =
@@ -202,7 +203,7 @@ final class SimConnection implements ConnectionListener {
         socket,
         reply -> {
           if (reply == Reply.Status.OUTDATED && report.isKept()) {
-            socket.later(HTTP_REPEAT_NANOS, () -> repeat(message));
+            socket.later(HTTP_REPEAT_MILLIS * MILLI, () -> repeat(message));
             return;
           }
           if (reply instanceof Reply.Applied) {

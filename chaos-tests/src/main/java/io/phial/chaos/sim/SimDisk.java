@@ -1,5 +1,16 @@
 package io.phial.chaos.sim;
 
+import io.phial.node.memory.NotKeptException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.LinkedHashMap;
+import java.util.Comparator;
+import io.vertx.core.Future;
+import io.phial.core.memory.Span;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Batch;
 import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.registry.ClientRecord;
 import java.util.Collection;
@@ -8,24 +19,100 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One node's data directory, as {@code WarmRestart} uses it. A write takes no time, and never
- * fails.
- */
+/** One node's database, as {@code SavedMemory} and {@code WarmRestart} use it. */
 final class SimDisk {
-  @Nullable Stamped alerts;
-
+  private final Map<List<String>, Row> facts = new LinkedHashMap<>();
+  private final Map<Long, TreeMap<Long, Row>> history = new TreeMap<>();
+  private final Map<Long, List<Span>> held = new TreeMap<>();
+  private final Map<Long, List<Span>> expired = new TreeMap<>();
   private final Map<String, ClientRecord> records = new TreeMap<>();
 
   /** The store that the node used at its last checkpoint. */
   private SimStore.@Nullable Shared era;
 
+  boolean isFull;
+
+  private long clock;
+  private long runningMillis;
+
+  /** Returns another disk with the same contents. */
+  SimDisk copy() {
+    SimDisk copy = new SimDisk();
+    List<Row> rows = Stream.concat(facts.values().stream(), history()).toList();
+    copy.write(new DiskState(clock, runningMillis, List.of(), rows, all(held), all(expired)));
+    copy.records.putAll(records);
+    copy.era = era;
+    return copy;
+  }
+
+  DiskState load() {
+    return new DiskState(
+        clock, runningMillis, List.of(), List.copyOf(facts.values()), all(held), all(expired));
+  }
+
+  private static List<Span> all(Map<Long, List<Span>> spans) {
+    return spans.values().stream().flatMap(List::stream).toList();
+  }
+
+  Future<Void> write(DiskState changes) {
+    if (isFull) {
+      return Future.failedFuture(new NotKeptException("the disk is full"));
+    }
+    changes.deleted().forEach(fact -> facts.remove(nameOf(fact)));
+    for (Row row : changes.rows()) {
+      if (row.lane() == Lane.FACTS) {
+        facts.put(nameOf(row), row);
+      } else {
+        history.computeIfAbsent(row.stream(), first -> new TreeMap<>()).put(row.number(), row);
+      }
+    }
+    held.putAll(changes.held().stream().collect(Collectors.groupingBy(Span::stream)));
+    expired.putAll(changes.expired().stream().collect(Collectors.groupingBy(Span::stream)));
+    clock = changes.clock();
+    runningMillis = changes.runningMillis();
+    return Future.succeededFuture();
+  }
+
+  private static List<String> nameOf(Row fact) {
+    return List.of(fact.text().kind(), fact.text().subject());
+  }
+
+  List<Row> read(Span span) {
+    TreeMap<Long, Row> stream = history.getOrDefault(span.stream(), new TreeMap<>());
+    return stream.subMap(span.first(), span.last() + 1).values().stream()
+        .limit(Batch.ROWS_MAX + 1)
+        .toList();
+  }
+
+  List<Row> latestVerdicts(int countMax) {
+    return history()
+        .filter(row -> row.lane() == Lane.VERDICTS)
+        .sorted(Comparator.comparingLong(Row::bornMillis).reversed())
+        .limit(countMax)
+        .toList();
+  }
+
+  Stream<Row> history() {
+    return history.values().stream().flatMap(stream -> stream.values().stream());
+  }
+
+  void delete(String id) {
+    if (!isFull) {
+ records.remove(id);
+}
+  }
+
   void put(ClientRecord record) {
+ if (!isFull) {
     records.put(record.spec().id(), record);
+}
   }
 
   /** Replaces all records. */
   void snapshot(SimStore.Shared store, Collection<ClientRecord> all) {
+    if (isFull) {
+ return;
+}
     era = store;
     records.clear();
     all.forEach(record -> records.put(record.spec().id(), record));

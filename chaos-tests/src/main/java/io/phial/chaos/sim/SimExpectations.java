@@ -1,5 +1,11 @@
 package io.phial.chaos.sim;
 
+import io.vertx.core.Future;
+import io.phial.node.events.EventService;
+import io.phial.node.config.Expectation;
+import io.phial.node.expect.Changes;
+import io.phial.node.expect.ExpectedClients;
+import io.phial.node.expect.Expectations;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
@@ -24,86 +30,49 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * One node's expectations, as {@code Expectations}, {@code ExpectationsApi} and {@code
- * ExpectationCounts} handle them. The real owners decide who is missing and who is live.
+ * Runs the real {@link Expectations} of one node, as {@code ExpectationsApi} and {@code
+ * ExpectationCounts} do. The real owners decide who is missing and who is live.
  */
 final class SimExpectations {
   private static final long BRIDGE_MILLIS = 30_000;
 
   record Counts(List<Survey.Group> groups, boolean isPartial) {}
 
+  static final Changes.Author OPERATOR = new Changes.Author("operator", List.of("*"));
+
+  final Expectations table;
+
   private final SimProcess process;
   private final Set<String> wereMet = new HashSet<>();
-
-  /** The last change of each id, as far as this node has read it. */
-  private Map<String, Kind> copy = Map.of();
-
-  private boolean wasRead;
   private Map<String, Integer> complete = Map.of();
   private long completeMillis;
 
   SimExpectations(SimProcess process) {
     this.process = process;
-    process.inbox.every(SECOND, this::tick);
+    table = new Expectations(process.memory, List.of(), Story.WITHIN_MILLIS * MILLI);
   }
 
-  private void tick() {
-    if (process.store.isUsable()) {
-      process
-          .store
-          .call(() -> new TreeMap<>(process.store.shared().expectations))
-          .onSuccess(this::adopt);
+  /** Begins to tell the shards. Call it once the memory has loaded. */
+  void start() {
+    List<Consumer<EventService.Owners.Task>> shards = new ArrayList<>();
+    process.shards.forEach(shard -> shards.add(shard::offer));
+    new ExpectedClients(table, shards).start(process.memory.loop());
+  }
+
+  /** Stores a change. Returns false if a client to forget was not retired. */
+  Future<Boolean> change(String id, Kind kind) {
+    if (kind == Kind.FORGET) {
+      return forget(id).map(reply -> reply instanceof Reply.Applied);
     }
-    tellShards();
+    var wanted = new Expectation(id, kind == Kind.GROUP ? Story.GROUP_MIN : 0);
+    return table.put(wanted, false, OPERATOR, any -> true).map(true);
   }
 
-  private void adopt(Map<String, Kind> table) {
-    copy = table;
-    wasRead = true;
-  }
-
-  private void tellShards() {
-    Expected all = expected();
-    for (SimShard shard : process.shards) {
-      Set<String> ids =
-          all.clients().stream()
-              .filter(id -> process.shardOf(Slots.slotOf(id)).equals(shard))
-              .collect(Collectors.toCollection(TreeSet::new));
-      shard.run(
-          (owner, now) -> {
-            owner.expect(ids, Map.of(), all.withinNanos(), now);
-            shard.health.expect(all);
-            shard.health.sweep(now);
-          });
-    }
-  }
-
-  /** Stores a change, and retires a DEAD client that is forgotten. May never answer. */
-  void change(String id, Kind kind, Inbox.Source socket, Consumer<Boolean> onDone) {
-    process
-        .store
-        .call(() -> process.store.shared().expectations.put(id, kind))
-        .onSuccess(
-            before -> {
-              if (kind == Kind.FORGET) {
-                process.routing.request(
-                    Report.Goodbye.retire(id),
-                    socket,
-                    reply -> onDone.accept(reply instanceof Reply.Applied));
-              } else {
-                onDone.accept(true);
-              }
-            });
-  }
-
-  Expected expected() {
-    return new Expected(ids(Kind.EXPECT), ids(Kind.GROUP), Story.WITHIN_MILLIS * MILLI);
-  }
-
-  private Set<String> ids(Kind kind) {
-    return copy.keySet().stream()
-        .filter(id -> copy.get(id) == kind)
-        .collect(Collectors.toCollection(TreeSet::new));
+  /** Removes an expectation, and returns what the owner says to the retirement of its client. */
+  Future<Reply> forget(String id) {
+    return table
+        .forget(id, OPERATOR, any -> true)
+        .compose(removed -> process.routing.request(Report.Goodbye.retire(id)));
   }
 
   /** Returns which groups are met, as the API does. */
@@ -117,7 +86,7 @@ final class SimExpectations {
 
   /** Counts the live members of all groups on the nodes that answer. */
   Counts counts() {
-    boolean isPartial = !wasRead || !process.store.isUsable() || process.isPartial(false);
+    boolean isPartial = table.mayBeOutdated() || !process.store.isUsable() || process.isPartial(false);
     Map<String, Integer> live = new HashMap<>();
     int slots = 0;
     for (String node : process.nodesAsked()) {
@@ -147,7 +116,7 @@ final class SimExpectations {
       complete.forEach((id, members) -> live.merge(id, members, Math::max));
     }
     List<Survey.Group> groups = new ArrayList<>();
-    for (String id : ids(Kind.GROUP)) {
+    for (String id : table.groups().keySet()) {
       int members = live.getOrDefault(id, 0);
       if (!isPartial && members >= Story.GROUP_MIN) {
         wereMet.add(id);

@@ -1,5 +1,10 @@
 package io.phial.chaos.sim;
 
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.events.EventService;
+import io.phial.node.expect.Mutes;
+import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.Memory;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
@@ -47,6 +52,10 @@ final class SimProcess {
   final Inbox.Source datagrams;
   final SimStore store;
   final SimDisk disk;
+  final SimBus bus;
+  final Memory memory;
+  final JobFacts jobs;
+  final Mutes mutes;
   final SimEvents events;
   final SimRouting routing;
   final SimExpectations expectations;
@@ -67,6 +76,7 @@ final class SimProcess {
   private final Inbox.Source viewLoop;
   final ServiceCounts services = ServiceCounts.ofOneThread();
   private boolean isInMinority;
+  private boolean isCatchingUp;
   private final List<MemberEvent> memberEvents = new ArrayList<>();
   private final SoleSurvivorCheck survivor;
   private GossipLoop.Snapshot heard = GossipLoop.Snapshot.NONE;
@@ -91,21 +101,57 @@ final class SimProcess {
     datagrams = inbox.source();
     viewLoop = inbox.source();
     store = new SimStore(this, shared);
-    events = new SimEvents(this);
+    bus = new SimBus(this);
+    slots = new SlotOwners(id);
+    memory = new SimMemory(this).memory;
+    events = new SimEvents(this, slots);
+    jobs = new JobFacts(memory, SimShard.RETENTION_NANOS, this::onJobsChanged);
+    mutes = new Mutes(memory);
     routing = new SimRouting(this);
     shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
     expectations = new SimExpectations(this);
     survivor = new SoleSurvivorCheck(id, store::members, () -> heard);
-    slots = new SlotOwners(id);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
     connector = new SimConnector(this);
-    store.start().onSuccess(joined -> join());
+    followMemory();
+    memory
+        .load()
+        .onSuccess(
+            loaded -> {
+              expectations.start();
+              inbox.every(SECOND, this::followMemory);
+            })
+        .compose(loaded -> alerts.load())
+        .compose(loaded -> store.start())
+        .onSuccess(joined -> join());
+  }
+
+  private void followMemory() {
+    boolean isBehind = memory.isCatchingUp();
+    if (isBehind != isCatchingUp) {
+      isCatchingUp = isBehind;
+      log(isBehind ? "may lack facts" : "has caught up");
+      eachOwner((owner, now) -> owner.shard().blind().catchingUp(isBehind, now));
+    }
+  }
+
+  private void onJobsChanged(List<String> ids) {
+    routing.takeover.onJobsChanged(ids);
+    if (ids.stream().map(Slots::slotOf).anyMatch(routing::isOwn)) {
+      events.service.checkSoon();
+    }
+  }
+
+  private boolean offerToOwner(String client, EventService.Owners.Task task) {
+    shardOf(Slots.slotOf(client)).offer(task);
+    return true;
   }
 
   private void join() {
+    memory.start(id);
+    events.service.start(this::offerToOwner);
     node.start(birth);
-    events.read();
     store.restore(disk.recordsFor(store.shared()));
     alerts.start();
     store.onViewHint(views::read);
@@ -218,9 +264,7 @@ final class SimProcess {
       onOwnDeath();
       return;
     }
-    if (event.to() == MemberState.DEAD || event.to() == MemberState.LEFT) {
-      events.onJudgeDied(event.node().id());
-    }
+    events.service.onNodeVerdict(VerdictEvent.of(event, epochMillis()));
     if (event.to() == MemberState.DEAD) {
       store.memberDead(event.node().id(), event.incarnation());
     }
@@ -232,14 +276,13 @@ final class SimProcess {
     pauseOrResume();
     slots.outdate();
     routing.onOwnDeath();
-    events.onOwnDeath();
+    events.service.onOwnDeath();
     store
         .rejoin()
         .onSuccess(
             joined -> {
               isRejoining = false;
               pauseOrResume();
-              events.read();
               viewLoop.post(views::read);
             });
   }
@@ -276,6 +319,7 @@ final class SimProcess {
         && !isPaused
         && !isPartial(false)
         && store.isUsable()
+        && memory.nodes().isCaughtUp()
         && routing.takeover.isIdle();
   }
 
@@ -336,7 +380,9 @@ final class SimProcess {
 
   /** Like SIGTERM. Completes when the process has ended. */
   Future<Void> stop() {
+    memory.beginToStop();
     Future<?> alertsSaved = alerts.stop();
+    events.service.drain();
     snapshot();
     isDraining = true;
     shards.forEach(SimShard::checkpoint);
@@ -355,13 +401,16 @@ final class SimProcess {
             })
         .compose(done -> whenAnswered(cluster.time.now() + 2 * SECOND))
         .compose(done -> Future.any(store.whenAllWritten(any -> true), timer(3 * SECOND)))
+        .compose(done -> memory.leave())
         .compose(
             done -> {
               node.leave();
               return timer(100 * MILLI);
             })
         .compose(done -> store.stop())
-        .onSuccess(done -> end());
+        .compose(done -> Future.any(memory.whenSaved(), timer(SECOND)))
+        .onSuccess(done -> end())
+        .mapEmpty();
   }
 
   private Future<Void> whenAnswered(long endNanos) {

@@ -123,6 +123,12 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
         report, waitedNanos(), reply -> socket.post(() -> handler.accept(reply)), process.clock());
   }
 
+  Future<Reply> request(Report report) {
+    Promise<Reply> reply = Promise.promise();
+    request(report, loop, reply::complete);
+    return reply.future();
+  }
+
   void reply(String node, Message message) {
     router.reply(node, message, process.clock());
     if (!node.equals(process.id)) {
@@ -204,17 +210,21 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
   @Override
   public void read(long load, BitSet slots) {
     loop.post(
-        () ->
-            process
-                .store
-                .readRecords(slots)
-                .onSuccess(records -> onRecords(load, records))
-                .onFailure(failure -> takeover.onReadFailed(load, process.clock())));
+        () -> {
+          Future<List<ClientRecord>> read = process.store.readRecords(slots);
+          process
+              .memory
+              .refresh()
+              .andThen(fetched -> takeover.onJobs(load, process.jobs::idsIn))
+              .compose(listed -> read)
+              .onSuccess(records -> onRecords(load, records))
+              .onFailure(failure -> takeover.onReadFailed(load, process.clock()));
+        });
   }
 
   private void onRecords(long load, List<ClientRecord> records) {
     process.log("has read " + records.size() + " records");
-    takeover.onRecords(load, takeover.byShard(records), process.events.lastEvents());
+    takeover.onRecords(load, takeover.byShard(records), process.events.service.lastEvents());
   }
 
   @Override

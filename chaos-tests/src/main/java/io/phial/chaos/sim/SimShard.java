@@ -1,5 +1,11 @@
 package io.phial.chaos.sim;
 
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.events.EventService;
+import io.phial.node.memory.Memory;
+import io.phial.core.owner.JobReport;
+import io.phial.core.memory.Row;
+import static io.phial.chaos.sim.Scheduler.SECOND;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
 import io.phial.core.alert.FailureScan;
@@ -30,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs one real {@link Owner}, as {@code ShardLoop} and {@code ShardHost} do. */
 final class SimShard implements Owner.Actions {
+  /** The checker expects every client in the final list, however long the run. */
+  static final long RETENTION_NANOS = Long.MAX_VALUE / 8;
+
   /** The defaults, but with a fifth of the ticks. */
   private static final ShardOptions OPTIONS = withTick(ShardOptions.defaults(), 50 * MILLI);
 
@@ -42,7 +51,7 @@ final class SimShard implements Owner.Actions {
 
   private final SimProcess process;
   private final Inbox.Source queue;
-  private final Map<String, List<PastVerdict>> histories = new HashMap<>();
+  private final Map<String, PastVerdict> lastVerdicts = new HashMap<>();
   private long horizonNanos;
   private long lagSeconds;
 
@@ -57,12 +66,13 @@ final class SimShard implements Owner.Actions {
     health =
         new ClientHealth(
             owner.shard(),
-            id -> histories.getOrDefault(id, List.of()),
+            lastVerdicts::get,
             this::payloadOf,
             dropped -> {});
     failures = new FailureScan(owner.shard(), health, SimProcess.SHARDS);
     owner.impaired(true, horizonNanos);
     process.inbox.every(OPTIONS.tickNanos(), this::tick);
+    process.inbox.every(SECOND, () -> run((own, now) -> health.sweep(now)));
   }
 
   private static ShardOptions withTick(ShardOptions options, long tickNanos) {
@@ -76,8 +86,7 @@ final class SimShard implements Owner.Actions {
         options.graceNanosMin(),
         options.reconnectGraceNanos(),
         options.learnIntervalNanosMax(),
-        // The checker expects every client in the final list, however long the run.
-        Long.MAX_VALUE / 8,
+        RETENTION_NANOS,
         options.profiles(),
         options.silenceNanosMax());
   }
@@ -123,21 +132,31 @@ final class SimShard implements Owner.Actions {
             own.shard()
                 .forEachRow(
                     row -> {
-                      if (!own.shard().verdict(row).isOver() && !own.isFenced(now)) {
-                        process.store.putRecords(List.of(withHistory(own.record(row, now))));
+                      if (!own.shard().verdict(row).isOver() && !isJob(row) && !own.isFenced(now)) {
+                        process.store.putRecords(List.of(withLast(own.record(row, now))));
                       }
                     }));
   }
 
-  /** Returns the records of all clients. */
+  /** Returns the records of all services. */
   List<ClientRecord> records() {
     List<ClientRecord> records = new ArrayList<>();
-    owner.shard().forEachRow(row -> records.add(withHistory(owner.record(row, process.clock()))));
+    owner.shard().forEachRow(row -> records.add(withLast(owner.record(row, process.clock()))));
+    records.removeIf(record -> record.spec().isJob());
     return records;
   }
 
-  private ClientRecord withHistory(ClientRecord record) {
-    return record.withHistory(histories.getOrDefault(record.spec().id(), List.of()));
+  private boolean isJob(int row) {
+    return owner.shard().jobs().contains(row);
+  }
+
+  private ClientRecord withLast(ClientRecord record) {
+    return record.withLast(lastVerdicts.get(record.spec().id()));
+  }
+
+  /** Queues a task that also needs the clients' health. */
+  void offer(EventService.Owners.Task task) {
+    run((own, now) -> task.run(own, health, now));
   }
 
   @Override
@@ -150,42 +169,64 @@ final class SimShard implements Owner.Actions {
     if (process.run.isTraced(Slots.slotOf(change.id()))) {
       process.log("decides " + change.id() + " " + change.to() + ": " + change.reason());
     }
-    if (!change.isHandover() && !change.isRoutine()) {
-      long atMillis = epochMillisAt(change.atNanos());
-      PastVerdict verdict =
-          new PastVerdict(atMillis, change.to(), change.evidence(), change.reason());
-      remember(change.id(), List.of(), List.of(verdict));
-      health.onVerdict(change, incarnation, nowNanos);
-      process.events.publish(change.id(), verdict, isPartial);
+    if (change.isHandover()) {
+      return;
     }
-  }
-
-  private void remember(String id, List<PastVerdict> stored, List<PastVerdict> added) {
-    List<PastVerdict> all =
-        Stream.of(stored, histories.getOrDefault(id, List.of()), added)
-            .flatMap(List::stream)
-            .distinct()
-            .sorted(Comparator.comparingLong(PastVerdict::atEpochMillis))
-            .toList();
-    histories.put(id, all.subList(Math.max(0, all.size() - PastVerdict.HISTORY_MAX), all.size()));
+    long atMillis = epochMillisAt(change.atNanos());
+    int row = owner.shard().rowOf(change.id());
+    if (row != Shard.NONE) {
+      var last = new PastVerdict(atMillis, change.to(), change.evidence(), change.reason());
+      lastVerdicts.put(change.id(), last.after(lastVerdicts.get(change.id())));
+    }
+    if (!change.isRoutine()) {
+      health.onVerdict(change, incarnation, nowNanos);
+      boolean isViaBroker = row != Shard.NONE && owner.shard().spec(row).terms().viaBroker();
+      process.events.service.offer(
+          VerdictEvent.of(change, atMillis, incarnation)
+              .withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker)),
+          isPartial);
+    }
   }
 
   @Override
   public void onRestored(ClientRecord record, boolean wasListed) {
-    if (process.run.isTraced(Slots.slotOf(record.spec().id()))) {
-      process.log("restores " + record.withHistory(List.of()));
+    String id = record.spec().id();
+    if (process.run.isTraced(Slots.slotOf(id))) {
+      process.log("restores " + record);
     }
     if (!wasListed) {
-      histories.remove(record.spec().id());
+      lastVerdicts.compute(id, (same, before) -> record.last());
+    }
+    if (!wasListed && !record.spec().isJob()) {
       process.disk.put(record);
     }
-    remember(record.spec().id(), record.history(), List.of());
+  }
+
+  @Override
+  public void saveJob(ClientRecord record, List<JobReport> reports, long statement) {
+    String id = record.spec().id();
+    if (!process.jobs.contains(id) && !record.expires()) {
+      process.store.removeRecord(id);
+      process.disk.delete(id);
+    }
+    List<Row> rows = process.jobs.save(withLast(record), reports);
+    if (statement != 0) {
+      process
+          .memory
+          .keep(rows, Memory.Quorum.TWO_OR_ONE)
+          .onComplete(kept -> run((own, now) -> own.onJobSaved(statement, kept.succeeded())));
+    }
+  }
+
+  @Override
+  public @Nullable ClientRecord takeJob(String id) {
+    return process.jobs.take(id);
   }
 
   @Override
   public void save(ClientRecord record, long statement) {
     String id = record.spec().id();
-    ClientRecord whole = withHistory(record);
+    ClientRecord whole = withLast(record);
     process.store.putRecords(List.of(whole));
     process.disk.put(whole);
     if (statement != 0) {

@@ -11,7 +11,6 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.MalformedRecordException;
 import io.phial.node.store.ClusterStore;
-import io.phial.node.store.LogPage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -42,10 +41,7 @@ final class SimStore implements ClusterStore {
 
   /** What all nodes share. */
   static final class Shared {
-    final List<SimEvents.Entry> log = new ArrayList<>();
-    final Map<String, Link.Kind> expectations = new TreeMap<>();
     boolean isAway;
-    @Nullable Stamped alerts;
 
     private final long latencyNanos;
     private final Map<String, byte[]> records = new TreeMap<>();
@@ -60,19 +56,15 @@ final class SimStore implements ClusterStore {
       this.latencyNanos = latencyNanos;
     }
 
-    /** Returns the next store. Each node has the expectations on its disk. */
+    /** Returns the empty store that follows a restart of all nodes. */
     Shared afterRestart() {
-      Shared next = new Shared(latencyNanos);
-      next.expectations.putAll(expectations);
-      return next;
+      return new Shared(latencyNanos);
     }
 
     private Shared copy() {
       Shared copy = afterRestart();
-      copy.log.addAll(log);
       copy.records.putAll(records);
       copy.view = view;
-      copy.alerts = alerts;
       return copy;
     }
   }
@@ -348,6 +340,13 @@ final class SimStore implements ClusterStore {
     putRecords(records);
   }
 
+  /** No simulated client changes from a service to a job, so there is no race with a write. */
+  @Override
+  public void removeRecord(String id) {
+    waiting.records.remove(id);
+    call(() -> shared.records.remove(id) != null);
+  }
+
   private void write() {
     if (!isJoined || !underWay.records.isEmpty() || waiting.records.isEmpty()) {
       return;
@@ -444,22 +443,12 @@ final class SimStore implements ClusterStore {
   }
 
   @Override
-  public Future<Void> appendEvents(List<byte[]> entries) {
-    throw new UnsupportedOperationException("SimEvents keeps the log");
-  }
-
-  @Override
-  public Future<LogPage> readEvents(long from, int max) {
-    throw new UnsupportedOperationException("SimEvents keeps the log");
-  }
-
-  @Override
   public Future<Optional<byte[]>> readMark(String name) {
-    throw new UnsupportedOperationException("the simulator has no webhooks");
+    throw new UnsupportedOperationException("SimDisk and Shared stand in for the marks");
   }
 
   @Override
   public Future<Void> writeMark(String name, long version, byte[] mark) {
-    throw new UnsupportedOperationException("the simulator has no webhooks");
+    throw new UnsupportedOperationException("SimDisk and Shared stand in for the marks");
   }
 }

@@ -157,6 +157,14 @@ class RunTest {
     }
 
     @Override
+    public Optional<Api> api() {
+      return Optional.empty();
+    }
+
+    @Override
+    public void copyDisk(int node) {}
+
+    @Override
     public void count(int node) {}
 
     @Override

@@ -116,6 +116,7 @@ class CorePurityTest {
         layer("member", "registry", "report", "routing", "owner"),
         layer("report", "member", "routing", "owner"),
         layer("routing", "owner"),
+        layer("memory", "wire", "registry", "member", "report", "routing", "owner", "alert"),
         layer("health", "alert", "member", "report", "routing", "owner"));
   }
 

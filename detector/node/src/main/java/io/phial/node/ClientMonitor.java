@@ -1,12 +1,14 @@
 package io.phial.node;
 
-import io.phial.core.placement.Slots;
-import java.util.BitSet;
+import java.util.function.Consumer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Problem.Cause;
 import io.phial.core.alert.Survey;
 import io.phial.core.member.MemberState;
+import io.phial.core.memory.Row;
+import io.phial.core.owner.JobReport;
+import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
@@ -19,17 +21,20 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.disk.Database;
-import io.phial.node.disk.SavedFacts;
 import io.phial.node.disk.SavedNodeState;
-import io.phial.node.events.EventLogService;
+import io.phial.node.events.EventService;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.Expectations;
+import io.phial.node.expect.ExpectedClients;
+import io.phial.node.expect.GoneNodes;
 import io.phial.node.expect.Mutes;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
+import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.Memory;
 import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.RecordCheckpointer;
 import io.phial.node.owner.ShardLoop;
@@ -50,6 +55,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -57,7 +63,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Monitors the clients that this node is responsible for. It connects the shards with the ports,
- * the other nodes, the store and the event log. Thread-safe.
+ * the other nodes, the store and the memory. Thread-safe.
  */
 final class ClientMonitor {
   private static final long RECORDS_SETTLE_MILLIS = 300;
@@ -72,7 +78,7 @@ final class ClientMonitor {
   private final ClusterStore store;
   private final GossipService gossip;
   private final MeterRegistry meters;
-  private final EventLogService events;
+  private final EventService events;
   private final Supplier<List<String>> keyProblems;
   private final ClientSecrets secrets;
   private final Shards shards;
@@ -80,6 +86,9 @@ final class ClientMonitor {
 
   private final RecordCheckpointer checkpoint;
   private final Database database;
+  private final NodeMemory nodeMemory;
+  private final Memory memory;
+  private final JobFacts jobs;
   private final WarmRestart warm;
   private final ClusterQueries queries;
   private final Delivery delivery;
@@ -90,6 +99,7 @@ final class ClientMonitor {
   private final DarkMachineService machines;
   private volatile boolean isInMinority;
   private volatile boolean isNodeAway;
+  private volatile boolean isCatchingUp;
   private volatile @Nullable ArrivalRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
 
@@ -100,7 +110,8 @@ final class ClientMonitor {
       GossipService gossip,
       ClusterBackend cluster,
       SlotOwners slots,
-      EventLogService events,
+      NodeMemory nodeMemory,
+      EventService events,
       Supplier<String> ownPage,
       Supplier<List<String>> keyProblems,
       MeterRegistry meters) {
@@ -112,13 +123,30 @@ final class ClientMonitor {
     this.events = events;
     this.keyProblems = keyProblems;
     this.meters = meters;
+    this.nodeMemory = nodeMemory;
+    memory = nodeMemory.memory;
+    database = nodeMemory.database;
+    expectations =
+        new Expectations(
+            memory, config.get(Settings.EXPECT_IDS), config.get(Settings.EXPECT_WITHIN).toNanos());
+    jobs =
+        new JobFacts(
+            memory, config.get(Settings.CLIENTS_DEAD_RETENTION).toNanos(), this::onJobsChanged);
     delivery = new Delivery(vertx, config, ownPage, meters);
     secrets = new ClientSecrets(config.clients());
     shards = new Shards(config, new ShardOutputs(), meters);
-    routing = new Routing(vertx, config, shards, cluster, events::lastEvents, meters);
+    routing =
+        new Routing(
+            vertx,
+            config,
+            shards,
+            cluster,
+            events::lastEvents,
+            memory::refresh,
+            jobs::idsIn,
+            meters);
 
     checkpoint = new RecordCheckpointer(shards, store);
-    database = new Database(vertx, config.get(Settings.NODE_DATA_DIR), meters);
     warm = new WarmRestart(vertx, config, shards, store, gossip::all, database);
     queries =
         new ClusterQueries(
@@ -130,8 +158,7 @@ final class ClientMonitor {
             gossip,
             warm::memory,
             this::problemTexts);
-    mutes = new Mutes(vertx, cluster, database);
-    expectations = new Expectations(vertx, config, shards, cluster, database);
+    mutes = new Mutes(memory);
     expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
     var survey =
@@ -146,14 +173,15 @@ final class ClientMonitor {
             expectationCounts,
             machines,
             this::problems);
-    var saved = new SavedFacts(database, "alerts");
     alerts =
         new AlertService(
-            vertx, config, cluster, survey, mutes, saved, delivery, events.journal()::end, meters);
+            vertx, config, cluster, survey, mutes, memory, delivery, events.journal()::end, meters);
   }
 
   ExpectationsApi expectationsApi() {
-    return new ExpectationsApi(expectations, expectationCounts::get, routing, alerts::retire);
+    var goneNodes = new GoneNodes(memory, id -> gossip.all().ids(MemberState.ALIVE).contains(id));
+    return new ExpectationsApi(
+        expectations, goneNodes, expectationCounts::get, routing, alerts::retire);
   }
 
   AlertService alerts() {
@@ -193,17 +221,24 @@ final class ClientMonitor {
     problems.addAll(routing.problems());
     problems.addAll(Cause.EVENT_FLOOD.of(events.problems()));
     problems.addAll(delivery.problems());
-    problems.addAll(Cause.DATA_DIR.of(database.problems()));
+    problems.addAll(Cause.DATA_DIR.of(nodeMemory.diskProblems()));
     problems.addAll(Cause.DATA_DIR.of(warm.problems()));
     problems.addAll(Cause.DEVICES_REFUSED.of(ingressProblems.get()));
     problems.addAll(Cause.MACHINES.of(machines.problems()));
-    problems.addAll(Cause.DATA_DIR.of(expectations.problems()));
+    problems.addAll(memory.problems());
+    problems.addAll(Cause.MEMORY.of(expectations.problems()));
+    if (!database.isOnDisk() && expectations.hasStored()) {
+      problems.add(
+          new Problem(
+              Cause.DATA_DIR,
+              "this node has no node.data-dir, so a restart of all nodes may lose the expectations"));
+    }
     problems.addAll(Cause.EXPECTATIONS_DIFFER.of(expectationCounts.problems()));
     if (System.currentTimeMillis() - store.lossEpochMillis() < TimeUnit.DAYS.toMillis(1)) {
       problems.add(
           new Problem(
               Cause.RECORDS_LOST,
-              "the store lost records, because too many nodes failed together; jobs and DEAD clients of those nodes may be missing"));
+              "the store lost records, because too many nodes failed together; DEAD clients of those nodes may be missing"));
     }
     if (shards.hasEvictedJob()) {
       problems.add(
@@ -263,14 +298,46 @@ final class ClientMonitor {
     if (config.protocols().broker() != null) {
       shards.command((shard, now) -> shard.shard().broker().enable(now));
     }
-    return database
-        .open()
+    followMemory();
+    return nodeMemory
+        .load()
         .compose(opened -> warm.load())
-        .compose(loaded -> mutes.start())
-        .compose(loaded -> expectations.start())
+        .onSuccess(
+            loaded -> {
+              new ExpectedClients(expectations, shards.all().stream().map(ClientMonitor::offering).toList()).start(memory.loop());
+              memory.loop().every(1_000, this::followMemory);
+            })
         .compose(loaded -> alerts.load())
         .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
         .compose(deployed -> startRecording());
+  }
+
+  /** Passes on whether this node has caught up, and which nodes an operator has declared gone. */
+  private void followMemory() {
+    boolean isBehind = memory.isCatchingUp();
+    if (isBehind != isCatchingUp) {
+      isCatchingUp = isBehind;
+      shards.command((shard, now) -> shard.shard().blind().catchingUp(isBehind, now));
+    }
+    gossip.all().ids(MemberState.SUSPECT, MemberState.UNREACHABLE).stream()
+        .filter(id -> !id.equals(config.node().id()) && memory.nodes().whoDeclaredGone(id) != null)
+        .forEach(gossip::declareGone);
+  }
+
+  private void onJobsChanged(List<String> ids) {
+    routing.onJobsChanged(ids);
+    if (ids.stream().anyMatch(routing::isOwner)) {
+      events.checkSoon();
+    }
+  }
+
+  private static Consumer<EventService.Owners.Task> offering(ShardLoop loop) {
+    return task -> loop.offer((shard, now) -> task.run(shard.owner(), shard.health(), now));
+  }
+
+  /** See {@link EventService.Owners#offer}. */
+  boolean offerToOwner(String id, EventService.Owners.Task task) {
+    return shards.ofId(id).offer((shard, now) -> task.run(shard.owner(), shard.health(), now));
   }
 
   /**
@@ -313,7 +380,6 @@ final class ClientMonitor {
       bus.publish(RESTORED, Buffer.buffer(config.node().id()));
     }
 
-    expectations.sync(List.of());
     secrets().watch(vertx, config.gossip().keysReload(), meters);
     if (!isSingleNode()) {
       checkpoint.start(vertx, config.get(Settings.CLUSTER_CHECKPOINT));
@@ -337,15 +403,10 @@ final class ClientMonitor {
 
   /** Writes the last changes and releases the data directory. Never fails. */
   Future<?> closeDatabase() {
-    return warm.saved()
-        .flush()
+    return Future.join(warm.saved().flush(), memory.whenSaved())
         .timeout(1, TimeUnit.SECONDS)
         .eventually(database::close)
         .otherwiseEmpty();
-  }
-
-  Database database() {
-    return database;
   }
 
   /** Loads the clients of gained slots and drops those of lost ones. */
@@ -403,13 +464,30 @@ final class ClientMonitor {
       } else {
         store.putRecords(List.of(record));
       }
-      if (!isStatement && !record.spec().isJob()) {
+      if (!isStatement) {
         warm.saved().put(record);
         return Future.succeededFuture();
       }
       Future<Void> onDisk = warm.saved().putNow(record);
       // A store of one member is only this node's memory.
-      return !isStatement || store.members() == 1 ? onDisk : store.whenWritten(record.spec().id());
+      return store.members() == 1 ? onDisk : store.whenWritten(record.spec().id());
+    }
+
+    @Override
+    public Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited) {
+      String id = record.spec().id();
+      if (!jobs.contains(id) && !record.expires()) {
+        // It may have been a service until now.
+        store.removeRecord(id);
+        warm.saved().delete(id);
+      }
+      List<Row> rows = jobs.save(record, reports);
+      return memory.keep(isAwaited ? rows : List.of(), Memory.Quorum.TWO_OR_ONE);
+    }
+
+    @Override
+    public JobFacts jobs() {
+      return jobs;
     }
 
     @Override

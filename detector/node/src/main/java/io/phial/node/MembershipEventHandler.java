@@ -5,7 +5,7 @@ import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ViewStoreKind;
-import io.phial.node.events.EventLogService;
+import io.phial.node.events.EventService;
 import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
@@ -15,7 +15,7 @@ import io.phial.node.view.ViewLifecycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes membership changes to the store, the view, the event log and the shards. */
+/** Passes membership changes to the store, the view, the events and the shards. */
 final class MembershipEventHandler implements GossipLoop.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipEventHandler.class);
 
@@ -23,7 +23,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   private final MembershipSource members;
   private final ClusterStore store;
   private final ViewLifecycle view;
-  private final EventLogService events;
+  private final EventService events;
   private final ClientMonitor clients;
   private volatile boolean rejoining;
   private boolean paused = true;
@@ -33,7 +33,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       MembershipSource members,
       ClusterStore store,
       ViewLifecycle view,
-      EventLogService events,
+      EventService events,
       ClientMonitor clients) {
     this.config = config;
     this.members = members;

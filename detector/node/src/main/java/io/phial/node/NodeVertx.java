@@ -19,8 +19,11 @@ import org.slf4j.event.Level;
 final class NodeVertx {
   private static final Logger LOG = LoggerFactory.getLogger(NodeVertx.class);
 
-  /** One each for TCP, routing, gossip and the view, and one for the API, timers and the bus. */
-  private static final int LOOPS_BESIDE_SHARDS = 5;
+  /**
+   * One each for TCP, routing, gossip, the view and the memory, and one for the API, timers and the
+   * bus.
+   */
+  private static final int LOOPS_BESIDE_SHARDS = 6;
 
   private static final int NAME_SECONDS_MAX = 5;
 

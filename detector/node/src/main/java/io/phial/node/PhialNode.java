@@ -15,8 +15,11 @@ import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.disk.Database;
 import io.phial.node.events.EventJournal;
-import io.phial.node.events.EventLogService;
+import io.phial.node.events.EventService;
+import io.phial.node.events.Webhooks;
+import io.phial.node.expect.Changes;
 import io.phial.node.gossip.GossipService;
+import io.phial.node.memory.Memory;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ClientAuthorities;
 import io.phial.node.sockets.PemFiles;
@@ -41,7 +44,8 @@ public final class PhialNode implements NodeHandle {
   private final GossipService gossip;
   private final ClusterBackend cluster;
   private final ViewLifecycle view;
-  private final EventLogService events;
+  private final NodeMemory memory;
+  private final EventService events;
   private final ClientMonitor clients;
   private final Ingresses ingresses;
   private final HttpApi api;
@@ -75,7 +79,14 @@ public final class PhialNode implements NodeHandle {
     gossip = new GossipService(vertx, config, meters);
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
     view = new ViewLifecycle(vertx, config.node().id(), formats, cluster.store(), gossip);
-    events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
+    memory = new NodeMemory(vertx, config, cluster, gossip, meters);
+    events =
+        new EventService(
+            memory.memory,
+            gossip::sharing,
+            view.slots(),
+            config.get(Settings.EVENTS_CAPACITY),
+            meters);
     clients =
         new ClientMonitor(
             vertx,
@@ -83,6 +94,7 @@ public final class PhialNode implements NodeHandle {
             gossip,
             cluster,
             view.slots(),
+            memory,
             events,
             () -> info().url(),
             authenticator::problems,
@@ -119,6 +131,10 @@ public final class PhialNode implements NodeHandle {
     clients.ingressProblems(ingresses::problems);
     ingresses.attachTo(api, clients.expectationsApi());
     admin = new AdminApi(config.log().level(), view.formatLevel()::raise, clients.alerts()::test);
+    admin.history(
+        (action, author) ->
+            Changes.record(
+                memory.memory, "", action + " (at node " + config.node().id() + ")", author));
     api.admin(admin);
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
@@ -126,7 +142,6 @@ public final class PhialNode implements NodeHandle {
 
   @Override
   public Future<Void> start() {
-    events.start(clients.status());
     Future<Void> keys = authenticator.start();
     return clients
         .start()
@@ -146,6 +161,12 @@ public final class PhialNode implements NodeHandle {
         .compose(opened -> gossip.discover(clients.saved().seeds(config.node().id())))
         .compose(found -> cluster.store().start())
         .compose(started -> gossip.confirmId())
+        .andThen(
+            unique -> {
+              if (unique.succeeded()) {
+                startMemory();
+              }
+            })
         .compose(unique -> clients.restore())
         .andThen(
             restored -> {
@@ -157,8 +178,16 @@ public final class PhialNode implements NodeHandle {
         .onSuccess(joined -> clients.alerts().start());
   }
 
+  private void startMemory() {
+    memory.start();
+    events.start(clients::offerToOwner);
+    new Webhooks(events, memory.memory, view.slots(), gossip)
+        .start(vertx, config.webhooks(), clients.status(), metrics.registry());
+  }
+
   @Override
   public Future<Void> stop() {
+    memory.memory.beginToStop();
     clients.machines().stop();
     Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
@@ -176,6 +205,7 @@ public final class PhialNode implements NodeHandle {
         .eventually(clients.routing()::stop)
         // The goodbye makes the others read the store, without asking for a handover.
         .eventually(clients::whenStored)
+        .eventually(memory::leave)
         .eventually(gossip::leave)
         .eventually(clients::stopRecording)
         .eventually(api::stop)
@@ -199,7 +229,12 @@ public final class PhialNode implements NodeHandle {
 
   /** Returns the database, for tests that make it fail. */
   Database database() {
-    return clients.database();
+    return memory.database;
+  }
+
+  /** Returns the facts and the history, for tests. */
+  Memory memory() {
+    return memory.memory;
   }
 
   @Override

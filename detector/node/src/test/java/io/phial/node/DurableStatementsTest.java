@@ -147,6 +147,8 @@ class DurableStatementsTest {
     send("PUT", "job", "?interval=100ms&grace=100ms&exit=0");
     until("the job is DEAD", () -> verdict("job").equals("DEAD"));
     leave("last");
+    // Nobody waits for a verdict to reach the disk.
+    await(node.memory().whenSaved());
 
     start(crashCopy(), Map.of());
     assertThat(verdict("back")).isIn("UNKNOWN", "ALIVE");
@@ -181,7 +183,7 @@ class DurableStatementsTest {
   }
 
   @Test
-  void shouldRestoreJobsFirstAndShowTheLoss() throws Exception {
+  void shouldRestoreJobsWhateverTheRoomAndShowTheLoss() throws Exception {
     start(directory, Map.of());
     send("PUT", "job", JOB);
     stop();
@@ -191,7 +193,7 @@ class DurableStatementsTest {
     }
     start(crashCopy(), Map.of("clients.max", "20"));
     assertThat(verdict("job")).isEqualTo("ALIVE");
-    assertThat(problems()).contains("room for 30 records (rows lost: 11)");
+    assertThat(problems()).contains("room for 30 records (rows lost: 10)");
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);
   }
 
@@ -217,7 +219,7 @@ class DurableStatementsTest {
     leave("left");
     assertThat(status("PUT", "/v1/expectations/backup?interval=1h")).isEqualTo(503);
     assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(503);
-    for (String part : List.of("write its clients", "write its mutes", "confirms goodbyes")) {
+    for (String part : List.of("write its clients", "write its facts and history", "confirms goodbyes")) {
       until(part, () -> problems().contains(part));
     }
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);

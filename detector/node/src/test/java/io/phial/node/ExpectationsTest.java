@@ -132,19 +132,21 @@ class ExpectationsTest {
   void shouldSurviveARestartAndShowAnUnreadableRow() throws Exception {
     var settings = Map.of("node.data-dir", directory.toString(), "expect.within", "1s");
     PhialNode first = start(settings);
-    for (String id : List.of("a", "b?min=3", "c")) {
+    for (String id : List.of("a", "b?min=3", "c", "bad")) {
       send(first, "PUT", ALL + "/" + id);
     }
     send(first, "DELETE", ALL + "/c");
     untilLast(first, "a", "DEAD");
     stop();
-    Disks.ask(directory, "INSERT INTO facts VALUES ('expectations', 'bad', 'garbage')");
+    Disks.ask(directory, "UPDATE facts SET details = 'garbage' WHERE subject = 'bad'");
 
     PhialNode second = start(Map.of("node.data-dir", directory.toString(), "expect.within", "1h"));
     untilUnmet(second, "a", "b");
     assertThat(json(second, "/v1/clients/a").at("/reason").asText()).startsWith("is expected");
     assertThat(json(second, "/v1/nodes").at("/problems").toString())
-        .contains("some of its expectations are unreadable");
+        .contains("cannot read some expectations, such as bad");
+    send(second, "DELETE", ALL + "/bad");
+    until("the problem ends", () -> json(second, "/v1/nodes").at("/problems").isEmpty());
   }
 
   @Test
@@ -152,7 +154,7 @@ class ExpectationsTest {
     Files.writeString(damaged.resolve("phial.db"), "garbage".repeat(100));
     running.addAll(NodeFixture.two(Map.of(), Map.of("node.data-dir", damaged.toString())));
     send(running.get(0), "PUT", ALL + "/g?min=8");
-    String query = "SELECT id FROM facts WHERE kind = 'expectations'";
+    String query = "SELECT subject FROM facts WHERE kind = 'expectation'";
     until("n2 has saved it", () -> Disks.ask(running.get(1).database(), query).equals("g"));
   }
 
@@ -207,7 +209,7 @@ class ExpectationsTest {
   }
 
   @Test
-  void shouldKeepTenantsApartAndWithinTheirShare() throws Exception {
+  void shouldKeepTenantsApart() throws Exception {
     TokenIssuer issuer = TokenIssuer.generate();
     Path keys = Files.writeString(directory.resolve("jwks.json"), issuer.jwks());
     PhialNode node = start(Map.of("auth.jwks", keys.toString(), "expect.ids", "bank/db"));
@@ -221,9 +223,7 @@ class ExpectationsTest {
     assertThat(send(node, "PUT", ALL + "/bank/a")).isEqualTo(403);
     assertThat(send(node, "DELETE", ALL + "/bank/db")).isEqualTo(403);
     assertThat(send(node, "PUT", ALL + "/shop?min=1")).isEqualTo(200);
-    for (int i = 1; i <= 100; i++) {
-      assertThat(send(node, "PUT", ALL + "/shop/" + i)).isEqualTo(i < 100 ? 200 : 409);
-    }
+    assertThat(send(node, "PUT", ALL + "/shop/99")).isEqualTo(200);
     for (String path : List.of(ALL, "/v1/summary")) {
       assertThat(call(node, "GET", path).get().body()).contains("shop/99").doesNotContain("bank");
     }

@@ -87,18 +87,19 @@ class FrozenBusTest {
         String source = Files.readString(file);
         constants("(?:serve|listen)", source).forEach(operations::add);
         constants("readMark", source).forEach(marks::add);
-        find("decode\\([^;]*?(\\w+)\\.class", source).forEach(types::add);
+        find("(?:decode|serve|request)\\([^;]*?(\\w+)\\.class", source).forEach(types::add);
       }
     }
+    types.remove("Boolean");
     FROZEN.check("operations", operations);
     FROZEN.check("marks", marks);
     assertThat(JSON.keySet())
         .map(name -> name.replaceAll(".*[.$]", ""))
-        .containsExactlyInAnyOrderElementsOf(types);
+        .hasSameElementsAs(types);
   }
 
   private static Stream<String> constants(String method, String source) {
-    return find("\\." + method + "\\(\\s*([A-Z_]+)[,)]", source)
+    return find("\\b" + method + "\\(\\s*([A-Z_]+)[,)]", source)
         .flatMap(name -> find("String " + name + " = \"(.*)\"", source));
   }
 

@@ -87,7 +87,7 @@ class FrozenNodeTest {
     awaitAnswer("/v1/expectations", "\"min\":2");
     awaitAnswer("/v1/expectations", "Europe/Berlin");
     awaitAnswer("/v1/mutes", "upgrade");
-    awaitAnswer("/v1/alerts", "\"openedAt\":1712004625041");
+    awaitAnswer("/v1/alerts", "\"openedAt\":1712004628894");
     assertThat(data).as("copies of damaged files").isDirectoryNotContaining("glob:**.damaged-*");
 
     awaitAnswer(Files.readString(FILES.resolve("ping-path")).strip(), "backup");

@@ -95,10 +95,11 @@ public final class CheckCommand implements Callable<Integer> {
       paramLabel = "KIND",
       split = ",",
       description =
-          "Some of kill, freeze, pauses, stop, join, stop-all, kill-all, clock, cut, loss,"
-              + " store-away and partition, or none. The last four need Linux and root, and clock"
-              + " needs libfaketime. broker-away, broker-down and broker-flaps need Mosquitto"
-              + " (default: all that can run).")
+          "Some of kill, freeze, pauses, stop, join, shrink, stop-all, kill-all, one-by-one,"
+              + " empty-disk, old-disk, full-disk, clock, wrong-clock, cut, loss, store-away and"
+              + " partition, or none. The last four need Linux and root, full-disk needs prlimit,"
+              + " and the clocks need libfaketime. broker-away, broker-down and broker-flaps need"
+              + " Mosquitto (default: all that can run).")
   private @Nullable List<String> faults;
 
   @Option(
@@ -244,6 +245,14 @@ public final class CheckCommand implements Callable<Integer> {
       }
       out.println("Leaving out the broker, its faults and its devices, because " + why);
     }
+    if (kinds.contains(Kind.FULL_DISK) && !Files.isExecutable(Nodes.PRLIMIT)) {
+      String why = "there is no " + Nodes.PRLIMIT;
+      if (faults != null) {
+        throw new IOException(why);
+      }
+      out.println("Leaving out full-disk, because " + why);
+      kinds.remove(Kind.FULL_DISK);
+    }
     Path directory =
         Files.createTempDirectory(Files.createDirectories(logs), "phial-check-" + seed + "-");
     out.println("seed " + seed + ", faults " + kinds + ", loss " + lossPercent + " %");
@@ -294,7 +303,7 @@ public final class CheckCommand implements Callable<Integer> {
   private void allowClockSteps(Cluster cluster, Set<Kind> kinds, PrintWriter out)
       throws IOException {
     try {
-      if (kinds.contains(Kind.CLOCK)) {
+      if (kinds.stream().anyMatch(Kind::isOfClock)) {
         for (Member node : cluster.members()) {
           node.allowClockJumps();
         }
@@ -303,8 +312,8 @@ public final class CheckCommand implements Callable<Integer> {
       if (faults != null) {
         throw e;
       }
-      out.println("Leaving out clock, because " + e.getMessage());
-      kinds.remove(Kind.CLOCK);
+      out.println("Leaving out clock and wrong-clock, because " + e.getMessage());
+      kinds.removeIf(Kind::isOfClock);
     }
   }
 

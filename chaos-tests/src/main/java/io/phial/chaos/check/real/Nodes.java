@@ -1,5 +1,7 @@
 package io.phial.chaos.check.real;
 
+import java.util.concurrent.CompletableFuture;
+import io.phial.harness.Tool;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.chaos.check.Backend;
@@ -41,6 +43,8 @@ final class Nodes {
   static final int MQTT = 3;
   private static final int GOSSIP = 4;
   private static final int HAZELCAST = 5;
+
+  static final Path PRLIMIT = Path.of("/usr/bin/prlimit");
 
   static final Duration RECOVERY_LIMIT = Duration.ofMinutes(2);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(15);
@@ -108,7 +112,7 @@ final class Nodes {
   }
 
   void launch(Member node, String classPath) throws IOException {
-    Path data = Files.createDirectories(directory.resolve(node.name() + "-data"));
+    Path data = Files.createDirectories(dataOf(node));
     String seeds =
         regular().stream()
             .map(seed -> seed.address() + ":" + (seed.port() + GOSSIP))
@@ -128,6 +132,50 @@ final class Nodes {
     List<String> command = new ArrayList<>(JavaCommand.node(home, List.of(), args));
     command.set(command.indexOf("-cp") + 1, classPath);
     node.relaunch(command, Map.of("PHIAL_GOSSIP_KEYS", keys));
+  }
+
+  private Path dataOf(Member node) {
+    return directory.resolve(node.name() + "-data");
+  }
+
+  private Path copyOf(Member node) {
+    return directory.resolve(node.name() + "-copy");
+  }
+
+  /** Copies a node's data directory while it stands still for a moment, and returns the copy. */
+  Path copyDisk(Member node) throws IOException, InterruptedException {
+    Fault pause = cluster.freeze(node, FOREVER);
+    try {
+      replace(copyOf(node), files(dataOf(node)));
+    } finally {
+      pause.heal();
+    }
+    return copyOf(node);
+  }
+
+  private static void replace(Path target, List<Path> files) throws IOException {
+    for (Path old : files(Files.createDirectories(target))) {
+      Files.delete(old);
+    }
+    for (Path file : files) {
+      Files.copy(file, target.resolve(file.getFileName()));
+    }
+  }
+
+  private static List<Path> files(Path of) throws IOException {
+    try (Stream<Path> all = Files.list(of)) {
+      return all.filter(Files::isRegularFile).toList();
+    }
+  }
+
+  /** With a limit of 0 on the size of its files, every write of a process to a file fails. */
+  private void fillDisks(NodeFault fault, boolean isFull) throws IOException, InterruptedException {
+    for (int each : fault.order()) {
+      if (fault.hits(each)) {
+        String pid = "--pid=" + all().get(each).process().pid();
+        Tool.run(PRLIMIT.toString(), pid, "--fsize=" + (isFull ? "0" : "unlimited") + ":");
+      }
+    }
   }
 
   /** Drops a share of the packets between all nodes, until {@link #endLoss}. */
@@ -176,6 +224,31 @@ final class Nodes {
         cutOffNode = OptionalInt.of(fault.node());
       }
       case STOP_ALL, KILL_ALL -> endAll(fault.kind() == NodeFault.Kind.KILL_ALL);
+      case ONE_BY_ONE -> {
+        endAll(true);
+        for (int next : fault.order()) {
+          Thread.sleep(fault.lastsMillis());
+          launch(all().get(next));
+        }
+        return awaitWhole(regular());
+      }
+      case EMPTY_DISK, OLD_DISK -> {
+        active.add(cluster.kill(node, FOREVER));
+        boolean isOld = fault.kind() == NodeFault.Kind.OLD_DISK;
+        replace(dataOf(node), isOld ? files(copyOf(node)) : List.of());
+      }
+      case FULL_DISK -> fillDisks(fault, true);
+      case SHRINK -> {
+        for (int next : fault.order().subList(1, Backend.SPARE)) {
+          active.add(cluster.restart(all().get(next), FOREVER));
+        }
+      }
+      case WRONG_CLOCK -> {
+        stop(node);
+        clockSteps.add(fault.stepMillis());
+        active.add(cluster.jumpClock(node, Duration.ofMillis(fault.stepMillis()), FOREVER));
+        launch(node);
+      }
       case CLOCK -> {
         clockSteps.add(fault.stepMillis());
         for (int each = 0; each < Backend.SPARE; each++) {
@@ -199,6 +272,8 @@ final class Nodes {
     cutOffNode = OptionalInt.empty();
     if (fault.kind() == NodeFault.Kind.JOIN) {
       stop(node);
+    } else if (fault.kind() == NodeFault.Kind.FULL_DISK) {
+      fillDisks(fault, false);
     } else if (fault.kind().isRestartOfAll()) {
       for (Member each : regular()) {
         launch(each);
@@ -284,6 +359,19 @@ final class Nodes {
                     throw new UncheckedIOException(e);
                   }
                 });
+  }
+
+  /** Sends a request without a body and without a timeout. Does not block. */
+  CompletableFuture<HttpResponse<String>> send(Member node, String method, String path) {
+    HttpRequest request =
+        HttpRequest.newBuilder(request(node, path).uri())
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .build();
+    return http.sendAsync(request, BodyHandlers.ofString());
+  }
+
+  int status(Member node, String path) throws IOException, InterruptedException {
+    return http.send(request(node, path), BodyHandlers.discarding()).statusCode();
   }
 
   String get(Member node, String path) throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package io.phial.chaos.check.real;
 
+import io.phial.chaos.check.Api;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -55,6 +56,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   private final Nodes nodes;
+  private final HttpApi api;
   private final History history;
   private final PrintWriter out;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
@@ -68,6 +70,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   ProcessBackend(Nodes nodes, @Nullable Mosquitto broker, History history, PrintWriter out) {
     this.broker = broker;
     this.nodes = nodes;
+    this.api = new HttpApi(nodes, this);
     this.history = history;
     this.out = out;
   }
@@ -107,6 +110,14 @@ final class ProcessBackend implements Backend, AutoCloseable {
     }
     for (int node = 0; node < SPARE; node++) {
       addSnapshot(node);
+    }
+    // This takes a while, so it comes after all snapshots.
+    for (int node = 0; node < SPARE; node++) {
+      try {
+        history.add(api.kept(node, history.secrets(), vertx));
+      } catch (IOException e) {
+        history.couldNotCheck("cannot read what " + Backend.name(node) + " has kept: " + e);
+      }
     }
   }
 
@@ -165,6 +176,16 @@ final class ProcessBackend implements Backend, AutoCloseable {
   @Override
   public Optional<Broker> broker() {
     return Optional.ofNullable(broker);
+  }
+
+  @Override
+  public Optional<Api> api() {
+    return Optional.of(api);
+  }
+
+  @Override
+  public void copyDisk(int node) {
+    chores.add(() -> nodes.copyDisk(nodes.all().get(node)));
   }
 
   @Override

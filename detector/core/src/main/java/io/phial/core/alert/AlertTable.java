@@ -142,6 +142,7 @@ public final class AlertTable {
    * @param clients those that have not been seen well since they failed
    * @param dueAtMillis when a hidden alert may open
    * @param isRetired true if somebody gave up on what is no longer listed
+   * @param beganAtMillis when its subject was first found failing
    */
   public record Row(
       Alert alert,
@@ -149,7 +150,8 @@ public final class AlertTable {
       long dueAtMillis,
       long steadyAtMillis,
       long unlistedAtMillis,
-      boolean isRetired) {
+      boolean isRetired,
+      long beganAtMillis) {
     /**
      * Returns whether it is open, unless only a node that was cut off has seen its clients fail.
      */
@@ -178,6 +180,7 @@ public final class AlertTable {
 
     int count;
     long openedAtMillis;
+    long beganAtMillis;
     long dueAtMillis = Long.MAX_VALUE;
     long steadyAtMillis;
     long unlistedAtMillis;
@@ -217,6 +220,7 @@ public final class AlertTable {
       steadyAtMillis = row.steadyAtMillis;
       unlistedAtMillis = row.unlistedAtMillis;
       isRetired = row.isRetired;
+      beganAtMillis = row.beganAtMillis;
     }
 
     boolean isHidden() {
@@ -260,7 +264,8 @@ public final class AlertTable {
               basis,
               ending);
       List<String> own = closedAtMillis == 0 ? List.copyOf(clients) : List.of();
-      return new Row(alert, own, dueAtMillis, steadyAtMillis, unlistedAtMillis, isRetired);
+      return new Row(
+          alert, own, dueAtMillis, steadyAtMillis, unlistedAtMillis, isRetired, beganAtMillis);
     }
   }
 
@@ -386,6 +391,7 @@ public final class AlertTable {
       }
     }
     for (Entry entry : List.copyOf(entries.values())) {
+      entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
       weigh(entry, present, nowMillis);
       describe(entry, present.clients);
       if (!entry.isHidden()) {

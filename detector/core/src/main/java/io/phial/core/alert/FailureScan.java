@@ -154,8 +154,8 @@ public final class FailureScan {
     }
     List<String> groups = health.isJob(row) ? List.of() : health.expected().groupsOf(id);
     if (!groups.isEmpty()) {
-      List<PastVerdict> past = health.history(id);
-      long atMillis = past.isEmpty() ? 0 : past.get(past.size() - 1).atEpochMillis();
+      PastVerdict last = health.lastVerdict(id);
+      long atMillis = last == null ? 0 : last.atEpochMillis();
       var one = new Members(1, List.of(new Failure(id, "", atMillis)));
       groups.forEach(group -> pass.members.merge(group, one, Members::plus));
     }
@@ -178,13 +178,12 @@ public final class FailureScan {
   }
 
   private boolean failsToStart(String id, Health state) {
-    List<PastVerdict> past = health.history(id);
+    PastVerdict last = health.lastVerdict(id);
     return state == Health.NEVER_STARTED
         || state.isCrashLoop()
         || (health.hasReportedFailure(id)
-            && past.size() > 1
-            && past.get(past.size() - 1).atEpochMillis() - past.get(0).atEpochMillis()
-                < START_MILLIS_MAX);
+            && last != null
+            && last.atEpochMillis() - last.firstEpochMillis() < START_MILLIS_MAX);
   }
 
   private Explanation explain(int row, String id, long nowNanos) {

@@ -124,6 +124,7 @@ public final class Notifier {
   private long acceptedAtMillis;
   private boolean isAtWork;
   private boolean isCutOff;
+  private boolean isCatchingUp;
   private boolean hasFailed;
   private long holdUntilMillis;
   private long pendingSinceMillis = -1;
@@ -217,10 +218,16 @@ public final class Notifier {
   private List<Notice> withoutStale(List<Notice> pending, long nowMillis) {
     // A cut-off node has such a report within a minute.
     boolean canProbe = pending.stream().anyMatch(notice -> notice.alert().isSelfReport());
-    if (!isCutOff || (!(hasFailed && canProbe) && nowMillis >= holdUntilMillis)) {
+    boolean isHeld = isCutOff && ((hasFailed && canProbe) || nowMillis < holdUntilMillis);
+    if (!isHeld && !isCatchingUp) {
       return pending;
     }
     return pending.stream().filter(notice -> notice.alert().isSelfReport()).toList();
+  }
+
+  /** Sets whether this node's facts may be outdated. It then reports only on itself. */
+  public void catchingUp(boolean value) {
+    isCatchingUp = value;
   }
 
   /** Sets whether this node reaches no majority, so that the others may have later news. */

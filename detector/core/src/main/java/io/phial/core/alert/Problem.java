@@ -44,7 +44,9 @@ public record Problem(Cause cause, String text) {
     /** A full node has dropped jobs. */
     JOBS_DROPPED,
     /** The node's wall clock differs from those of the others. */
-    CLOCK;
+    CLOCK,
+    /** The node lacks a majority for changes, a second disk, or room for what it must keep. */
+    MEMORY;
 
     /** Returns one problem with this cause for each sentence. */
     public List<Problem> of(List<String> texts) {

@@ -38,7 +38,7 @@ public final class ClientHealth {
   private record FailedChecks(long firstNanos, long lastNanos) {}
 
   private final Shard shard;
-  private final Function<String, List<PastVerdict>> histories;
+  private final Function<String, @Nullable PastVerdict> lastVerdicts;
   private final Function<String, byte[]> payloads;
   private final CrashLoops crashLoops;
   private final FailedRuns failedRuns = new FailedRuns();
@@ -52,17 +52,17 @@ public final class ClientHealth {
   /**
    * Creates the health of a shard's clients.
    *
-   * @param histories returns a client's last verdicts, oldest first
+   * @param lastVerdicts returns a client's last published verdict, or null
    * @param payloads returns a client's latest payload, which may be empty
    * @param onCrashesDropped is told how many clients a full table of crashes has forgotten
    */
   public ClientHealth(
       Shard shard,
-      Function<String, List<PastVerdict>> histories,
+      Function<String, @Nullable PastVerdict> lastVerdicts,
       Function<String, byte[]> payloads,
       IntConsumer onCrashesDropped) {
     this.shard = shard;
-    this.histories = histories;
+    this.lastVerdicts = lastVerdicts;
     this.payloads = payloads;
     this.crashLoops = new CrashLoops(onCrashesDropped);
   }
@@ -120,14 +120,9 @@ public final class ClientHealth {
     return last != null && last.verdict() == Verdict.DEAD && last.evidence() == Evidence.REPORTED;
   }
 
-  /** Returns a client's last verdicts, oldest first. A full table may have dropped them. */
-  public List<PastVerdict> history(String id) {
-    return histories.apply(id);
-  }
-
-  private @Nullable PastVerdict lastVerdict(String id) {
-    List<PastVerdict> history = history(id);
-    return history.isEmpty() ? null : history.get(history.size() - 1);
+  /** Returns a client's last published verdict. A full table may have dropped it. */
+  public @Nullable PastVerdict lastVerdict(String id) {
+    return lastVerdicts.apply(id);
   }
 
   /** Returns a client's latest payload, which may be empty. */
@@ -189,7 +184,7 @@ public final class ClientHealth {
     expected = all;
   }
 
-  /** Notes a published verdict, once the client's history and payload include it. */
+  /** Notes a published verdict, once it is the client's last and its payload is set. */
   public void onVerdict(VerdictChange change, long incarnation, long nowNanos) {
     String id = change.id();
     int row = shard.rowOf(id);

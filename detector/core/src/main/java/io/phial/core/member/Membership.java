@@ -425,6 +425,20 @@ public final class Membership {
     }
   }
 
+  /**
+   * Declares a silent node DEAD on an operator's word, which needs no majority. If it returns after
+   * all, it learns of that like any other node.
+   */
+  public void declareGone(String nodeId, String reason, long nowNanos) {
+    RosterEntry peer = roster.get(nodeId);
+    if (running
+        && peer != null
+        && !peer.isGone()
+        && (peer.state != MemberState.ALIVE || isDeaf())) {
+      roster.move(peer, MemberState.DEAD, peer.fusedPhi, reason, nowNanos);
+    }
+  }
+
   /** Sends a goodbye to all peers and stops. */
   public void leave(long nowNanos) {
     if (!running) {

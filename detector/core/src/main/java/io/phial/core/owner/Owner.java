@@ -36,6 +36,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  * store has it, and only while this node owns the slot. A node that gives a slot away saves before
  * the next owner reads (see Takeover). A node that loses its slots unawares must have stalled or
  * been cut off, and then it confirms nothing until gossip has told it where it stands.
+ *
+ * A job's report needs none of that. It is confirmed when disks have it, and counts wherever and
+ * whenever those meet the job's owner.
  */
 public final class Owner {
 
@@ -59,6 +63,8 @@ public final class Owner {
   private static final int QUEUED_MAX = 1 << 16;
   private static final int BEATS_PER_BATCH = Long.SIZE;
   private static final byte[] NO_PAYLOAD = {};
+  private static final Reply NOT_STORED =
+      new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "no disk has stored this report", 1_000);
 
   /** What an owner asks its node to do. No method may call the owner. */
   public interface Actions {
@@ -73,11 +79,23 @@ public final class Owner {
     void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos);
 
     /**
-     * Queues a record for the store.
+     * Queues a service's record for the store.
      *
      * @param statement if not 0, write it first and then call {@link #onSaved} with this number
      */
     void save(ClientRecord record, long statement);
+
+    /**
+     * Saves a job as a fact.
+     *
+     * @param reports those since its last save
+     * @param statement if not 0, call {@link #onJobSaved} with this number when the outcome is
+     *     known
+     */
+    void saveJob(ClientRecord record, List<JobReport> reports, long statement);
+
+    /** Returns what the facts say about a job, or null if they know of none. */
+    @Nullable ClientRecord takeJob(String id);
 
     /** Calls {@link Shard#register} within the quotas, or returns why not. */
     Reply.@Nullable Refused register(
@@ -167,9 +185,15 @@ public final class Owner {
   private final ArrayDeque<Delivery> queued = new ArrayDeque<>();
   private final ArrayDeque<VerdictChange> verdicts = new ArrayDeque<>();
   private final Set<String> changed = new LinkedHashSet<>();
+  private final Set<String> jobsToLoad = new LinkedHashSet<>();
 
   /** The clients of the statements that are not yet queued for the store, by number. */
   private final Map<Long, String> unsavedStatements = new LinkedHashMap<>();
+
+  /** The reports of jobs that wait for the disks, by number. These numbers are negative. */
+  private final Map<Long, JobStatement> jobStatements = new HashMap<>();
+
+  private record JobStatement(Delivery delivery, Reply reply) {}
 
   private final int[] batchRows = new int[BEATS_PER_BATCH];
   private final int[] batchSessions = new int[BEATS_PER_BATCH];
@@ -190,6 +214,7 @@ public final class Owner {
   private long tickNanos;
   private long fencedUntilNanos;
   private long dropped;
+  private long lastJobStatement;
   private int loadedSlots;
 
   /** Creates an owner without slots. */
@@ -244,7 +269,8 @@ public final class Owner {
       queued.add(delivery);
     } else if (state == SlotState.LOADING
         || state == SlotState.FOREIGN
-        || (delivery.request() != 0 && confirmations.isFull())
+        || (delivery.request() != 0
+            && (confirmations.isFull() || jobStatements.size() >= QUEUED_MAX))
         || mayGetLost(report, nowNanos)) {
       dropped += delivery.request() == 0 ? 1 : 0;
       answer(delivery, Status.NOT_NOW);
@@ -288,7 +314,10 @@ public final class Owner {
     boolean mayNeedStore =
         delivery.request() != 0 && reply instanceof Reply.Applied && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
-    if (row != Shard.NONE && (isStatement(report) || hasWoken || shard.jobs().contains(row))) {
+    if (row != Shard.NONE && shard.jobs().contains(row)) {
+      jobStatements.put(--lastJobStatement, new JobStatement(delivery, reply));
+      unsavedStatements.put(lastJobStatement, shard.id(row));
+    } else if (row != Shard.NONE && (isStatement(report) || hasWoken)) {
       shard.takeUnsaved(changed);
       unsavedStatements.put(confirmations.add(delivery, reply, nowNanos), shard.id(row));
       saveChanges(nowNanos);
@@ -405,6 +434,11 @@ public final class Owner {
     shard.blind().onLag(lagNanos, nowNanos);
     shard.onTick(nowNanos);
     saveChanges(nowNanos);
+    if (!jobsToLoad.isEmpty() && !isFenced(nowNanos)) {
+      List<String> ids = List.copyOf(jobsToLoad);
+      jobsToLoad.clear();
+      ids.forEach(id -> reloadJob(id, nowNanos));
+    }
     precedence.expire(nowNanos);
     confirm(nowNanos);
   }
@@ -509,6 +543,18 @@ public final class Owner {
     confirm(nowNanos);
   }
 
+  /** Answers the report of a job that was saved with this number. */
+  public void onJobSaved(long statement, boolean isKept) {
+    answerJob(statement, isKept ? null : NOT_STORED);
+  }
+
+  private void answerJob(long statement, @Nullable Reply instead) {
+    JobStatement waiting = jobStatements.remove(statement);
+    if (waiting != null) {
+      answer(waiting.delivery, instead == null ? waiting.reply : instead);
+    }
+  }
+
   private void confirm(long nowNanos) {
     if (!isViewOutdated && !mayHaveLostSlots(nowNanos)) {
       confirmations.confirm(nowNanos);
@@ -578,18 +624,34 @@ public final class Owner {
         (number, id) -> {
           int row = shard.rowOf(id);
           changed.remove(id);
-          if (row != Shard.NONE) {
-            actions.save(record(row, nowNanos), number);
+          if (row != Shard.NONE && shard.jobs().contains(row) == (number < 0)) {
+            save(row, number, nowNanos);
+          } else {
+            // Behind the fence, the client has moved or has changed its kind since.
+            answerJob(number, Status.NOT_NOW);
+            changed.add(id);
           }
         });
     unsavedStatements.clear();
     for (String id : changed) {
       int row = shard.rowOf(id);
       if (row != Shard.NONE && !id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
-        actions.save(record(row, nowNanos), 0);
+        save(row, 0, nowNanos);
+      } else {
+        reports.takeJobReports(id);
       }
     }
     changed.clear();
+  }
+
+  private void save(int row, long statement, long nowNanos) {
+    ClientRecord record = record(row, nowNanos);
+    List<JobReport> ofJob = reports.takeJobReports(record.spec().id());
+    if (shard.jobs().contains(row)) {
+      actions.saveJob(record, ofJob, statement);
+    } else {
+      actions.save(record, statement);
+    }
   }
 
   long epochMillisAt(long nowNanos) {
@@ -601,12 +663,11 @@ public final class Owner {
     changed.add(id);
   }
 
-  /** Returns a client's record, without its history. */
+  /** Returns a client's record, without its last verdict. */
   public ClientRecord record(int row, long nowNanos) {
     long epochMillis = actions.epochMillisAt(nowNanos);
     ClientRecord record = shard.record(row, selfId, nowNanos, epochMillis);
-    // Expected jobs are few. The logs of all jobs would not fit the memory planned for a client.
-    if (record.verdict() == Verdict.DEAD && scheduled.containsKey(record.spec().id())) {
+    if (record.verdict() == Verdict.DEAD && shard.jobs().contains(row)) {
       record = record.withLog(actions.payloadOf(record.spec().id()));
     }
     long ageNanos = precedence.statementAgeNanos(record.spec().id(), nowNanos);
@@ -617,7 +678,7 @@ public final class Owner {
       // A copy of the statement may still reach the next owner, and must not undo a later beat.
       ageNanos = Math.min(ageNanos, shard.silenceNanos(row, nowNanos));
     }
-    return record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI);
+    return record.with(record.verdict(), null, epochMillis - ageNanos / MILLI);
   }
 
   /** Returns whether a client is SUSPECT or DEAD although its beats may only be out of reach. */
@@ -629,6 +690,11 @@ public final class Owner {
   /** Returns the connection that speaks for a client, on any node, or null. */
   public @Nullable ConnectionDetails connection(int row) {
     return reports.connection(row);
+  }
+
+  /** Returns whether this node has loaded a client's slot, and may publish verdicts about it. */
+  public boolean speaksFor(String id, long nowNanos) {
+    return slots[Slots.slotOf(id)] == SlotState.OWNED && !mayHaveLostSlots(nowNanos);
   }
 
   /** Returns whether clients may be missing, because records have not been read yet. */
@@ -689,8 +755,9 @@ public final class Owner {
           }
           // Failed checks keep a DEAD client listed for longer than its record is stored.
           if (isPlanned && (shard.isOverdue(row, nowNanos) || shard.isDeadAndChecked(row))) {
-            actions.save(record(row, nowNanos), 0);
+            save(row, 0, nowNanos);
           }
+          reports.takeJobReports(shard.id(row));
           shard.drop(row);
         });
     setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);
@@ -698,6 +765,44 @@ public final class Owner {
 
   private static boolean isIn(BitSet slots, String id) {
     return slots.get(Slots.slotOf(id)) && !id.startsWith(ClientIds.ANONYMOUS_PREFIX);
+  }
+
+  private boolean isRetiredJob(int row) {
+    return row != Shard.NONE && shard.jobs().contains(row) && shard.verdict(row) == Verdict.LEFT;
+  }
+
+  /**
+   * Lists a job as the facts have it, in place of what is listed. That is no event: the node that
+   * changed the facts has published one.
+   *
+   * @param returnNanos gives the time that the job's next report needs to reach this node
+   */
+  void loadJob(String id, ToLongFunction<ClientRecord> returnNanos, long nowNanos) {
+    if (slots[Slots.slotOf(id)] == SlotState.FOREIGN) {
+      return;
+    } else if (reports.hasJobReports(id)) {
+      // The fence holds back a run that is later than anything that the facts have.
+      jobsToLoad.add(id);
+      return;
+    }
+    ClientRecord record = actions.takeJob(id);
+    int row = shard.rowOf(id);
+    boolean isJob = row != Shard.NONE && shard.jobs().contains(row);
+    if (record == null && isJob && !isRetiredJob(row) && !scheduled.containsKey(id)) {
+      shard.onGoodbye(row, "it was retired while this node was away", nowNanos);
+      saveChanges(nowNanos);
+    } else if (record != null && (row == Shard.NONE || isJob || record.verdict() != Verdict.LEFT)) {
+      if (row != Shard.NONE) {
+        verdicts.removeIf(change -> change.id().equals(id));
+        shard.drop(row);
+      }
+      restore(record, null, returnNanos.applyAsLong(record), nowNanos);
+    }
+  }
+
+  /** As above, for a job that another node has changed while this one owned it. */
+  void reloadJob(String id, long nowNanos) {
+    loadJob(id, record -> shard.blind().failoverNanos(Long.MAX_VALUE), nowNanos);
   }
 
   /**
@@ -708,9 +813,12 @@ public final class Owner {
    */
   void restore(ClientRecord record, @Nullable Verdict published, long returnNanos, long nowNanos) {
     ClientSpec spec = record.spec();
-    if (record.isOfOtherSender() && reports.isViaBroker(shard.rowOf(spec.id()))) {
-      // The broker took the id before the node with this record on its disk had started.
-      shard.drop(shard.rowOf(spec.id()));
+    int known = shard.rowOf(spec.id());
+    // The broker may have taken the id before the node with this record on its disk had started.
+    // A job removes the record of a service, so one that is there has followed a retired job.
+    if ((record.isOfOtherSender() && reports.isViaBroker(known))
+        || (!spec.isJob() && isRetiredJob(known) && !changed.contains(spec.id()))) {
+      shard.drop(known);
     }
     boolean wasListed = shard.rowOf(spec.id()) != Shard.NONE;
     long epochMillis = actions.epochMillisAt(nowNanos);
@@ -725,7 +833,7 @@ public final class Owner {
       }
       return;
     }
-    PastVerdict last = record.lastVerdict();
+    PastVerdict last = record.last();
     if (!wasListed && published != null) {
       Evidence evidence = last == null ? Evidence.BEAT : last.evidence();
       String reason =

@@ -23,6 +23,10 @@ import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
 import io.phial.core.wire.FailedCheck;
 import io.phial.core.wire.Tickets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -55,6 +59,9 @@ final class ReportHandler {
 
   /** The ids whose records must be saved, although their verdicts may not have changed. */
   private final Set<String> changed;
+
+  /** What each job has reported since it was last saved. */
+  private final Map<String, List<JobReport>> jobReports = new HashMap<>();
 
   ReportHandler(
       Shard shard,
@@ -268,6 +275,16 @@ final class ReportHandler {
   private void endRun(Delivery delivery, int row, @Nullable String failure, long nowNanos) {
     String id = shard.id(row);
     actions.onRunEnded(id);
+    Report report = delivery.report();
+    note(
+        id,
+        new JobReport(
+            failure == null ? Step.SUCCESS : Step.FAILURE,
+            shard.runs().runningNanos(row, nowNanos),
+            report instanceof Report.Run run ? run.exitCode() : 0,
+            failure == null ? "" : failure,
+            callerOf(report).address(),
+            actions.payloadOf(id)));
     if (failure == null) {
       shard.runs().onSuccess(row, nowNanos);
     } else {
@@ -275,6 +292,32 @@ final class ReportHandler {
     }
     precedence.onStatement(id, delivery);
     changed.add(id);
+  }
+
+  private static Caller callerOf(Report report) {
+    if (report instanceof Report.Run run) {
+      return run.caller();
+    }
+    return report instanceof Report.DeclaredBeat beat ? beat.caller() : Caller.UNKNOWN;
+  }
+
+  private void startRun(int row, long nowNanos) {
+    shard.runs().onStart(row, nowNanos);
+    note(shard.id(row), JobReport.START);
+  }
+
+  private void note(String id, JobReport report) {
+    jobReports.computeIfAbsent(id, first -> new ArrayList<>()).add(report);
+  }
+
+  /** Returns, once, what a job has reported. */
+  List<JobReport> takeJobReports(String id) {
+    return Objects.requireNonNullElse(jobReports.remove(id), List.of());
+  }
+
+  /** Returns whether a job has reported something that is not saved yet. */
+  boolean hasJobReports(String id) {
+    return jobReports.containsKey(id);
   }
 
   /** A service has no runs, but no failure may get lost. */
@@ -522,7 +565,7 @@ final class ReportHandler {
       endRun(delivery, row, run.step() == Step.FAILURE ? failureOf(run) : null, nowNanos);
       return Reply.APPLIED;
     } else if (run.step() == Step.START) {
-      shard.runs().onStart(row, nowNanos);
+      startRun(row, nowNanos);
     }
     precedence.onStatement(spec.id(), delivery);
     changed.add(spec.id());
@@ -649,7 +692,7 @@ final class ReportHandler {
     } else if (isRun) {
       boolean wasService = isFromHolder(delivery, row) && !isInRun(row);
       if (wasService || spec.incarnation() != shard.spec(row).incarnation()) {
-        shard.runs().onStart(shard.declareJob(spec, nowNanos), nowNanos);
+        startRun(shard.declareJob(spec, nowNanos), nowNanos);
         changed.add(spec.id());
       }
     } else if (known != null && known.isJob()) {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -57,7 +58,10 @@ public final class Takeover {
     /** Runs a task on the thread of a shard's owner, with the time, in the order of these calls. */
     void run(int shard, ObjLongConsumer<Owner> task);
 
-    /** Reads the records of some slots, then calls {@link #onRecords} or {@link #onReadFailed}. */
+    /**
+     * Fetches the facts of the other nodes and calls {@link #onJobs}. Then reads the records of
+     * some slots, and calls {@link #onRecords} or {@link #onReadFailed}.
+     */
     void read(long load, BitSet slots);
 
     /**
@@ -122,6 +126,8 @@ public final class Takeover {
 
     /** False if the slots' clients are listed, and other nodes may only have added some. */
     boolean isFirst = true;
+
+    boolean hasJobs;
 
     Load(BitSet slots, long nowNanos) {
       this.slots = slots;
@@ -330,6 +336,62 @@ public final class Takeover {
     }
   }
 
+  /** Lists the jobs of a load from the facts, which needs no store. */
+  public void onJobs(long number, Function<BitSet, List<String>> jobsInSlots) {
+    Load load = loads.get(number);
+    if (load != null && load.isFirst && !load.hasJobs) {
+      load.hasJobs = true;
+      List<String> ids = jobsInSlots.apply(load.slots);
+      Source source = source(load, ids.size());
+      eachId(
+          ids,
+          (owner, id, nowNanos) ->
+              owner.loadJob(
+                  id,
+                  job ->
+                      source.returnNanos(job, owner.shard().blind(), owner.epochMillisAt(nowNanos)),
+                  nowNanos));
+    }
+  }
+
+  /** Lists jobs again, if this node owns them, because other nodes have changed their facts. */
+  public void onJobsChanged(List<String> ids) {
+    BitSet listed = (BitSet) owned.clone();
+    loads.values().stream()
+        .filter(load -> load.isFirst && !load.hasJobs)
+        .forEach(load -> listed.andNot(load.slots));
+    eachId(ids.stream().filter(id -> listed.get(Slots.slotOf(id))).toList(), Owner::reloadJob);
+  }
+
+  private interface ClientTask {
+    void run(Owner owner, String id, long nowNanos);
+  }
+
+  private void eachId(List<String> ids, ClientTask task) {
+    ids.stream()
+        .collect(Collectors.groupingBy(id -> Slots.slotOf(id) % shards))
+        .forEach(
+            (shard, all) -> {
+              for (int from = 0; from < all.size(); from += RECORDS_PER_TASK) {
+                List<String> part =
+                    all.subList(from, Math.min(all.size(), from + RECORDS_PER_TASK));
+                actions.run(
+                    shard, (owner, nowNanos) -> part.forEach(id -> task.run(owner, id, nowNanos)));
+              }
+            });
+  }
+
+  private Source source(Load load, int records) {
+    return new Source(
+        load.before,
+        router.peers().stream()
+            .filter(node -> !load.isFirst || load.nodes.contains(node))
+            .collect(Collectors.toSet()),
+        load.outageNanos,
+        spreadNanos / SPREAD_RECORDS * Math.min(records, SPREAD_RECORDS),
+        joinedNanos);
+  }
+
   /** Groups records for {@link #onRecords}. Thread-safe, because it can take long. */
   public Map<Integer, List<ClientRecord>> byShard(List<ClientRecord> records) {
     return records.stream()
@@ -349,15 +411,7 @@ public final class Takeover {
       return;
     }
     int count = byShard.values().stream().mapToInt(List::size).sum();
-    Source source =
-        new Source(
-            load.before,
-            router.peers().stream()
-                .filter(node -> !load.isFirst || load.nodes.contains(node))
-                .collect(Collectors.toSet()),
-            load.outageNanos,
-            spreadNanos / SPREAD_RECORDS * Math.min(count, SPREAD_RECORDS),
-            joinedNanos);
+    Source source = source(load, count);
     // While a first load is pending, an earlier read could hide its newer records.
     load.slots.and(withoutFirstLoads(owned));
     byShard.forEach(
@@ -384,7 +438,7 @@ public final class Takeover {
     setSlots(load.slots, SlotState.OWNED);
   }
 
-  /** The first verdict about an expected client may have reached the log, but not the store. */
+  /** The first verdict about an expected client may have reached the history, but not the store. */
   private void restoreMissing(Load load, String id, PastVerdict last) {
     if (last.verdict() == Verdict.DEAD && load.slots.get(Slots.slotOf(id))) {
       actions.run(
@@ -399,16 +453,16 @@ public final class Takeover {
   }
 
   /**
-   * A verdict goes to the store and to the event log separately, and its owner may have died in
+   * A verdict goes to the store and to the history separately, and its owner may have died in
    * between. The newer of the two counts, so that it is published once.
    */
   private void restore(
       Owner owner, ClientRecord stored, @Nullable LastEvent event, Source source, long nowNanos) {
     Verdict verdict = stored.verdict();
     long statedMillis = stored.statedEpochMillis();
-    List<PastVerdict> history = new ArrayList<>(stored.history());
+    PastVerdict last = stored.last();
     long epochMillis = owner.epochMillisAt(nowNanos);
-    // The log does not reach back beyond a restart of all nodes.
+    // This node may not remember the events from before its start.
     boolean mustBeLogged =
         verdict.isOver()
             && stored.changedEpochMillis() <= epochMillis
@@ -424,18 +478,18 @@ public final class Takeover {
         && published != verdict
         && mayFollow(verdict, published)) {
       verdict = published;
-      history.add(event.verdict);
+      last = event.verdict.after(last);
       // It may come from a goodbye or a failure, which the client is still repeating.
       statedMillis = verdict.isOver() ? event.verdict.atEpochMillis() : statedMillis;
     }
-    // A running owner has published it, even if this node is behind with the log.
+    // A running owner has published it, even if this node is behind with the history.
     boolean isUnpublished =
         !source.running.contains(stored.home())
             && !isEventNewer
             && published != verdict
             && verdict != Verdict.UNKNOWN;
     long returnNanos = source.returnNanos(stored, owner.shard().blind(), epochMillis);
-    ClientRecord record = stored.with(verdict, history, statedMillis);
+    ClientRecord record = stored.with(verdict, last, statedMillis);
     owner.restore(record, isUnpublished ? published : null, returnNanos, nowNanos);
   }
 

@@ -21,7 +21,9 @@ public enum BlindCause {
   /** No node was subscribed at the MQTT broker. */
   BROKER_AWAY("the MQTT broker was away"),
   /** So many services fell silent together that the network is the likelier fault. */
-  CROWD("most services fell silent together");
+  CROWD("most services fell silent together"),
+  /** This node has started, and a majority has yet to tell it which runs it has missed. */
+  CATCHING_UP("this node had not caught up with most nodes since its start");
 
   private final String text;
 

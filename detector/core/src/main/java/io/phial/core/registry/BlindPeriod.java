@@ -16,6 +16,8 @@ record BlindPeriod(
   enum Scope {
     /** Services and jobs. */
     ALL,
+    /** All jobs. */
+    JOBS,
     /** All services. */
     SERVICES,
     /** The services that have not been heard since the period began. */

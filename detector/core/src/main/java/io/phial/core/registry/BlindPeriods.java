@@ -61,6 +61,7 @@ public final class BlindPeriods {
   private boolean isInMinority;
   private boolean isNodeAway;
   private boolean isLoading;
+  private boolean isCatchingUp;
   private boolean isBrokerAway;
 
   /** Takes the time that one client needs to reconnect. */
@@ -192,6 +193,12 @@ public final class BlindPeriods {
     isLoading = value;
   }
 
+  /** Sets whether other nodes may know of runs that this one has missed. */
+  public void catchingUp(boolean value, long nowNanos) {
+    continueStates(nowNanos);
+    isCatchingUp = value;
+  }
+
   /** Sets whether messages at the MQTT broker go unheard. */
   void brokerAway(boolean value, long nowNanos) {
     continueStates(nowNanos);
@@ -250,6 +257,9 @@ public final class BlindPeriods {
     }
     if (isLoading) {
       extend(BlindCause.TAKEOVER, Scope.UNLISTED, tickNanos, nowNanos, 0);
+    }
+    if (isCatchingUp) {
+      extend(BlindCause.CATCHING_UP, Scope.JOBS, tickNanos, nowNanos, MOVE_NANOS);
     }
     if (isBrokerAway) {
       onBrokerMissed(tickNanos, nowNanos);
@@ -321,6 +331,17 @@ public final class BlindPeriods {
 
   BlindPeriod get(int index) {
     return index < periods.size() ? periods.get(index) : late.get(index - periods.size());
+  }
+
+  /** Returns the causes that held after an instant, each with its beginning. */
+  public Map<BlindCause, Long> causesAfter(long nanos) {
+    Map<BlindCause, Long> sinceNanos = new EnumMap<>(BlindCause.class);
+    for (BlindPeriod period : periods) {
+      if (period.causeEndNanos() - nanos > 0) {
+        sinceNanos.merge(period.cause(), period.fromNanos(), Deadlines::earlier);
+      }
+    }
+    return sinceNanos;
   }
 
   /** Returns whether a cause has lasted this long, and its period is not over. */

@@ -82,7 +82,7 @@ final class ClientReader {
         known ? PhiModel.exported(page, at) : new byte[0],
         quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0,
         records.sequence(row),
-        List.of(),
+        null,
         0,
         isAwaited ? (silence - deadlines.blindNanosUntil(row, nowNanos)) / 1_000_000 : 0,
         isAwaited && deadlines.isExcused(row),

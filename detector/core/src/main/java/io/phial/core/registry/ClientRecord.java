@@ -4,7 +4,6 @@ import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
 import io.phial.Verdict;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param estimator the exported arrival estimate, at most 40 bytes; empty when there is none
  * @param quietUntilEpochMillis end of the announced silence, or 0 if there is none
  * @param sequence the last sequence number in the client's session, 1 to 65535; 0 if unknown
- * @param history the last published verdicts, oldest first; may be empty
+ * @param last the last published verdict; null if it was only a registration, or there was no room
  * @param statedEpochMillis time of a recent statement, which older reports must not undo; or 0
  * @param silenceMillis the part of a service's silence that its owners have observed. The next
  *     owner goes on counting it, and the rest of the time since the last beat is blind.
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param startedEpochMillis the start of a job's run that has not ended, or 0
  * @param missedBeforeRun for a DEAD job whose run may yet take too long, the runs that it had
  *     missed before; otherwise -1
- * @param log the payload of an expected job that is DEAD; otherwise empty
+ * @param log the payload of a job that is DEAD; otherwise empty
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -38,7 +37,7 @@ public record ClientRecord(
     byte[] estimator,
     long quietUntilEpochMillis,
     int sequence,
-    List<PastVerdict> history,
+    @Nullable PastVerdict last,
     long statedEpochMillis,
     long silenceMillis,
     boolean isExcused,
@@ -64,7 +63,7 @@ public record ClientRecord(
         estimator,
         0,
         0,
-        List.of(),
+        null,
         0,
         0,
         false,
@@ -74,22 +73,22 @@ public record ClientRecord(
         NO_LOG);
   }
 
-  /** Returns a copy with the given history. */
-  public ClientRecord withHistory(List<PastVerdict> value) {
+  /** Returns a copy with the given last verdict. */
+  public ClientRecord withLast(@Nullable PastVerdict value) {
     return with(verdict, value, statedEpochMillis);
   }
 
   /** Returns a copy with the given log. */
   public ClientRecord withLog(byte[] value) {
-    return with(verdict, history, statedEpochMillis, value);
+    return with(verdict, last, statedEpochMillis, value);
   }
 
   /** Returns a copy with the parts that the owner keeps beside the client's row. */
-  public ClientRecord with(Verdict to, List<PastVerdict> past, long stated) {
+  public ClientRecord with(Verdict to, @Nullable PastVerdict past, long stated) {
     return with(to, past, stated, log);
   }
 
-  private ClientRecord with(Verdict to, List<PastVerdict> past, long stated, byte[] newLog) {
+  private ClientRecord with(Verdict to, @Nullable PastVerdict past, long stated, byte[] newLog) {
     return new ClientRecord(
         spec,
         home,
@@ -108,43 +107,21 @@ public record ClientRecord(
         newLog);
   }
 
-  /** Returns the last entry of the history, or null. */
-  public @Nullable PastVerdict lastVerdict() {
-    return history.isEmpty() ? null : history.get(history.size() - 1);
-  }
-
   /** Returns the time of the last beat, statement or verdict that this record knows of. */
   public long changedEpochMillis() {
-    long decided = history.isEmpty() ? 0 : history.get(history.size() - 1).atEpochMillis();
+    long decided = last == null ? 0 : last.atEpochMillis();
     return Math.max(decided, Math.max(lastSeenEpochMillis, statedEpochMillis));
   }
 
-  /**
-   * Returns whether this record of a job has a later beat than the other, or the job's end. The
-   * broker's record of a client yields to that of any other sender.
-   */
+  /** Returns whether this record replaces another. The broker's yields to any other sender's. */
   public boolean supersedes(ClientRecord other) {
-    if (spec.terms().viaBroker() != other.spec.terms().viaBroker()) {
-      return spec.terms().viaBroker() ? !other.isOfOtherSender() : isOfOtherSender();
-    }
-    // Two records of the same beat differ by rounding and by the clocks of their nodes.
-    long laterSeconds = (lastSeenEpochMillis - other.lastSeenEpochMillis) / 1000;
-    if (awaitsFirstRun()) {
-      // A restart lists an expected job anew, but its first run may have been due meanwhile.
-      return other.awaitsFirstRun() && laterSeconds < 0;
-    } else if (other.awaitsFirstRun()) {
-      return spec.isJob();
-    }
-    return spec.isJob() && (laterSeconds > 0 || (laterSeconds == 0 && isOver() && !other.isOver()));
+    return spec.terms().viaBroker() != other.spec.terms().viaBroker()
+        && (spec.terms().viaBroker() ? !other.isOfOtherSender() : isOfOtherSender());
   }
 
   /** Returns whether something other than the MQTT broker has reported on the client. */
   public boolean isOfOtherSender() {
     return !spec.terms().viaBroker() && (lastSeenEpochMillis != 0 || neverAnswered);
-  }
-
-  private boolean awaitsFirstRun() {
-    return spec.isJob() && verdict == Verdict.UNKNOWN && !spec.terms().viaBroker();
   }
 
   /** Returns whether the client is DEAD or LEFT. */
@@ -159,10 +136,9 @@ public record ClientRecord(
 
   /**
    * Returns how much longer a client that {@link #expires} stays listed. The retention counts from
-   * the verdict, or from now if the history lacks that.
+   * the verdict, or from now if the record lacks that.
    */
   public long retentionLeftNanos(long wholeNanos, long nowEpochMillis) {
-    PastVerdict last = lastVerdict();
     if (last == null || last.verdict() != verdict) {
       return wholeNanos;
     }
@@ -180,7 +156,7 @@ public record ClientRecord(
 
   /** Returns whether the last event says ALIVE. A handover makes a client UNKNOWN without one. */
   boolean isPublishedAlive() {
-    boolean mayBeHandedOver = verdict == Verdict.UNKNOWN && !spec.isJob() && !history.isEmpty();
-    return (mayBeHandedOver ? history.get(history.size() - 1).verdict() : verdict) == Verdict.ALIVE;
+    boolean mayBeHandedOver = verdict == Verdict.UNKNOWN && !spec.isJob();
+    return (mayBeHandedOver && last != null ? last.verdict() : verdict) == Verdict.ALIVE;
   }
 }

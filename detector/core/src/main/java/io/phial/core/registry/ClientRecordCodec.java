@@ -22,13 +22,13 @@ public final class ClientRecordCodec {
       100 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
-  public static final int BYTES_MAX = FIXED_BYTES_MAX + HistoryCodec.BYTES_MAX + LOG_BYTES_MAX;
+  public static final int BYTES_MAX = FIXED_BYTES_MAX + PastVerdictCodec.BYTES_MAX + LOG_BYTES_MAX;
 
   private static final byte VERSION = 1;
   private static final int ESTIMATOR = 1;
   private static final int QUIET_UNTIL = 2;
   private static final int SEQUENCE = 3;
-  private static final int HISTORY = 4;
+  private static final int LAST_VERDICT = 4;
   private static final int STATED = 5;
   private static final int SILENCE = 6;
   private static final int NEVER_ANSWERED = 7;
@@ -45,18 +45,18 @@ public final class ClientRecordCodec {
    * @throws IllegalArgumentException when a part is out of bounds
    */
   public static byte[] encode(ClientRecord record) {
-    HistoryCodec.atMost("home", record.home().length(), HOME_CHARS_MAX);
-    HistoryCodec.atMost("estimator", record.estimator().length, PhiModel.EXPORT_BYTES_MAX);
-    byte[] history = HistoryCodec.encode(record.history());
-    int logBytes = HistoryCodec.atMost("log", record.log().length, LOG_BYTES_MAX);
-    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES_MAX + history.length + logBytes).put(VERSION);
+    PastVerdictCodec.atMost("home", record.home().length(), HOME_CHARS_MAX);
+    PastVerdictCodec.atMost("estimator", record.estimator().length, PhiModel.EXPORT_BYTES_MAX);
+    byte[] last = PastVerdictCodec.encode(record.last());
+    int logBytes = PastVerdictCodec.atMost("log", record.log().length, LOG_BYTES_MAX);
+    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES_MAX + last.length + logBytes).put(VERSION);
     ClientSpecCodec.write(record.spec(), out);
     WirePrimitives.writeString(record.home(), out);
     out.put((byte) EnumCodes.of(record.verdict())).putLong(record.lastSeenEpochMillis());
     OptionalFields.write(ESTIMATOR, record.estimator(), out);
     OptionalFields.write(QUIET_UNTIL, record.quietUntilEpochMillis(), out);
     OptionalFields.write(SEQUENCE, record.sequence(), out);
-    OptionalFields.write(HISTORY, history, out);
+    OptionalFields.write(LAST_VERDICT, last, out);
     OptionalFields.write(STATED, record.statedEpochMillis(), out);
     OptionalFields.write(SILENCE, record.silenceMillis(), out);
     OptionalFields.write(NEVER_ANSWERED, record.neverAnswered() ? 1 : 0, out);
@@ -89,9 +89,9 @@ public final class ClientRecordCodec {
     }
     ClientSpec spec = ClientSpecCodec.read(in);
     String home = WirePrimitives.readString(in);
-    HistoryCodec.atMost("home", home.getBytes(StandardCharsets.UTF_8).length, HOME_CHARS_MAX);
+    PastVerdictCodec.atMost("home", home.getBytes(StandardCharsets.UTF_8).length, HOME_CHARS_MAX);
     int verdict = WirePrimitives.readByte(in);
-    HistoryCodec.atMost("verdict code", verdict, EnumCodes.VERDICT_COUNT - 1);
+    PastVerdictCodec.atMost("verdict code", verdict, EnumCodes.VERDICT_COUNT - 1);
     long lastSeenEpochMillis = in.getLong();
     OptionalFields fields = OptionalFields.read(in);
     return new ClientRecord(
@@ -102,7 +102,7 @@ public final class ClientRecordCodec {
         bytes("estimator", fields.bytes(ESTIMATOR), PhiModel.EXPORT_BYTES_MAX),
         fields.number(QUIET_UNTIL, Long.MAX_VALUE),
         (int) fields.number(SEQUENCE, 0xFFFF),
-        HistoryCodec.read(fields.bytes(HISTORY)),
+        PastVerdictCodec.read(fields.bytes(LAST_VERDICT)),
         fields.number(STATED, Long.MAX_VALUE),
         fields.number(SILENCE, 2 * Schedule.INTERVAL_NANOS_MAX / 1_000_000),
         fields.number(EXCUSED, 1) == 1,
@@ -113,7 +113,7 @@ public final class ClientRecordCodec {
   }
 
   private static byte[] bytes(String name, ByteBuffer field, int bytesMax) {
-    byte[] bytes = new byte[HistoryCodec.atMost(name, field.remaining(), bytesMax)];
+    byte[] bytes = new byte[PastVerdictCodec.atMost(name, field.remaining(), bytesMax)];
     field.get(bytes);
     return bytes;
   }

@@ -121,7 +121,7 @@ public record ClientSpec(
 
   /** Returns a copy that is a job with this schedule. */
   public ClientSpec withSchedule(Schedule schedule) {
-    Cron times = schedule.cron().isEmpty() ? null : new Cron(schedule.cron(), schedule.zone());
+    Cron times = schedule.cron().isEmpty() ? null : Cron.of(schedule.cron(), schedule.zone());
     return withProfile(profile, times == null ? schedule.intervalNanos() : times.gapNanosMax())
         .withWatch(new Watch.Job(schedule.graceNanos(), times, schedule.runNanosMax()));
   }

@@ -137,7 +137,7 @@ public final class ClientSpecCodec {
       return placed;
     }
     return placed.withRuns(
-        cron.isEmpty() ? null : new Cron(cron, text(fields, TIME_ZONE)),
+        cron.isEmpty() ? null : Cron.of(cron, text(fields, TIME_ZONE)),
         fields.number(RUN_MAX, ClientSpec.JOB_NANOS_MAX));
   }
 

@@ -9,6 +9,7 @@ import com.cronutils.model.field.CronField;
 import com.cronutils.model.field.CronFieldName;
 import com.cronutils.model.time.generator.FieldValueGeneratorFactory;
 import com.cronutils.parser.CronParser;
+import io.phial.core.LruMap;
 import io.phial.core.wire.ClientIds;
 import java.time.DateTimeException;
 import java.time.LocalDate;
@@ -16,6 +17,8 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -55,6 +58,9 @@ public final class Cron {
           "@yearly", "0 0 1 1 *",
           "@annually", "0 0 1 1 *");
 
+  private static final Map<List<String>, Cron> RECENT =
+      Collections.synchronizedMap(new LruMap<>(4_096));
+
   private final String expression;
   private final ZoneId zone;
   private final String zoneName;
@@ -74,6 +80,21 @@ public final class Cron {
 
   private long gapMinutesMin = Long.MAX_VALUE;
   private long gapMinutesMax;
+
+  /**
+   * Returns an expression, which many jobs may share. Reading one takes up to a millisecond.
+   *
+   * @throws IllegalArgumentException with a message for the user
+   */
+  static Cron of(String expression, String zone) {
+    List<String> key = List.of(expression, zone);
+    Cron known = RECENT.get(key);
+    if (known == null) {
+      known = new Cron(expression, zone);
+      RECENT.put(key, known);
+    }
+    return known;
+  }
 
   /**
    * Reads an expression.

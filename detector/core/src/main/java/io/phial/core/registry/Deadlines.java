@@ -158,7 +158,9 @@ final class Deadlines {
 
   private boolean isInScope(int row, BlindPeriod period) {
     if (clients.jobs().contains(row)) {
-      return period.scope() == Scope.ALL || period.scope() == Scope.SILENT_SINCE_CAUSE;
+      return period.scope() == Scope.ALL
+          || period.scope() == Scope.JOBS
+          || period.scope() == Scope.SILENT_SINCE_CAUSE;
     }
     return switch (period.scope()) {
       case ALL, SERVICES -> true;
@@ -167,7 +169,7 @@ final class Deadlines {
       case RECONNECTING -> clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
       case RETURNING -> isReturning(row);
       case BEHIND_BROKER -> clients.isViaBroker(row) && isSilentSince(row, period.causeEndNanos());
-      case UNLISTED -> false;
+      case JOBS, UNLISTED -> false;
     };
   }
 

@@ -28,6 +28,11 @@ public final class JobRuns {
     return job != null && job.isRunning;
   }
 
+  /** Returns the time since the start of a job's run, or -1 if none is going on. */
+  public long runningNanos(int row, long nowNanos) {
+    return isRunning(row) ? Math.max(0, nowNanos - job(row).startedNanos) : -1;
+  }
+
   /** Returns whether the client is a job whose schedule comes from an operator. */
   public boolean isExpected(int row) {
     return clients.hasExpectedSchedule(row);

@@ -301,7 +301,7 @@ final class RegistrationHandler {
     absence.isQuiet = quietNanos > 0;
     absence.announcedNanos = nowNanos - Long.MAX_VALUE / 4;
     judge.marks().savedUnknown.set(row, record.verdict() == Verdict.UNKNOWN);
-    PastVerdict last = record.lastVerdict();
+    PastVerdict last = record.last();
     if (record.verdict() == Verdict.SUSPECT
         && last != null
         && last.verdict() == Verdict.SUSPECT
@@ -318,22 +318,6 @@ final class RegistrationHandler {
     job.restore(record, clock.nowNanos(), nowEpochMillis);
     clients.absence(row).period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, job.lastNanos, clock.nowNanos(), returnNanos);
-  }
-
-  /** Replaces a job's state with a newer record, and withdraws a verdict that it disproves. */
-  void catchUp(int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
-    declareAgain(row, record.spec().asJob());
-    restoreSchedule(row, record, returnNanos, nowEpochMillis);
-    Verdict to = record.verdict();
-    if (to != judge.verdict(row) && (to == Verdict.ALIVE || to == Verdict.LEFT)) {
-      judge.change(
-          row,
-          to,
-          to == Verdict.LEFT ? Evidence.GOODBYE : Evidence.BEAT,
-          "node " + record.home() + " has a newer record of this job");
-    } else {
-      restoreVerdict(row, record, nowEpochMillis);
-    }
   }
 
   private void restoreEstimate(int row, ClientRecord record) {
@@ -361,7 +345,7 @@ final class RegistrationHandler {
     Verdict verdict = record.verdict();
     // A verdict that was published survives the takeover, so its end must be published too.
     Evidence evidence = record.isPublishedAlive() ? Evidence.TAKEOVER : Evidence.SILENCE;
-    PastVerdict last = record.lastVerdict();
+    PastVerdict last = record.last();
     boolean isFailing = verdict == Verdict.DEAD || verdict == Verdict.SUSPECT;
     if (isFailing && last != null && last.verdict() == verdict) {
       evidence = last.evidence();

@@ -36,7 +36,7 @@ public record Schedule(
     if (!cron.isEmpty()) {
       check(intervalNanos == 0, "interval", "absent with cron", DurationText.exact(intervalNanos));
       zone = zone.isEmpty() ? "UTC" : zone;
-      usualNanos = Math.min(CRON_GRACE_NANOS_MAX, new Cron(cron, zone).gapNanosMin() / 2);
+      usualNanos = Math.min(CRON_GRACE_NANOS_MAX, Cron.of(cron, zone).gapNanosMin() / 2);
     } else if (intervalNanos > 0) {
       usualNanos = Math.min(ClientSpec.JOB_NANOS_MAX, ClientSpec.defaultGraceNanos(intervalNanos));
     }

@@ -108,8 +108,7 @@ public final class Shard {
 
   /**
    * Takes over a client from its record. An ALIVE service is UNKNOWN until it beats, and all others
-   * keep their verdict. A client already in this shard is unchanged. Only a newer record of a job
-   * updates it.
+   * keep their verdict. A client already in this shard is unchanged.
    *
    * @param returnNanos the time that the client needs from now to reach this node, which is blind
    * @param nowEpochMillis wall-clock time, to compute the age of the record's times
@@ -119,12 +118,6 @@ public final class Shard {
   public int restore(ClientRecord record, long returnNanos, long nowNanos, long nowEpochMillis) {
     ClientTable.check(record.spec());
     clock.input(nowNanos);
-    int row = record.spec().isJob() ? rowOf(record.spec().id()) : NONE;
-    if (row != NONE
-        && (judge.isJob(row) || judge.hasNeverCome(row))
-        && record.supersedes(record(row, "", nowNanos, nowEpochMillis))) {
-      registrations.catchUp(row, record, returnNanos, nowEpochMillis);
-    }
     return registrations.restore(record, returnNanos, nowEpochMillis);
   }
 

@@ -13,7 +13,7 @@ class AlertCopyTest {
 
   private static Row row(String key, Kind kind, long openedAtMillis) {
     var alert = Alert.of(key, kind, key, 1, "", openedAtMillis, 0);
-    return new Row(alert, List.of(), 0, 0, 0, false);
+    return new Row(alert, List.of(), 0, 0, 0, false, 0);
   }
 
   @Test

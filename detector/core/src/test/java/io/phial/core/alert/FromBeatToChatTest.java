@@ -40,7 +40,7 @@ class FromBeatToChatTest {
   private static final int WITHIN_SECONDS = 20;
   private static final long EPOCH_MILLIS = 1_000_000_000_000L;
 
-  private final Map<String, List<PastVerdict>> histories = new HashMap<>();
+  private final Map<String, PastVerdict> lastVerdicts = new HashMap<>();
   private final Set<String> beating = new LinkedHashSet<>();
   private final Set<String> hanging = new HashSet<>();
   private final Map<String, Integer> minimums = new HashMap<>();
@@ -50,7 +50,7 @@ class FromBeatToChatTest {
   private final Shard shard = new Shard(ShardOptions.defaults(), (row, to) -> onVerdict(to), 0);
   private final ClientHealth health =
       new ClientHealth(
-          shard, id -> histories.getOrDefault(id, List.of()), id -> new byte[0], dropped -> {});
+          shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
   private final FailureScan scan = new FailureScan(shard, health, 1);
   private final AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
   private final Notifier chat = new Notifier(false, 0, false, Notifier.State.EMPTY);
@@ -69,7 +69,7 @@ class FromBeatToChatTest {
 
   private void onVerdict(VerdictChange change) {
     var past = new PastVerdict(nowMillis(), change.to(), change.evidence(), change.reason());
-    histories.computeIfAbsent(change.id(), first -> new ArrayList<>()).add(past);
+    lastVerdicts.put(change.id(), past.after(lastVerdicts.get(change.id())));
     health.onVerdict(change, 1, nowNanos);
   }
 

@@ -96,6 +96,16 @@ final class ClusterFixture {
   long clockErrorMillis;
 
   final Map<String, ClientRecord> records = new TreeMap<>();
+
+  /** The facts about jobs. All nodes have them at once. */
+  final Map<String, ClientRecord> jobs = new TreeMap<>();
+
+  /** The ends of runs, as the history gets them. */
+  final List<JobReport> runs = new ArrayList<>();
+
+  /** While the disks are slow, a job's report waits. It fails if they are away. */
+  Store disks = Store.UP;
+
   final List<Event> events = new ArrayList<>();
   final Map<String, Takeover.LastEvent> lastEvents = new HashMap<>();
   Store store = Store.UP;
@@ -309,6 +319,17 @@ final class ClusterFixture {
     assertThat(verdict()).isEqualTo(Verdict.DEAD);
   }
 
+  /** Brings the fact about a job from a node that was away. */
+  void receive(ClientRecord job) {
+    jobs.put(job.spec().id(), job);
+    running().forEach(node -> node.takeover.onJobsChanged(List.of(job.spec().id())));
+    pass(10);
+  }
+
+  private List<String> jobsIn(BitSet slots) {
+    return jobs.keySet().stream().filter(id -> slots.get(Slots.slotOf(id))).toList();
+  }
+
   Event lastEvent() {
     return events.get(events.size() - 1);
   }
@@ -333,7 +354,8 @@ final class ClusterFixture {
 
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Runnable> storeCalls = new ArrayDeque<>();
-    private final Map<String, List<PastVerdict>> histories = new HashMap<>();
+    private final ArrayDeque<Long> jobStatements = new ArrayDeque<>();
+    private final Map<String, PastVerdict> lastVerdicts = new HashMap<>();
 
     private long horizonNanos = now;
 
@@ -361,6 +383,9 @@ final class ClusterFixture {
           storeCalls.remove().run();
         }
       }
+      while (disks != Store.SLOW && !jobStatements.isEmpty()) {
+        owner.onJobSaved(jobStatements.remove(), disks == Store.UP);
+      }
       router.flush(0, now);
       takeover.onTick(now);
     }
@@ -376,7 +401,10 @@ final class ClusterFixture {
 
     /** Saves the record of {@link #ID}, as a node does from time to time. */
     void checkpoint() {
-      save(owner.record(owner.shard().rowOf(ID), now), 0);
+      ClientRecord record = owner.record(owner.shard().rowOf(ID), now);
+      if (!record.spec().isJob()) {
+        save(record, 0);
+      }
       pass(10);
     }
 
@@ -481,6 +509,7 @@ final class ClusterFixture {
 
     @Override
     public void read(long load, BitSet slots) {
+      tasks.add(() -> takeover.onJobs(load, ClusterFixture.this::jobsIn));
       if (store == Store.AWAY) {
         tasks.add(() -> takeover.onReadFailed(load, now));
         return;
@@ -509,7 +538,7 @@ final class ClusterFixture {
                 epochMillisAt(nowNanos), change.to(), change.evidence(), change.reason());
         events.add(new Event(id, change, isPartial));
         lastEvents.put(change.id(), new Takeover.LastEvent(id, past));
-        histories.put(change.id(), List.of(past));
+        lastVerdicts.put(change.id(), past);
       }
     }
 
@@ -517,7 +546,7 @@ final class ClusterFixture {
     public void save(ClientRecord record, long statement) {
       saves++;
       String client = record.spec().id();
-      unwritten.put(client, record.withHistory(histories.getOrDefault(client, List.of())));
+      unwritten.put(client, record.withLast(lastVerdicts.get(client)));
       if (statement != 0) {
         storeCalls.add(() -> owner.onSaved(statement, now));
       }
@@ -525,7 +554,32 @@ final class ClusterFixture {
 
     @Override
     public void onRestored(ClientRecord record, boolean wasListed) {
-      histories.put(record.spec().id(), record.history());
+      if (!wasListed) {
+        lastVerdicts.put(record.spec().id(), record.last());
+      }
+    }
+
+    @Override
+    public void saveJob(ClientRecord record, List<JobReport> reports, long statement) {
+      saves++;
+      String client = record.spec().id();
+      reports.stream().filter(JobReport::isEnd).forEach(runs::add);
+      if (!record.expires()) {
+        records.remove(client);
+        unwritten.remove(client);
+      }
+      jobs.put(client, record.withLast(lastVerdicts.get(client)));
+      nodes.values().stream()
+          .filter(other -> other != this)
+          .forEach(other -> other.tasks.add(() -> other.takeover.onJobsChanged(List.of(client))));
+      if (statement != 0) {
+        jobStatements.add(statement);
+      }
+    }
+
+    @Override
+    public @Nullable ClientRecord takeJob(String client) {
+      return jobs.get(client);
     }
 
     @Override

@@ -82,13 +82,13 @@ class ExpectedClientsTest {
   }
 
   @Test
-  void shouldBelieveTheRecordOfAJobThatANodeRestoresLate() {
+  void shouldBelieveTheFactAboutAJobThatANodeBringsLate() {
     expectFor(8, f.n1);
     long beforeMillis = f.n1.epochMillisAt(f.now) - 9_000;
     var job = ClusterFixture.job(ClusterFixture.udp(1));
-    f.n1.owner.restore(
-        new ClientRecord(job, "n3", ALIVE, beforeMillis, new byte[0]), null, 0, f.now);
-    assertThat(f.verdicts()).containsExactly(DEAD, ALIVE);
+    f.receive(new ClientRecord(job, "n3", ALIVE, beforeMillis, new byte[0]));
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    assertThat(f.verdicts()).as("the node's EventService corrects that").containsExactly(DEAD);
   }
 
   @Test

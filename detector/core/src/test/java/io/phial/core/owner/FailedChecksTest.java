@@ -35,7 +35,7 @@ class FailedChecksTest {
   }
 
   private static Health healthIn(Shard shard) {
-    var health = new ClientHealth(shard, id -> List.of(), id -> new byte[0], dropped -> {});
+    var health = new ClientHealth(shard, id -> null, id -> new byte[0], dropped -> {});
     return health.of(shard.rowOf(ClusterFixture.ID), ClusterFixture.ID, 0);
   }
 

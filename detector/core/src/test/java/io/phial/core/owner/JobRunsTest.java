@@ -45,7 +45,7 @@ class JobRunsTest {
   }
 
   private void killOwner() throws Exception {
-    f.records.put(ID, ClientRecordCodec.decode(ClientRecordCodec.encode(f.records.get(ID))));
+    f.jobs.put(ID, ClientRecordCodec.decode(ClientRecordCodec.encode(f.jobs.get(ID))));
     f.kill(f.n1);
   }
 
@@ -288,8 +288,20 @@ class JobRunsTest {
   void shouldPreferAnyRecordToAJobThatHasNotRunYet() {
     expectFor(1, Map.of(ID, SOON));
     long beforeMillis = f.n1.epochMillisAt(f.now) - 9_000;
-    f.n1.owner.restore(
-        new ClientRecord(HOURLY, "n3", DEAD, beforeMillis, new byte[0]), null, 0, f.now);
+    f.receive(new ClientRecord(HOURLY, "n3", DEAD, beforeMillis, new byte[0]));
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldWithdrawADeathWhenTheFactsHaveALaterRun() {
+    f.n3.request(ClusterFixture.success());
+    f.pass(60_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    ClientSpec job = f.jobs.get(ID).spec();
+    f.receive(new ClientRecord(job, "n3", ALIVE, f.n1.epochMillisAt(f.now) - 5_000, new byte[0]));
+    f.pass(24_000);
+    assertThat(f.verdict()).isNotEqualTo(DEAD);
+    f.pass(2_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
@@ -299,8 +311,7 @@ class JobRunsTest {
     expectFor(1, Map.of(ID, SOON));
     long beforeMillis = f.n1.epochMillisAt(f.now) - 80_000;
     ClientSpec job = ClientSpec.of(ID).withSchedule(SOON);
-    f.n1.owner.restore(
-        new ClientRecord(job, "n3", UNKNOWN, beforeMillis, new byte[0]), null, 0, f.now);
+    f.receive(new ClientRecord(job, "n3", UNKNOWN, beforeMillis, new byte[0]));
     expectFor(10, Map.of(ID, SOON));
     assertThat(f.verdicts()).containsExactly(SUSPECT, DEAD);
   }

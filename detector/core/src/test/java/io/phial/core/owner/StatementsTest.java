@@ -52,9 +52,9 @@ class StatementsTest {
 
   @Test
   void shouldLetTheOwnerSufficeWhileTheStoreIsAway() {
-    f.n3.request(ClusterFixture.success());
+    f.n3.request(http(udp(1)));
     f.store = Store.AWAY;
-    List<Reply> replies = f.n3.request(ClusterFixture.success());
+    List<Reply> replies = f.n3.request(http(udp(1), 30_000));
     f.pass(6_000);
     assertThat(replies).containsExactly(APPLIED);
     assertThat(f.n1.owner.isStoreAway()).isTrue();
@@ -66,15 +66,39 @@ class StatementsTest {
 
   @Test
   void shouldNotTakeAStoreThatFallsBehindForAway() {
-    f.n3.request(ClusterFixture.success());
+    f.n3.request(http(udp(1), 30_000));
     f.store = Store.SLOW;
-    f.n3.request(ClusterFixture.success());
+    f.n3.request(http(udp(1), 40_000));
     List<Reply> replies = f.n3.request(goodbye());
     f.pass(2_500);
     f.n1.owner.onSaved(2, f.now);
     f.pass(5_000);
     assertThat(replies).isEmpty();
     assertThat(f.n1.owner.isStoreAway()).isFalse();
+  }
+
+  @Test
+  void shouldConfirmARunOnlyWhenTheDisksHaveItAndWithoutTheStore() {
+    f.store = Store.AWAY;
+    f.disks = Store.SLOW;
+    List<Reply> replies = f.n3.request(ClusterFixture.success());
+    f.pass(6_000);
+    assertThat(replies).isEmpty();
+    f.disks = Store.UP;
+    f.pass(10);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.runs).extracting(JobReport::step).containsExactly(Report.Run.Step.SUCCESS);
+    assertThat(f.records).isEmpty();
+  }
+
+  @Test
+  void shouldRefuseARunThatNoDiskHasStored() {
+    f.disks = Store.AWAY;
+    assertThat(f.n3.request(ClusterFixture.success()))
+        .singleElement()
+        .isInstanceOfSatisfying(
+            Reply.Refused.class,
+            refused -> assertThat(refused.cause()).isEqualTo(Reply.Refused.Cause.UNDELIVERED));
   }
 
   @Test

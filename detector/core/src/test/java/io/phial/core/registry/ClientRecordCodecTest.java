@@ -36,11 +36,11 @@ class ClientRecordCodecTest {
           + "03"
           + "0000000000000005" // home n1, DEAD, last seen
           + "030109" // sequence 9
-          + "040e"
-          + "01"
+          + "0415"
           + "0000000000000006"
+          + "0000000000000002"
           + "0304"
-          + "000178"; // history
+          + "000178"; // last verdict
 
   private static final ClientRecord RECORD =
       new ClientRecord(
@@ -51,7 +51,7 @@ class ClientRecordCodecTest {
           new byte[0],
           0,
           9,
-          List.of(new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x")),
+          new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x", 2),
           0,
           0,
           false,
@@ -73,8 +73,8 @@ class ClientRecordCodecTest {
 
   @Test
   void shouldReadUnknownEvidenceAsSilence() throws MalformedRecordException {
-    assertThat(decode(EXAMPLE.replace("0304000178", "03ff000178")).history())
-        .containsExactly(new PastVerdict(6, Verdict.DEAD, Evidence.SILENCE, "x"));
+    assertThat(decode(EXAMPLE.replace("0304000178", "03ff000178")).last())
+        .isEqualTo(new PastVerdict(6, Verdict.DEAD, Evidence.SILENCE, "x", 2));
   }
 
   @Test
@@ -123,7 +123,7 @@ class ClientRecordCodecTest {
             estimator,
             0,
             sequence,
-            List.of(),
+            null,
             0,
             0,
             false,
@@ -154,16 +154,16 @@ class ClientRecordCodecTest {
   }
 
   @Property(tries = 200)
-  void shouldReadBackAHistoryAndSurviveDamageToIt(
+  void shouldReadBackTheLastVerdictAndSurviveDamageToIt(
       @ForAll Verdict verdict,
       @ForAll Evidence evidence,
       @ForAll @IntRange(max = 500) int chars,
       @ForAll byte damage)
       throws MalformedRecordException {
-    PastVerdict past = new PastVerdict(7, verdict, evidence, "€".repeat(chars));
+    PastVerdict past = new PastVerdict(7, verdict, evidence, "€".repeat(chars), 3);
     ClientRecord plain = new ClientRecord(ShardFixture.udp("a", 4), "n1", verdict, 5, new byte[0]);
-    byte[] bytes = ClientRecordCodec.encode(plain.withHistory(List.of(past, past)));
-    assertThat(ClientRecordCodec.decode(bytes).history()).containsExactly(past, past);
+    byte[] bytes = ClientRecordCodec.encode(plain.withLast(past));
+    assertThat(ClientRecordCodec.decode(bytes).last()).isEqualTo(past);
     for (int at = 0; at < Math.min(bytes.length, 80); at++) {
       byte[] damaged = bytes.clone();
       damaged[at] = damage;

@@ -95,16 +95,6 @@ class JobTest {
   }
 
   @Test
-  void shouldWithdrawADeathWhenANewerRecordArrives() throws Exception {
-    restore(job("j"), DAY);
-    assertAllDieIn(8 * SECOND);
-    restore(job("j"), 10 * SECOND);
-    restore(job("j"), DAY);
-    assertThat(f.last().to()).isEqualTo(Verdict.ALIVE);
-    assertAllDieIn(70 * SECOND);
-  }
-
-  @Test
   void shouldKeepTheScheduleWhenTheRowMoves() {
     for (int i = 0; i < 20_000; i++) {
       f.register(ShardFixture.udp("c" + i, i + 1));

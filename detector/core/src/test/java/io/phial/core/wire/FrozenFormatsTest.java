@@ -97,7 +97,7 @@ class FrozenFormatsTest {
               new byte[] {2},
               3,
               4,
-              List.of(),
+              null,
               5,
               6,
               false,
@@ -107,7 +107,7 @@ class FrozenFormatsTest {
               new byte[] {9}));
     }
     for (Evidence evidence : Evidence.values()) {
-      var history = List.of(new PastVerdict(2, Verdict.DEAD, evidence, "x"));
+      var last = new PastVerdict(2, Verdict.DEAD, evidence, "x", 1);
       keep(
           evidence,
           new ClientRecord(
@@ -118,7 +118,7 @@ class FrozenFormatsTest {
               new byte[0],
               0,
               0,
-              history,
+              last,
               0,
               0,
               false,

@@ -10,10 +10,10 @@ import io.phial.core.alert.AlertTable.Row;
 import io.phial.core.alert.Notifier;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
+import io.phial.node.memory.Memory;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The live node with the lowest id evaluates. Its questions tell the others so. A node that is
  * no longer asked takes over, so the choice needs no store, and each side of a partition evaluates.
- * Nodes fetch the copy with the highest version from each other.
+ * It saves its copy as a fact, and all nodes continue from the copy with the highest version.
  */
 public final class AlertEvaluator {
   private static final Logger LOG = LoggerFactory.getLogger(AlertEvaluator.class);
@@ -53,7 +53,7 @@ public final class AlertEvaluator {
   /** For this long, a node that is alone may be the first of a cluster that restarts. */
   private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
 
-  /** The clocks, the other nodes and the storage. Requests must complete or fail within seconds. */
+  /** The clocks and the other nodes. Requests must complete or fail within seconds. */
   public interface Port {
     /** Reads the monotonic clock. */
     long nowNanos();
@@ -76,18 +76,6 @@ public final class AlertEvaluator {
     /** Calls {@link AlertEvaluator#onWake} on another node. The call may be lost. */
     void wake(String node);
 
-    /** Calls {@link AlertEvaluator#onFetch} on another node. */
-    Future<Stamped> fetch(String node, @Nullable AlertCopy handedOver);
-
-    /** Reads the copy in the store. */
-    Future<Optional<Stamped>> readStore();
-
-    /** Writes a copy to the store, where the highest version wins. */
-    Future<?> writeStore(Stamped copy);
-
-    /** Writes a copy to the data directory. */
-    Future<?> writeDisk(Stamped copy);
-
     /** Returns which of these alerts the receivers must not hear about. */
     Predicate<Alert> muted(List<Row> rows);
 
@@ -109,7 +97,8 @@ public final class AlertEvaluator {
   private final AlertClock clock;
   private final long startNanos;
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
-  private final Queue<AlertCopy> replaced = new ArrayBlockingQueue<>(16);
+  private final Memory memory;
+  private final AlertFacts facts;
   private volatile AlertCopy copy = AlertCopy.EMPTY;
   private volatile Sign evaluator = new Sign("", 0, true, 0);
   private volatile List<Problem> wrongClocks = List.of();
@@ -133,8 +122,7 @@ public final class AlertEvaluator {
   private long lastNanos;
   private long lastEventCount;
   private long busyNanos;
-  private Future<Long> onDisk = Future.succeededFuture(0L);
-  private Future<Long> inStore = Future.succeededFuture(0L);
+  private long savedVersion;
 
   /**
    * Creates the evaluator without starting it.
@@ -143,7 +131,14 @@ public final class AlertEvaluator {
    * @param areTenantsApart true if a new alert waits only for further ones of its own tenant
    */
   public AlertEvaluator(
-      String selfId, long steadyMillis, boolean areTenantsApart, Delivery delivery, Port port) {
+      String selfId,
+      long steadyMillis,
+      boolean areTenantsApart,
+      Delivery delivery,
+      Memory memory,
+      Port port) {
+    this.memory = memory;
+    this.facts = new AlertFacts(memory, selfId);
     this.selfId = selfId;
     this.steadyMillis = steadyMillis;
     this.areTenantsApart = areTenantsApart;
@@ -156,9 +151,9 @@ public final class AlertEvaluator {
     table = new AlertTable(steadyMillis, areTenantsApart, List.of());
   }
 
-  /** Continues from the copy in the data directory. Call before {@link #start}. */
-  public Future<?> load(Stamped saved) {
-    return adopt(saved, false);
+  /** Continues from the facts. Call once the memory has loaded, before {@link #start}. */
+  public Future<?> load() {
+    return follow();
   }
 
   /** Starts to wait for the questions of another node. Call once this node has joined. */
@@ -210,14 +205,6 @@ public final class AlertEvaluator {
     isWoken = true;
   }
 
-  /** Returns this node's copy, and takes that of a node that has stopped evaluating. */
-  public Stamped onFetch(@Nullable AlertCopy handedOver) {
-    if (handedOver != null) {
-      replaced.offer(handedOver);
-    }
-    return stamped();
-  }
-
   /** Queues a retirement for the next turn, and returns whether this node could take it. */
   public boolean retire(Retirement retirement) {
     return isEvaluating && retirements.offer(retirement);
@@ -237,15 +224,11 @@ public final class AlertEvaluator {
   /** Evaluates or follows. Call once a second, unless the last turn is still running. */
   public Future<?> turn() {
     onTick();
-    for (AlertCopy other = replaced.poll(); other != null; other = replaced.poll()) {
-      AlertCopy both = copy.with(other, clock.millis(port.nowNanos()));
-      if (!both.equals(copy)) {
-        restore(both);
-        copy = new AlertCopy(copy.version() + 1, selfId, both.rows(), both.told());
-      }
-    }
     long lower = port.peers().stream().filter(peer -> peer.compareTo(selfId) < 0).count();
     long unaskedNanos = port.nowNanos() - askedNanos;
+    if (lower == 0 && !isFirst) {
+      facts.takeAgain();
+    }
     isFirst = lower == 0;
     boolean wasEvaluating = isEvaluating;
     isEvaluating = isFirst || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
@@ -258,33 +241,28 @@ public final class AlertEvaluator {
       if (port.isBlind() && unaskedNanos > 2 * Nanos.SECOND && !evaluator.node.isEmpty()) {
         port.wake(evaluator.node);
       }
-      work = fetch(evaluator.node, evaluator.version);
+      work = save().compose(saved -> follow());
     } else if (wasEvaluating) {
-      work = evaluate();
+      work = (isFirst ? follow() : Future.succeededFuture()).compose(current -> evaluate());
     } else {
       LOG.info("this node evaluates the alerts");
       last = null;
-      work =
-          port.readStore()
-              .compose(
-                  saved -> saved.map(own -> adopt(own, false)).orElse(Future.succeededFuture()))
-              .transform(read -> evaluate());
+      work = follow().compose(current -> evaluate());
     }
-    return work.andThen(done -> save());
+    return work.eventually(this::save);
   }
 
-  /** Completes when the running requests and writes have. Call after the last turn. */
+  /** Completes when the running requests have. Call after the last turn. */
   public Future<?> settled() {
-    return Future.join(delivery.answered(), onDisk, inStore);
+    return delivery.answered();
   }
 
   /** Saves what the receivers have accepted, for the node that evaluates next. */
   public Future<?> stop() {
     if (isEvaluating) {
       recordLastAnswers();
-      save();
     }
-    return Future.join(onDisk, inStore);
+    return save().compose(saved -> facts.whenKept());
   }
 
   /** Receivers answer after the step that sent. Without this, the next node would send again. */
@@ -295,35 +273,49 @@ public final class AlertEvaluator {
     }
   }
 
-  private Future<Boolean> fetch(String node, long version) {
-    if (version <= copy.version()) {
-      return Future.succeededFuture(false);
-    }
-    // A node that has stopped evaluating hands over what only it may know.
-    boolean handsOver = !isEvaluating && selfId.equals(copy.node());
-    return port.fetch(node, handsOver ? copy : null).compose(other -> adopt(other, true));
+  /**
+   * Continues from the copy with the highest version. The first live node also merges the others
+   * into it, which come from nodes that were cut off. Returns whether this node's copy has changed.
+   */
+  private Future<Boolean> follow() {
+    return !facts.hasNew()
+        ? Future.succeededFuture(false)
+        : port.compute(
+            () -> {
+              long version = copy.version();
+              facts.takeNew().forEach(this::adopt);
+              return copy.version() != version;
+            });
   }
 
-  /** Continues from a copy if it is newer, and returns whether it was. */
-  private Future<Boolean> adopt(Stamped other, boolean isFresh) {
-    return port.compute(
-        () -> {
-          if (other.copy().version() <= copy.version()) {
-            return false;
-          }
-          if (isEvaluating && selfId.equals(copy.node())) {
-            replaced.offer(copy);
-          }
-          if (isFresh) {
-            clock.follow(other.clockMillis(), port.nowNanos());
-          } else {
-            long ageMillis = port.epochMillis() - other.epochMillis();
-            clock.resume(other.clockMillis(), ageMillis, port.nowNanos());
-          }
-          restore(other.copy());
-          copy = other.copy();
-          return true;
-        });
+  private void adopt(AlertFacts.Saved saved) {
+    AlertCopy other = saved.stamped().copy();
+    boolean merges = isEvaluating && isFirst;
+    if (other.version() > copy.version()) {
+      if (saved.isFresh()) {
+        clock.follow(saved.stamped().clockMillis(), port.nowNanos());
+      } else {
+        long ageMillis = port.epochMillis() - saved.stamped().epochMillis();
+        clock.resume(saved.stamped().clockMillis(), ageMillis, port.nowNanos());
+      }
+      AlertCopy own = copy;
+      restore(other);
+      copy = other;
+      savedVersion = other.version();
+      if (merges && selfId.equals(own.node())) {
+        merge(own);
+      }
+    } else if (merges && !other.equals(copy)) {
+      merge(other);
+    }
+  }
+
+  private void merge(AlertCopy other) {
+    AlertCopy both = copy.with(other, clock.millis(port.nowNanos()));
+    if (!both.equals(copy)) {
+      restore(both);
+      copy = new AlertCopy(copy.version() + 1, selfId, both.rows(), both.told());
+    }
   }
 
   private void restore(AlertCopy from) {
@@ -363,8 +355,8 @@ public final class AlertEvaluator {
   private Future<Boolean> fetchNewest(Survey survey) {
     return survey
         .newest()
-        .filter(any -> isFirst)
-        .map(newest -> fetch(newest.node(), newest.version()).otherwise(false))
+        .filter(newest -> isFirst && newest.version() > copy.version())
+        .map(newest -> memory.refresh().compose(fetched -> follow()))
         .orElse(Future.succeededFuture(false));
   }
 
@@ -377,8 +369,9 @@ public final class AlertEvaluator {
     AlertTable.Present present = survey.present();
     table.step(present, nowMillis);
     List<Row> rows = table.rows();
+    facts.record(copy.rows(), rows, toEpochMillis());
     if (!waitsForOthers(survey, nowNanos)) {
-      delivery.cutOff(survey.coverage() == Survey.Coverage.MINORITY);
+      delivery.cutOff(survey.coverage() == Survey.Coverage.MINORITY, memory.isCatchingUp());
       delivery.step(rows, port.muted(rows), survey.canTell(), nowMillis, toEpochMillis());
     }
     table.dropClosed(delivery::isSettled, nowMillis);
@@ -419,19 +412,21 @@ public final class AlertEvaluator {
     return isBehindOthers && nowNanos - behindSinceNanos < COMPARE_NANOS;
   }
 
-  /** Starts the writes that are due. No turn waits for them, and a later one repeats a failure. */
-  private void save() {
-    Stamped now = stamped();
-    if (isBehind(onDisk)) {
-      onDisk = port.writeDisk(now).map(now.copy().version());
+  /** Saves the copy if it has changed. The first live node's then replaces those that it merged. */
+  private Future<?> save() {
+    boolean replacesOthers = isEvaluating && isFirst && facts.hasTakenOthers();
+    if (copy.version() == savedVersion && !replacesOthers) {
+      return Future.succeededFuture();
     }
-    if (isEvaluating && isBehind(inStore)) {
-      inStore = port.writeStore(now).map(now.copy().version());
-    }
-  }
-
-  private boolean isBehind(Future<Long> write) {
-    return write.failed() || (write.succeeded() && write.result() != copy.version());
+    return port.compute(
+        () -> {
+          savedVersion = copy.version();
+          facts.save(stamped());
+          if (replacesOthers) {
+            facts.removeTakenOthers();
+          }
+          return true;
+        });
   }
 
   private Stamped stamped() {

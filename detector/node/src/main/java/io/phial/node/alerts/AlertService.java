@@ -3,8 +3,6 @@ package io.phial.node.alerts;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Alert;
-import io.phial.core.alert.AlertCopy;
-import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.alert.AlertTable.Row;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
@@ -14,12 +12,11 @@ import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
-import io.phial.node.disk.SavedFacts;
 import io.phial.node.expect.Mutes;
 import io.phial.node.logging.RateLimitedLog;
+import io.phial.node.memory.Memory;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.NodeBus;
-import io.phial.node.store.SharedLog;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -27,24 +24,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Connects the {@link AlertEvaluator} with the other nodes, the storage and the API. Thread-safe.
- */
+/** Connects the {@link AlertEvaluator} with the other nodes and the API. Thread-safe. */
 public final class AlertService {
   private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
-  private static final String NAME = "alerts";
   private static final String RETIRE = "alert-retire";
   private static final String WAKE = "alert-wake";
   private static final long TICK_MILLIS = 1_000;
@@ -55,7 +46,6 @@ public final class AlertService {
   private final long steadyMillis;
   private final ClusterBackend cluster;
   private final ClusterSurvey survey;
-  private final SavedFacts disk;
   private final Delivery delivery;
   private final Mutes mutes;
   private final LongSupplier eventCount;
@@ -71,7 +61,7 @@ public final class AlertService {
       ClusterBackend cluster,
       ClusterSurvey survey,
       Mutes mutes,
-      SavedFacts disk,
+      Memory memory,
       Delivery delivery,
       LongSupplier eventCount,
       MeterRegistry meters) {
@@ -81,12 +71,11 @@ public final class AlertService {
     this.cluster = cluster;
     this.survey = survey;
     this.mutes = mutes;
-    this.disk = disk;
     this.delivery = delivery;
     this.eventCount = eventCount;
     evaluator =
         new AlertEvaluator(
-            selfId, steadyMillis, config.auth().isEnabled(), delivery, new NodePort());
+            selfId, steadyMillis, config.auth().isEnabled(), delivery, memory, new NodePort());
     for (Alert.Kind kind : Alert.Kind.values()) {
       Gauge.builder("phial.alerts.open", () -> open().filter(r -> r.alert().kind() == kind).count())
           .tag("kind", kind.name())
@@ -96,15 +85,10 @@ public final class AlertService {
         .register(meters);
   }
 
-  /** Reads the data directory and answers other nodes. Call before the store starts. */
+  /** Reads the facts and answers other nodes. Call before the store starts. */
   public Future<?> load() {
     survey.serve(evaluator::onQuestion, () -> evaluator.copy().version());
     NodeBus bus = cluster.bus();
-    bus.serve(
-        NAME,
-        own ->
-            decode(own, AlertCopy.class)
-                .compose(handedOver -> encode(evaluator.onFetch(handedOver.orElse(null)))));
     bus.serve(RETIRE, body -> queue(Json.decode(body.getBytes(), Retirement.class)));
     bus.serve(
         WAKE,
@@ -112,9 +96,7 @@ public final class AlertService {
           evaluator.onWake();
           return Future.succeededFuture(Buffer.buffer());
         });
-    return disk.read(json -> Json.decode(Buffer.buffer(json).getBytes(), Stamped.class))
-        .compose(saved -> saved.isEmpty() ? Future.succeededFuture() : evaluator.load(saved.get(0)))
-        .otherwiseEmpty();
+    return evaluator.load();
   }
 
   /** Starts to evaluate or to follow. Call once this node has joined. */
@@ -223,17 +205,6 @@ public final class AlertService {
     return evaluator.copy().rows().stream().filter(Row::isListed);
   }
 
-  // During a mass death, a copy is too large for an event loop.
-  private <T> Future<Optional<T>> decode(Buffer json, Class<T> type) {
-    return json.length() == 0
-        ? Future.succeededFuture(Optional.empty())
-        : vertx.executeBlocking(() -> Optional.of(Json.decode(json.getBytes(), type)), false);
-  }
-
-  private Future<Buffer> encode(Object value) {
-    return vertx.executeBlocking(() -> Buffer.buffer(Json.encode(value)), false);
-  }
-
   private final class NodePort implements AlertEvaluator.Port {
     @Override
     public long nowNanos() {
@@ -268,39 +239,6 @@ public final class AlertService {
     @Override
     public void wake(String node) {
       cluster.bus().request(node, WAKE, Buffer.buffer(), TIMEOUT).otherwiseEmpty();
-    }
-
-    @Override
-    public Future<Stamped> fetch(String node, @Nullable AlertCopy handedOver) {
-      return (handedOver == null ? Future.succeededFuture(Buffer.buffer()) : encode(handedOver))
-          .compose(own -> cluster.bus().request(node, NAME, own, TIMEOUT))
-          .compose(json -> decode(json, Stamped.class))
-          .map(Optional::orElseThrow);
-    }
-
-    @Override
-    public Future<Optional<Stamped>> readStore() {
-      return cluster
-          .store()
-          .readMark(NAME)
-          .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-          .compose(mark -> decode(Buffer.buffer(mark.orElse(new byte[0])), Stamped.class));
-    }
-
-    @Override
-    public Future<?> writeStore(Stamped copy) {
-      // A copy that is too large for the store still reaches all nodes and their disks.
-      return encode(copy)
-          .compose(
-              json ->
-                  json.length() > SharedLog.MARK_BYTES_MAX
-                      ? Future.<Void>succeededFuture()
-                      : cluster.store().writeMark(NAME, copy.copy().version(), json.getBytes()));
-    }
-
-    @Override
-    public Future<?> writeDisk(Stamped copy) {
-      return encode(copy).compose(json -> disk.replace(Map.of("all", json.toString())));
     }
 
     @Override

@@ -121,7 +121,7 @@ public final class ClusterSurvey {
               .compose(reply -> decode(reply, Answer.class)));
     }
     return Future.join(answers)
-        .transform(done -> counts.get())
+        .transform(done -> counts.ofGroups())
         .map(
             groups ->
                 sum(
@@ -215,9 +215,9 @@ public final class ClusterSurvey {
         silent,
         groups,
         gossip.members(),
-        expectations.expected(),
+        expectations.expectedGroups(),
         machines::isRemoved,
-        gossip.majority() ? seen : Coverage.MINORITY);
+        gossip.majority() && !expectations.mayBeOutdated() ? seen : Coverage.MINORITY);
   }
 
   // During a mass death, these messages are too large for an event loop.

@@ -128,9 +128,12 @@ public final class Delivery {
     return Future.join(List.copyOf(lastRequests.values()));
   }
 
-  /** Sets whether this node reaches no majority. Call before each {@link #step}. */
-  synchronized void cutOff(boolean value) {
+  /**
+   * Sets whether this node reaches no majority, and whether it still waits for one since its start.
+   */
+  synchronized void cutOff(boolean value, boolean isCatchingUp) {
     notifiers.values().forEach(notifier -> notifier.cutOff(value));
+    notifiers.values().forEach(notifier -> notifier.catchingUp(isCatchingUp));
   }
 
   /** Notes that another node sends. */

@@ -5,6 +5,7 @@ import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
+import io.phial.node.expect.Changes.Author;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.logging.Logging;
 import io.phial.node.view.FormatLevelGuard;
@@ -14,6 +15,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ public final class AdminApi {
   private final IntFunction<Future<Void>> raiseFormatLevel;
   private final Supplier<Future<?>> testAlert;
   private LogLevel level;
+  private BiConsumer<String, String> history = (action, author) -> {};
   private volatile List<EffectiveSetting> settings = List.of();
 
   /** Creates the endpoints of a node that starts with this log level. */
@@ -56,7 +59,7 @@ public final class AdminApi {
     routes.add(
         "drain",
         (request, none, rights) -> {
-          audit(request, rights, "drains the node");
+          change(request, rights, "drains the node");
           answers.json(request, 200, Map.of("draining", true));
           drain.tryComplete();
         });
@@ -68,7 +71,7 @@ public final class AdminApi {
         (request, parameters, rights) -> {
           level = wantedLevel(request, parameters.get("level"));
           Logging.setLevel(level);
-          audit(request, rights, "set the log level to " + levelName());
+          change(request, rights, "set the log level to " + levelName());
           answers.json(request, 200, Map.of("level", levelName()));
         });
     routes.add(
@@ -78,7 +81,7 @@ public final class AdminApi {
             throw new Unreadable("give the level in the URL, as ?level=2");
           }
           int wanted = Integer.parseInt(parameters.get("level"));
-          audit(request, rights, "asked for format level " + wanted);
+          change(request, rights, "asked for format level " + wanted);
           Future<String> refusal =
               raiseFormatLevel.apply(wanted).map("").recover(AdminApi::refusal);
           answers.later(
@@ -132,6 +135,24 @@ public final class AdminApi {
       return new EffectiveSetting(setting.name(), levelName(), "API");
     }
     return new EffectiveSetting(setting.name(), Secret.quote(setting.value()), setting.source());
+  }
+
+  /** Names a caller for the history. */
+  static Author author(HttpServerRequest request, Rights rights) {
+    String from = String.valueOf(request.connection().remoteAddress());
+    String subject = ClientIds.printable(rights.subject());
+    return new Author(rights.subject().isEmpty() ? from : subject + " at " + from, rights.expect());
+  }
+
+  /** Logs a change to this node or the cluster, and adds it to the history. */
+  private void change(HttpServerRequest request, Rights rights, String action) {
+    audit(request, rights, action);
+    history.accept(action, author(request, rights).name());
+  }
+
+  /** Sets what adds an action and its author to the history. Call it before the API starts. */
+  public void history(BiConsumer<String, String> recorder) {
+    history = recorder;
   }
 
   static void audit(HttpServerRequest request, Rights rights, String action) {

@@ -20,7 +20,7 @@ final class EventSubscriber {
   private static final int WRITE_QUEUE_BYTES_MAX = 32 * 1024;
   private static final int BATCH_EVENTS = 64;
   private static final String RETRY_MILLIS = "2000";
-  private static final String LOADING = ": the log is still being read\n\n";
+  private static final String LOADING = ": the history is still being read\n\n";
 
   private final Context context;
   private final HttpServerResponse response;
@@ -117,8 +117,8 @@ final class EventSubscriber {
   }
 
   // Without an id, a reader that reconnects before its first event would lose events unnoticed.
-  // After a gap, it would be told of the same gap again. After a burst, the last event's id names a
-  // log entry from before the burst, which another node would replay or report as missed.
+  // After a gap, it would be told of the same gap again. After a burst, the last event's id has a
+  // clock from before the burst, which another node would replay or report as missed.
   // A reader must also learn that it has passed hidden events before the journal drops them, or it
   // would be told of a gap when it resumes.
   private void writeIdIfChanged() {
@@ -141,16 +141,12 @@ final class EventSubscriber {
     }
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
-      if (event != null && !window.shows(event)) {
+      if (!window.shows(event)) {
         continue;
       }
       lastId = item.id();
-      if (event == null) {
-        text.append(gap(item.missed()));
-      } else {
-        text.append("event: verdict\nid: ").append(item.id());
-        text.append("\ndata: ").append(EventLine.encode(event)).append("\n\n");
-      }
+      text.append("event: verdict\nid: ").append(item.id());
+      text.append("\ndata: ").append(EventLine.encode(event)).append("\n\n");
     }
     return text.toString();
   }

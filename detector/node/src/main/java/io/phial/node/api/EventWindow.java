@@ -64,7 +64,9 @@ record EventWindow(
     }
     long first = firstWanted(journal, unread.position());
     long skipped = first - unread.position();
-    if (skipped == 0 || unread.missed() == Start.UNKNOWN) {
+    // What the journal has overwritten is older than the events that it skips.
+    boolean isGapUnwanted = since != null && journal.knowsTimeOf(lastId);
+    if (skipped == 0 || (unread.missed() == Start.UNKNOWN && !isGapUnwanted)) {
       return new Start(first, unread.missed());
     }
     return new Start(first, since == null ? unread.missed() + skipped : 0);

@@ -4,11 +4,13 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.node.expect.Changes;
 import io.phial.node.expect.Expectations;
-import io.phial.node.expect.ReplicatedTable;
+import io.phial.node.expect.GoneNodes;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
+import io.phial.node.memory.NotKeptException;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
@@ -21,12 +23,14 @@ import java.util.function.Supplier;
 /** Serves {@code /v1/expectations} on the API's event loop, and logs who changed what. */
 public final class ExpectationsApi {
 
-  private static final String NEW_URL_HINT = ", with new-url=true if you still need a ping URL";
+  private static final String NEW_URL_HINT =
+      "; try again, with new-url=true if you still need a ping URL";
 
   /** A response that is not ready when the request's handler returns. */
   record Outcome(int status, Object body) {}
 
   private final Expectations table;
+  private final GoneNodes goneNodes;
   private final Supplier<Future<ExpectationsAnswer>> counts;
   private final ReportSink reports;
   private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
@@ -34,11 +38,13 @@ public final class ExpectationsApi {
   /** Creates the endpoints. The counts must not fail. */
   public ExpectationsApi(
       Expectations table,
+      GoneNodes goneNodes,
       Supplier<Future<ExpectationsAnswer>> counts,
       ReportSink reports,
       BiFunction<String, Rights, Future<Boolean>> retireAlerts) {
     this.retireAlerts = retireAlerts;
     this.table = table;
+    this.goneNodes = goneNodes;
     this.counts = counts;
     this.reports = reports;
   }
@@ -57,11 +63,11 @@ public final class ExpectationsApi {
         "forget",
         (request, parameters, rights) -> {
           String id = BeatUrlParameters.id(parameters.get("id"));
-          // Another node may have stored the expectation a moment ago.
+          boolean isNode = rights.admin() && goneNodes.canDeclare(id);
           answer(
               answers,
               request,
-              table.sync(rights.expect()).compose(current -> forget(request, id, rights)));
+              isNode ? declareGone(request, id, rights) : forget(request, id, rights));
         });
   }
 
@@ -82,14 +88,18 @@ public final class ExpectationsApi {
     } catch (IllegalArgumentException e) {
       throw new Unreadable(String.valueOf(e.getMessage()));
     }
-    if (!rights.mayExpect(wanted.scope())
-        || !rights.mayExpect(table.all().getOrDefault(wanted.id(), wanted).scope())) {
+    if (!rights.mayExpect(wanted.scope())) {
       return forbidden(wanted.id());
     }
     return table
-        .put(wanted, Boolean.parseBoolean(parameters.get("new-url")), rights.expect())
+        .put(
+            wanted,
+            Boolean.parseBoolean(parameters.get("new-url")),
+            AdminApi.author(request, rights),
+            rights::mayExpect)
         .map(
-            stored -> {
+            result -> {
+              Expectation stored = result.expectation();
               Map<String, Object> body =
                   new HashMap<>(Map.of("id", stored.id(), "min", stored.min()));
               String change = "expects " + stored.text();
@@ -97,7 +107,7 @@ public final class ExpectationsApi {
                 body.put("schedule", stored.scheduleOptions());
                 change += " " + stored.scheduleOptions();
               }
-              if (stored.secretHash().equals(wanted.secretHash())) {
+              if (result.hasNewSecret()) {
                 body.put("pingPath", Expectation.PING_PATH + secret);
                 change += " with a new ping URL";
               }
@@ -106,29 +116,38 @@ public final class ExpectationsApi {
             })
         .recover(
             cause ->
-                cause instanceof ReplicatedTable.UnsavedException && wanted.schedule() != null
+                cause instanceof NotKeptException && wanted.schedule() != null
                     ? Future.succeededFuture(new Outcome(503, cause.getMessage() + NEW_URL_HINT))
                     : Future.failedFuture(cause));
   }
 
   private Future<Outcome> forget(HttpServerRequest request, String id, Rights rights) {
-    Expectation group = table.all().get(Expectation.groupOf(id));
-    var known = table.all().getOrDefault(id, group != null && group.isGroup() ? group : null);
-    if (!rights.mayExpect(known == null ? id : known.scope())) {
-      return forbidden(id);
-    }
-    return (known == null ? Future.<Void>succeededFuture() : table.remove(known, rights.expect()))
-        .compose(removed -> rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
-        .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
+    return table
+        .forget(id, AdminApi.author(request, rights), rights::mayExpect)
         .compose(
-            retired ->
-                retireAlerts
-                    .apply(id, rights)
-                    .map(
-                        alerted ->
-                            Map.of(
-                                "removed", known != null, "retired", retired, "alerted", alerted)))
-        .map(body -> new Outcome(200, body));
+            removed ->
+                (rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
+                    .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
+                    .compose(
+                        retired ->
+                            retireAlerts
+                                .apply(id, rights)
+                                .map(alerted -> forgotten(removed, retired, alerted, false))));
+  }
+
+  /** A client with the same id takes a second call. */
+  private Future<Outcome> declareGone(HttpServerRequest request, String id, Rights rights) {
+    return goneNodes
+        .declare(id, AdminApi.author(request, rights).name())
+        .onSuccess(done -> AdminApi.audit(request, rights, "declares node " + id + " gone"))
+        .compose(done -> retireAlerts.apply(id, rights).otherwise(false))
+        .map(alerted -> forgotten(false, false, alerted, true));
+  }
+
+  private static Outcome forgotten(
+      boolean removed, boolean retired, boolean alerted, boolean gone) {
+    return new Outcome(
+        200, Map.of("removed", removed, "retired", retired, "alerted", alerted, "gone", gone));
   }
 
   /** Retires a job or a DEAD service. That ends its alarms and gives it the usual retention. */
@@ -148,9 +167,11 @@ public final class ExpectationsApi {
   }
 
   private static Future<Outcome> explain(Throwable cause) {
-    if (cause instanceof ReplicatedTable.RefusedException) {
+    if (cause instanceof Changes.RefusedException) {
       return Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())));
-    } else if (cause instanceof ReplicatedTable.UnsavedException) {
+    } else if (cause instanceof Expectations.ForbiddenException) {
+      return forbidden(String.valueOf(cause.getMessage()));
+    } else if (cause instanceof NotKeptException) {
       return Future.succeededFuture(new Outcome(503, String.valueOf(cause.getMessage())));
     }
     return Future.failedFuture(cause);

@@ -52,7 +52,7 @@ final class MutesApi {
     }
     String action = "mutes " + mute.id() + " until " + Instant.ofEpochMilli(mute.until());
     return mutes
-        .put(mute, rights.expect())
+        .put(mute, AdminApi.author(request, rights))
         .onSuccess(stored -> AdminApi.audit(request, rights, action + " (" + reason + ")"))
         .map(new Outcome(200, mute));
   }
@@ -62,7 +62,7 @@ final class MutesApi {
       return ExpectationsApi.forbidden(id);
     }
     return mutes
-        .end(id, rights.expect())
+        .end(id, AdminApi.author(request, rights))
         .onSuccess(done -> AdminApi.audit(request, rights, "ends the mute of " + id))
         .map(ended -> new Outcome(200, Map.of("ended", ended)));
   }

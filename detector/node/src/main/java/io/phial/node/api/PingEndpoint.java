@@ -6,6 +6,8 @@ import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Expectations;
 import io.phial.node.ingress.http.HttpIngress;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
@@ -30,20 +32,39 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
       return false;
     }
     String[] parts = path.substring(Expectation.PING_PATH.length()).split("/", 2);
-    ClientSpec job = table.jobOf(parts[0]);
     if (!RequestGuard.isRead(request) && !request.method().equals(HttpMethod.POST)) {
       routes.notAllowed(request, List.of("GET", "HEAD", "POST"));
-    } else if (job != null) {
+    } else if (table.jobOf(parts[0]) != null) {
+      answer(request, parts, true);
+    } else {
+      // Another node may have created the URL a moment ago, or while this one was away.
+      Context own = Vertx.currentContext();
+      request.pause();
+      table
+          .whenSureAbout(parts[0])
+          .onComplete(
+              sure ->
+                  own.runOnContext(
+                      onLoop -> {
+                        answer(request, parts, sure.succeeded());
+                        request.resume();
+                      }));
+    }
+    return true;
+  }
+
+  private void answer(HttpServerRequest request, String[] parts, boolean isSure) {
+    ClientSpec job = table.jobOf(parts[0]);
+    if (job != null) {
       // Only now may the connection send a long log. More jobs give a tenant no higher rate.
       routes.trust(request, "pings of " + ClientIds.tenant(job.id()));
       ping(request, job, parts[0], suffix(parts.length == 1 ? "" : parts[1], request));
-    } else if (table.mayBeOutdated()) {
+    } else if (isSure) {
+      routes.refuse(request, 404, "no job has this ping URL");
+    } else {
       request.response().putHeader("retry-after", "1");
       routes.refuse(request, 503, "this node may not know the ping URL yet, try again");
-    } else {
-      routes.refuse(request, 404, "no job has this ping URL");
     }
-    return true;
   }
 
   /**

@@ -2,7 +2,6 @@ package io.phial.node.cli;
 
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLine;
-import io.phial.node.events.VerdictEvent;
 import java.io.PrintWriter;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -56,15 +55,11 @@ final class EventPrinter implements AutoCloseable {
     while (page.missed() > 0 || !page.items().isEmpty()) {
       long missed = page.missed();
       for (EventJournal.Item item : page.items()) {
-        VerdictEvent event = item.event();
-        missed += item.missed();
-        if (event != null) {
-          // Programs parse these lines, so use the same line ending on every platform.
-          out.print(EventLine.encode(event) + '\n');
-        }
+        // Programs parse these lines, so use the same line ending on every platform.
+        out.print(EventLine.encode(item.event()) + '\n');
       }
       if (missed > 0) {
-        LOG.warn("{} events were not printed: stdout is too slow, or the log lost them", missed);
+        LOG.warn("{} events were not printed: stdout is too slow", missed);
       }
       out.flush();
       page = journal.read(page.next(), BATCH_EVENTS);

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Expectation(String id, int min, @Nullable Schedule schedule, String secretHash) {
 
-  /** The most expectations in the settings, and the most that the API stores. */
+  /** The most expectations in the settings. */
   public static final int COUNT_MAX = 1_000;
 
   /** What comes before the secret in the path of a ping URL. */

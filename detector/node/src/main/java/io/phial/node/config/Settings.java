@@ -73,6 +73,14 @@ public final class Settings {
               "Directory for this node's database. Empty: `$STATE_DIRECTORY`, or else"
                   + " `phial/CLUSTER/ID` in the user's state directory, such as `~/.local/state`."
                   + " `none`: restarting all nodes at once forgets everything.");
+  public static final Setting<Duration> HISTORY_RETENTION =
+      option("history.retention", ValueTypes.duration("1h", "3650d"), "90d")
+          .help("How long the history keeps a row. Only the time in which nodes run counts.");
+  public static final Setting<Integer> HISTORY_MEGABYTES_MAX =
+      option("history.megabytes-max", ValueTypes.integer(8, 1_000_000), "512")
+          .help(
+              "Size of the database at which the oldest history goes early, verdicts first. A"
+                  + " million verdicts need about 350. Without a data directory, it is at most 16.");
   public static final Setting<String> NODE_RECORD =
       option("node.record", ValueTypes.path(), "")
           .alias("--record")
@@ -430,8 +438,8 @@ public final class Settings {
   public static final Setting<Integer> EVENTS_CAPACITY =
       option("events.capacity", ValueTypes.integer(16, 1_000_000), "16384")
           .help(
-              "Events kept in the log, the same on all nodes. More: readers can be away "
-                  + "longer. Fewer: less memory (500 bytes per event and copy).");
+              "The latest events that a node keeps in memory for the stream and the webhooks. More: "
+                  + "readers can be away longer. Fewer: less memory (500 bytes per event).");
 
   static final Setting<List<Url>> WEBHOOKS_URLS =
       option("webhooks.urls", ValueTypes.urls(16), "")

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The database in {@code node.data-dir}. One thread of its own does all work on it, in order, so a
  * disk that hangs holds up nothing else. Each table has at most one write waiting for that thread.
- * Without a directory, reads find nothing and writes succeed. Thread-safe; no method blocks.
+ * Without a directory, the database is in memory. Thread-safe; no method blocks.
  */
 public final class Database {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
@@ -49,7 +49,7 @@ public final class Database {
   // Only the database's thread uses this.
   private @Nullable DatabaseFile file;
 
-  /** Creates the database without opening it. An empty directory means that there is none. */
+  /** Creates the database without opening it. An empty directory means memory. */
   public Database(Vertx vertx, String directory, MeterRegistry meters) {
     this.vertx = vertx;
     this.directory = directory.isEmpty() ? null : Path.of(directory);
@@ -68,13 +68,13 @@ public final class Database {
    * or if another version has written it. A damaged one is kept aside and shown as a problem.
    */
   public Future<Void> open() {
-    if (directory == null) {
-      return Future.succeededFuture();
-    }
     return run(
         () -> {
           try {
-            file = DatabaseFile.open(directory, cause -> onLoss(cause, 0));
+            file =
+                directory == null
+                    ? DatabaseFile.inMemory()
+                    : DatabaseFile.open(directory, cause -> onLoss(cause, 0));
           } catch (IOException | SQLException e) {
             throw new StartException(
                 "node.data-dir must be a directory that this user can create and write, or none: "
@@ -87,9 +87,7 @@ public final class Database {
 
   /** Runs a query, or returns the given value if nothing has ever been written. */
   <T> Future<T> read(Work<T> query, T ifEmpty) {
-    return directory == null
-        ? Future.succeededFuture(ifEmpty)
-        : run(() -> opened().hasSchema() ? query.run(opened().connection()) : ifEmpty);
+    return run(() -> opened().hasSchema() ? query.run(opened().connection()) : ifEmpty);
   }
 
   /**
@@ -97,9 +95,6 @@ public final class Database {
    * until the next write of the same subject succeeds.
    */
   Future<Void> write(String subject, Work<?> changes) {
-    if (directory == null) {
-      return Future.succeededFuture();
-    }
     return run(
         () -> {
           try {
@@ -126,6 +121,11 @@ public final class Database {
           busySinceNanos = System.nanoTime();
           try {
             return work.call();
+          } catch (SQLException e) {
+            if (file != null && file.noteIfDamaged(e)) {
+              problems.put("damage", "the database is damaged; restart this node to repair it");
+            }
+            throw e;
           } finally {
             busySinceNanos = null;
           }
@@ -166,9 +166,6 @@ public final class Database {
 
   /** Closes the database after the waiting work, so that another node can open it. Never fails. */
   public Future<?> close() {
-    if (directory == null) {
-      return Future.succeededFuture();
-    }
     return run(() -> {
           if (file != null) {
             file.connection().close();

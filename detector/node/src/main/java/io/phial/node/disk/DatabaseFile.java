@@ -3,6 +3,7 @@ package io.phial.node.disk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.core.Nanos;
+import io.phial.core.memory.Lane;
 import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.StartException;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -21,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
@@ -34,7 +37,11 @@ final class DatabaseFile {
   private static final int VERSION = 1;
 
   /** Those that nothing else can bring back come first. */
-  private static final List<String> TABLES = List.of("facts", "self", "nodes", "clients");
+  private static final List<String> TABLES =
+      List.of("facts", "process", "self", "nodes", "clients", "pruned", "history");
+
+  /** To check a larger history would hold up the start. Its damage shows when it is used. */
+  private static final long CHECKED_BYTES_MAX = 32 << 20;
 
   private static final int DAMAGED_KEPT_MAX = 3;
 
@@ -46,12 +53,12 @@ final class DatabaseFile {
   /** SQLite takes damage in its log for the end of that log, so little must be only there. */
   private static final long LOG_NANOS_MAX = 5 * Nanos.SECOND;
 
-  private final Path path;
+  private final @Nullable Path path;
   private final Connection connection;
   private int version;
   private long checkpointNanos = System.nanoTime() - LOG_NANOS_MAX;
 
-  private DatabaseFile(Path path, Connection connection, int version) {
+  private DatabaseFile(@Nullable Path path, Connection connection, int version) {
     this.path = path;
     this.connection = connection;
     this.version = version;
@@ -98,6 +105,31 @@ final class DatabaseFile {
     return file;
   }
 
+  /** Opens a database that lasts only as long as this process. */
+  static DatabaseFile inMemory() throws SQLException {
+    NativeLibrary.load(null);
+    DatabaseFile file = new DatabaseFile(null, connect(":memory:"), 0);
+    file.tryToMigrate();
+    return file;
+  }
+
+  /** Returns whether a failure means damage. The next start then replaces the database. */
+  boolean noteIfDamaged(SQLException failure) {
+    if (path == null || !is(failure, SQLiteErrorCode.SQLITE_CORRUPT)) {
+      return false;
+    }
+    try {
+      PrivateFiles.open(suspect(path), StandardOpenOption.APPEND).close();
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+    return true;
+  }
+
+  private static Path suspect(Path path) {
+    return Path.of(path + ".suspect");
+  }
+
   private static boolean is(SQLException e, SQLiteErrorCode code) {
     return (e.getErrorCode() & 0xFF) == code.code;
   }
@@ -123,10 +155,7 @@ final class DatabaseFile {
                     + " reads up to %s). Nothing in it was changed")
                 .formatted(path.getParent(), version, VERSION));
       }
-      String verdict = first(connection, "PRAGMA integrity_check(1)");
-      if (!verdict.equals("ok")) {
-        throw damage(verdict);
-      }
+      check(connection, path);
       DatabaseFile file = new DatabaseFile(path, connection, version);
       file.tryToMigrate();
       return file;
@@ -136,15 +165,31 @@ final class DatabaseFile {
     }
   }
 
+  private static void check(Connection connection, Path path) throws IOException, SQLException {
+    boolean isWhole = path.toFile().length() <= CHECKED_BYTES_MAX || Files.exists(suspect(path));
+    // The argument is either the most errors to list, or one table.
+    for (String part : isWhole ? List.of("1") : List.of("facts", "spans", "clients")) {
+      String verdict = first(connection, "PRAGMA integrity_check(" + part + ")");
+      if (!verdict.equals("ok")) {
+        throw damage(verdict);
+      }
+    }
+    Files.deleteIfExists(suspect(path));
+  }
+
+  private static Connection connect(Path path) throws SQLException {
+    return connect(path.toUri().toASCIIString());
+  }
+
   /**
    * The exclusive mode keeps other processes out for as long as the connection is open. It also
    * needs no file for shared memory, so a database on a full disk can still be read.
    */
-  private static Connection connect(Path path) throws SQLException {
+  private static Connection connect(String address) throws SQLException {
     SQLiteConfig config = new SQLiteConfig();
     config.setBusyTimeout(LOCK_MILLIS_MAX);
     config.setGetGeneratedKeys(false);
-    Connection connection = config.createConnection("jdbc:sqlite:" + path.toUri().toASCIIString());
+    Connection connection = config.createConnection("jdbc:sqlite:" + address);
     try {
       execute(connection, "PRAGMA locking_mode = EXCLUSIVE");
       return connection;
@@ -175,7 +220,7 @@ final class DatabaseFile {
 
   /** Runs changes as one transaction, after any migrations that are missing. */
   void write(Database.Work<?> changes) throws SQLException {
-    if (!Files.exists(path)) {
+    if (path != null && !Files.exists(path)) {
       throw new SQLException(path + " was deleted; restart this node");
     } else if (version < VERSION) {
       execute(connection, "PRAGMA journal_mode = WAL");
@@ -242,18 +287,43 @@ final class DatabaseFile {
     try (Connection old = connect(damaged)) {
       // Otherwise SQLite reads nothing of a file that is too short.
       execute(old, "PRAGMA writable_schema = ON");
-      for (String table : TABLES) {
-        String key = table.equals("facts") ? "rowid" : "id";
-        for (String order : List.of("ASC", "DESC")) {
-          String query = "SELECT * FROM %s ORDER BY %s %s".formatted(table, key, order);
-          write(fresh -> copy(old, query, table));
-        }
-      }
+      write(
+          fresh -> {
+            for (String table : TABLES) {
+              String key = table.equals("clients") ? "id" : "rowid";
+              String query = "SELECT * FROM %s ORDER BY %s".formatted(table, key);
+              if (!copy(old, query, table)) {
+                copy(old, query + " DESC", table);
+              }
+            }
+            return rebuildSpans();
+          });
       return true;
     } catch (SQLException e) {
       LOG.warn("cannot copy from {}: {}", damaged, e.getMessage());
       return is(e, SQLiteErrorCode.SQLITE_CORRUPT) || is(e, SQLiteErrorCode.SQLITE_NOTADB);
     }
+  }
+
+  /**
+   * Claims only the rows that are there, so that the others are fetched again. The facts become a
+   * new stream, because the rows that they replaced would leave a gap beside each of them.
+   */
+  private boolean rebuildSpans() throws SQLException {
+    execute(
+        connection,
+        """
+        UPDATE facts SET stream = %s, number = rowid;
+        DELETE FROM spans WHERE is_expired = 0;
+        INSERT INTO spans SELECT 0, stream, 1, max(number) FROM facts GROUP BY stream;
+        INSERT INTO spans SELECT 0, stream, min(number), max(number) FROM (
+          SELECT stream, number,
+            number - row_number() OVER (PARTITION BY stream ORDER BY number) AS island
+          FROM history)
+        GROUP BY stream, island;
+        """
+            .formatted(Lane.FACTS.stream(new SecureRandom().nextLong())));
+    return true;
   }
 
   private boolean copy(Connection old, String query, String table) {

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteJDBCLoader;
 
 /**
@@ -25,10 +26,12 @@ final class NativeLibrary {
    *
    * @throws StartException if neither works
    */
-  static synchronized void load(Path dataDirectory) {
+  static synchronized void load(@Nullable Path dataDirectory) {
     Throwable failure = null;
     Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
-    for (Path parent : isLoaded ? List.<Path>of() : List.of(temporary, dataDirectory)) {
+    List<Path> parents =
+        dataDirectory == null ? List.of(temporary) : List.of(temporary, dataDirectory);
+    for (Path parent : isLoaded ? List.<Path>of() : parents) {
       try {
         loadThrough(Files.createTempDirectory(parent, "phial-sqlite-").toFile());
         isLoaded = true;
@@ -40,7 +43,7 @@ final class NativeLibrary {
     if (failure != null) {
       throw new StartException(
           ("cannot load SQLite through %s or node.data-dir. One of them must be writable and"
-                  + " allow execution, unless node.data-dir is none: %s")
+                  + " allow execution: %s")
               .formatted(temporary, failure),
           failure);
     }

@@ -36,9 +36,9 @@ public final class SavedClients {
 
   private static final int WAITING_MAX = 1 << 16;
 
-  private record Row(boolean isJob, String verdict, byte[] record) {}
+  private record Row(String verdict, byte[] record) {}
 
-  private static final Row DELETED = new Row(false, "", new byte[0]);
+  private static final Row DELETED = new Row("", new byte[0]);
 
   private final Vertx vertx;
   private final Database database;
@@ -74,7 +74,9 @@ public final class SavedClients {
 
   /** Deletes a client's record within about a second. */
   public void delete(String id) {
-    queue(id, DELETED);
+    if (database.isOnDisk()) {
+      queue(id, DELETED);
+    }
   }
 
   /** Writes a record first. Completes when the disk has it, and fails if it never will. */
@@ -91,8 +93,7 @@ public final class SavedClients {
   }
 
   private static Row encode(ClientRecord record) {
-    return new Row(
-        record.spec().isJob(), record.verdict().name(), ClientRecordCodec.encode(record));
+    return new Row(record.verdict().name(), ClientRecordCodec.encode(record));
   }
 
   /** One subject for all, so that the problems stay bounded. The log names the first client. */
@@ -191,7 +192,7 @@ public final class SavedClients {
 
   private static int apply(Connection connection, Map<String, Row> batch) throws SQLException {
     try (PreparedStatement put =
-            connection.prepareStatement("REPLACE INTO clients VALUES (?, ?, ?, ?)");
+            connection.prepareStatement("REPLACE INTO clients VALUES (?, ?, ?)");
         PreparedStatement delete =
             connection.prepareStatement("DELETE FROM clients WHERE id = ?")) {
       for (Map.Entry<String, Row> entry : batch.entrySet()) {
@@ -201,9 +202,8 @@ public final class SavedClients {
           delete.executeUpdate();
         } else {
           put.setString(1, entry.getKey());
-          put.setBoolean(2, row.isJob);
-          put.setString(3, row.verdict);
-          put.setBytes(4, row.record);
+          put.setString(2, row.verdict);
+          put.setBytes(3, row.record);
           put.executeUpdate();
         }
       }
@@ -232,10 +232,7 @@ public final class SavedClients {
         List.of());
   }
 
-  /**
-   * Reads the wanted records. Those that are unreadable or do not fit are shown as lost. Jobs get
-   * the room first, because they may not report again for a long time.
-   */
+  /** Reads the wanted records. Those that are unreadable or do not fit are shown as lost. */
   public Future<List<ClientRecord>> read(Predicate<ClientRecord> isWanted) {
     return database.read(connection -> select(connection, isWanted), List.of());
   }
@@ -246,10 +243,7 @@ public final class SavedClients {
     int unreadable = 0;
     int surplus = 0;
     try (Statement query = connection.createStatement();
-        ResultSet rows =
-            query.executeQuery(
-                "SELECT record FROM clients WHERE is_job"
-                    + " UNION ALL SELECT record FROM clients WHERE NOT is_job")) {
+        ResultSet rows = query.executeQuery("SELECT record FROM clients")) {
       while (rows.next()) {
         try {
           ClientRecord record = ClientRecordCodec.decode(rows.getBytes(1));

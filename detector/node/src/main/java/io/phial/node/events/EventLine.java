@@ -55,7 +55,8 @@ public final class EventLine {
           text(node, "reason"),
           node.required("phi").doubleValue(),
           node.path("incarnation").longValue(),
-          node.has("judge") ? origin(node) : null);
+          node.has("judge") ? origin(node) : null,
+          null);
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException("not an event line: " + line, e);
     }

@@ -5,15 +5,10 @@ package io.phial.node.events;
  * key that identifies duplicates. Numbers are consecutive, so a gap means that events were dropped.
  *
  * @param judge the node that decided the event
- * @param life identifies that node's run; changes when it starts or returns after being declared
- *     dead
+ * @param life a number for each start of that node
  * @param number sequence number within the run, from 1; negative for events sent only to local
  *     readers
  * @param epoch the epoch of that node's view
  * @param partial true if that node could not reach all nodes of its view, so others may know better
  */
-public record EventOrigin(String judge, long life, long number, long epoch, boolean partial) {
-  boolean isSight() {
-    return number < 0;
-  }
-}
+public record EventOrigin(String judge, long life, long number, long epoch, boolean partial) {}

@@ -12,9 +12,10 @@ import java.util.function.BiConsumer;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one tenant's verdicts from pushing another tenant's deaths out of the log. For {@value
- * #PROTECTED_TICKS} s after a death, every other tenant may fill a quarter of the log at once, and
- * then the whole log in that time. Its further verdicts wait, and of each client only the latest.
+ * Keeps one tenant's verdicts from pushing another tenant's deaths out of the journal. For {@value
+ * #PROTECTED_TICKS} s after a death, every other tenant may fill a quarter of the journal at once,
+ * and then the whole journal in that time. Its further verdicts wait, and of each client only the
+ * latest.
  *
  * <p>A death never waits, unless the client's last event already says DEAD. A cluster with one
  * tenant is never limited. Thread-safe.
@@ -59,8 +60,8 @@ final class FloodLimit {
   /**
    * Creates the limit.
    *
-   * @param capacity of the log
-   * @param queueMax how many events may wait here, and in the outbox
+   * @param capacity of the journal
+   * @param queueMax how many events may wait here
    * @param outbox takes each event that passes, and whether it is partial
    */
   FloodLimit(
@@ -126,21 +127,16 @@ final class FloodLimit {
     return ticks < (tenant.equals(lastDied) ? lastDiedLimitedUntilTick : othersLimitedUntilTick);
   }
 
-  /**
-   * Passes on what is due. Call once a second.
-   *
-   * @param stuck events in the outbox that the log does not take. A death may be among them, so its
-   *     protection does not run out, and a flood gets only half of the outbox.
-   */
-  synchronized void tick(int stuck) {
-    ticks += stuck == 0 ? 1 : 0;
+  /** Passes on what is due. Call once a second. */
+  synchronized void tick() {
+    ticks++;
     tenants.forEach(
         (name, tenant) -> {
           if (!tenant.held.isEmpty()) {
             String warning = "delaying the events of tenant '" + name + "', which has too many";
             log.warn(name, warning, System.nanoTime());
           }
-          int refund = !isLimited(name) ? burst : stuck > queueMax / 2 ? 0 : perTick;
+          int refund = !isLimited(name) ? burst : perTick;
           tenant.spent = Math.max(0, tenant.spent - refund);
           // At least one, because the other nodes may use up the tenant's share every time.
           publishOldest(tenant, Math.max(burst - tenant.spent, Math.min(1, refund)));

@@ -1,6 +1,7 @@
 package io.phial.node.events;
 
 import io.phial.core.member.MemberEvent;
+import io.phial.core.registry.Evidence;
 import io.phial.core.registry.VerdictChange;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param phi suspicion, finite, 0 or more
  * @param incarnation the subject's; 0 when it has none
  * @param origin where the event was decided; null until it is numbered
+ * @param basis what only the history keeps of it; may be null
  */
 public record VerdictEvent(
     long atEpochMillis,
@@ -27,7 +29,11 @@ public record VerdictEvent(
     String reason,
     double phi,
     long incarnation,
-    @Nullable EventOrigin origin) {
+    @Nullable EventOrigin origin,
+    @Nullable Basis basis) {
+  /** The evidence for a client's verdict, and whether it comes through the MQTT broker. */
+  public record Basis(Evidence evidence, boolean isViaBroker) {}
+
   /** The previous verdict of a new subject. */
   public static final String UNKNOWN = "UNKNOWN";
 
@@ -62,7 +68,7 @@ public record VerdictEvent(
       String reason,
       double phi,
       long incarnation) {
-    this(atEpochMillis, kind, id, from, to, reason, phi, incarnation, null);
+    this(atEpochMillis, kind, id, from, to, reason, phi, incarnation, null, null);
   }
 
   /** Phi to three decimals, as lines show it. */
@@ -72,11 +78,19 @@ public record VerdictEvent(
 
   /** Returns a copy with the given origin. */
   public VerdictEvent withOrigin(EventOrigin decided) {
-    return new VerdictEvent(atEpochMillis, kind, id, from, to, reason, phi, incarnation, decided);
+    return new VerdictEvent(
+        atEpochMillis, kind, id, from, to, reason, phi, incarnation, decided, basis);
+  }
+
+  /** Returns a copy with the given basis. */
+  public VerdictEvent withBasis(Basis why) {
+    return new VerdictEvent(
+        atEpochMillis, kind, id, from, to, reason, phi, incarnation, origin, why);
   }
 
   VerdictEvent withReason(String text) {
-    return new VerdictEvent(atEpochMillis, kind, id, from, to, text, phi, incarnation, origin);
+    return new VerdictEvent(
+        atEpochMillis, kind, id, from, to, text, phi, incarnation, origin, basis);
   }
 
   /** Creates the event for a client's verdict change. */

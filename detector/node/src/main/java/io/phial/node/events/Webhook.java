@@ -2,14 +2,17 @@ package io.phial.node.events;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.memory.Row;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Url;
+import io.phial.node.memory.Details;
+import io.phial.node.memory.Memory;
 import io.phial.node.sockets.HttpReceiver;
-import io.phial.node.store.SharedLog;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delivers every journal event to one receiver, in order and at least once, while this node is the
- * sender. The position is saved in the shared store after each delivery. The next sender resumes
- * there and may repeat the latest events.
+ * sender. The position is saved as a fact after each delivery. The next sender resumes there and
+ * may repeat the latest events.
  *
  * <p>A request without a timely 2xx response is retried with exponential backoff and full jitter. A
  * longer {@code Retry-After} takes precedence. Events wait in the journal. Those that it overwrites
@@ -35,6 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);
   static final int BATCH_MAX = 64;
+  private static final String KIND = "webhook";
   private static final long LIST_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long PAUSE_MILLIS_MIN = 500;
   private static final int DOUBLINGS_MAX = 20;
@@ -43,7 +47,7 @@ public final class Webhook {
   private final byte[] secret;
   private final NodeConfig.Webhooks settings;
   private final EventJournal journal;
-  private final SharedLog store;
+  private final Memory memory;
   private final String markName;
   private final Function<String, Future<List<VerdictEvent>>> deadClients;
   private final RandomGenerator random;
@@ -76,6 +80,7 @@ public final class Webhook {
   private @Nullable String deadAfter;
 
   private long listNanos;
+  private String marked = "";
 
   /**
    * Creates the webhook for one receiver. It is idle until this node becomes the sender.
@@ -87,7 +92,7 @@ public final class Webhook {
       Url url,
       NodeConfig.Webhooks settings,
       EventJournal journal,
-      SharedLog store,
+      Memory memory,
       Function<String, Future<List<VerdictEvent>>> deadClients,
       RandomGenerator random,
       MeterRegistry meters) {
@@ -95,7 +100,7 @@ public final class Webhook {
     this.secret = settings.secret().bytes();
     this.settings = settings;
     this.journal = journal;
-    this.store = store;
+    this.memory = memory;
     this.markName = markName(url);
     this.deadClients = deadClients;
     this.random = random;
@@ -104,12 +109,12 @@ public final class Webhook {
     this.missed = Counter.builder("phial.webhooks.events.missed").register(meters);
   }
 
-  /** Names the mark that holds a receiver's position. */
+  /** Names the fact that holds a receiver's position. */
   static String markName(Url url) {
     String text = url.uri() + url.authorization().text();
     CRC32 check = new CRC32();
     check.update(text.getBytes(StandardCharsets.UTF_8));
-    return "webhook-" + Long.toHexString(check.getValue()) + "-" + text.length();
+    return Long.toHexString(check.getValue()) + "-" + text.length();
   }
 
   /**
@@ -136,21 +141,17 @@ public final class Webhook {
     stage = Stage.LOOKING;
     turn++;
     int asked = turn;
-    store
-        .readMark(markName)
+    memory
+        .refresh()
         .onComplete(
             read -> {
               if (turn != asked) {
                 return;
               }
-              if (read.failed()) {
-                stage = Stage.RESTING;
-                return;
-              }
-              // Without a mark, the receiver may be new, or the store has lost the mark and events.
-              String last =
-                  read.result().map(m -> new String(m, StandardCharsets.US_ASCII)).orElse("lost");
-              EventJournal.Start start = journal.after(last);
+              // Without a position, the receiver may be new, or all disks were lost.
+              Row fact = memory.present(KIND, markName);
+              String last = fact == null ? null : Details.read(fact, it -> it.getString("after"));
+              EventJournal.Start start = journal.after(last == null ? "" : last);
               position = start.position();
               missedBefore = start.missed();
               deadAfter = null;
@@ -166,6 +167,9 @@ public final class Webhook {
     EventJournal.Page page = journal.read(position, BATCH_MAX);
     if (!page.items().isEmpty() || page.missed() != 0 || missedBefore != 0) {
       send(page, deadAfter);
+    } else if (deadAfter == null && place != null) {
+      // This id spares the next sender more repeats than that of the last event.
+      mark(place);
     } else if (deadAfter != null && place != null && nowNanos - listNanos >= 0) {
       // No event is sent meanwhile, so a client's recovery cannot overtake its death.
       stage = Stage.SENDING;
@@ -193,8 +197,8 @@ public final class Webhook {
       String lastDead = dead.get(dead.size() - 1).id();
       List<EventJournal.Item> items =
           dead.stream()
-              .filter(event -> !journal.hasEventAbout(event.id()))
-              .map(event -> new EventJournal.Item(place, event, 0, false))
+              .filter(event -> journal.newestAbout(event.id()) == null)
+              .map(event -> new EventJournal.Item(place, event, false))
               .toList();
       if (items.isEmpty()) {
         deadAfter = lastDead;
@@ -229,17 +233,14 @@ public final class Webhook {
     if (missedBefore == EventJournal.Start.UNKNOWN) {
       return EventJournal.Start.UNKNOWN;
     }
-    long gaps = page.items().stream().mapToLong(EventJournal.Item::missed).sum();
-    return missedBefore + page.missed() + gaps;
+    return missedBefore + page.missed();
   }
 
   private static String body(EventJournal.Page page, long lost) {
     String count = lost == EventJournal.Start.UNKNOWN ? "null" : String.valueOf(lost);
     StringJoiner body = new StringJoiner(",", "{\"missed\":" + count + ",\"events\":[", "]}");
     for (EventJournal.Item item : page.items()) {
-      if (item.event() != null) {
-        body.add("{\"place\":\"" + item.id() + "\"," + EventLine.encode(item.event()).substring(1));
-      }
+      body.add("{\"place\":\"" + item.id() + "\"," + EventLine.encode(item.event()).substring(1));
     }
     return body.toString();
   }
@@ -269,10 +270,8 @@ public final class Webhook {
     }
     String last = null;
     for (EventJournal.Item item : page.items()) {
-      if (item.event() != null) {
-        delivered.increment();
-        last = item.id();
-      }
+      delivered.increment();
+      last = item.id();
     }
     // Until all DEAD clients are sent, the next sender must start over.
     if (last != null && deadAfter == null) {
@@ -281,12 +280,10 @@ public final class Webhook {
   }
 
   private void mark(String id) {
-    store
-        .writeMark(markName, System.currentTimeMillis(), id.getBytes(StandardCharsets.US_ASCII))
-        .onFailure(
-            cause ->
-                LOG.debug(
-                    "cannot save the webhook position; retrying after the next delivery", cause));
+    if (!id.equals(marked)) {
+      marked = id;
+      memory.put(new Row.Text(KIND, markName, "", JsonObject.of("after", id).encode()));
+    }
   }
 
   private void onFailure(HttpReceiver.Answer answer) {

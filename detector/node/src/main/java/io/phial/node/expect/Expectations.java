@@ -1,18 +1,19 @@
 package io.phial.node.expect;
 
+import io.phial.core.Quota;
 import io.phial.core.health.Expected;
+import io.phial.core.memory.Row;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Schedule;
+import io.phial.core.wire.ClientIds;
+import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.Expectation;
-import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Settings;
-import io.phial.node.disk.Database;
-import io.phial.node.expect.ReplicatedTable.RefusedException;
-import io.phial.node.owner.ShardLoop;
-import io.phial.node.owner.Shards;
-import io.phial.node.store.ClusterBackend;
+import io.phial.node.expect.Changes.Author;
+import io.phial.node.expect.Changes.RefusedException;
+import io.phial.node.memory.Details;
+import io.phial.node.memory.Memory;
+import io.phial.node.memory.Memory.Quorum;
+import io.phial.node.memory.NotKeptException;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
 import java.util.HashMap;
@@ -20,97 +21,200 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The expectations from the settings and the API. Tells the shards which clients must exist. Those
- * from the API live in a {@link ReplicatedTable}. Thread-safe; no method blocks.
+ * The expectations from the settings and the API. Those from the API are facts, and so is each ping
+ * secret. A revoked secret is never declared again, so no copy can bring it back. The cost of a
+ * change does not depend on their number. Thread-safe; no method blocks.
  */
 public final class Expectations {
+  /** The most expectations that the API stores. */
+  public static final int STORED_MAX = DerivedLimits.byHeap(25_000);
 
-  private static final long TICK_MILLIS = 1_000;
+  private static final String EXPECTATION = "expectation";
 
-  private static final class Stored implements ReplicatedTable.Format<Expectation> {
-    @Override
-    public JsonObject write(Expectation row) {
-      JsonObject fields = JsonObject.of("id", row.id(), "min", row.min());
-      row.scheduleOptions().forEach(fields::put);
-      return row.schedule() == null ? fields : fields.put("hash", row.secretHash());
+  /** Its subject is the hash, and its details name the job. */
+  private static final String SECRET = "secret";
+
+  /** The outcome of {@link #put}. */
+  public record Stored(Expectation expectation, boolean hasNewSecret) {}
+
+  private final Memory memory;
+  private final Changes changes;
+  private final long withinNanos;
+  private final Map<String, Expectation> ofSettings = new HashMap<>();
+  private final SortedMap<String, Expectation> all = new ConcurrentSkipListMap<>();
+  private final SortedMap<String, Expectation> groups = new ConcurrentSkipListMap<>();
+  private final Map<String, String> jobsBySecret = new ConcurrentHashMap<>();
+  private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
+
+  // Only the memory's loop changes anything, and only it uses these two.
+  private final Map<String, Set<String>> secretsByJob = new HashMap<>();
+  private final Quota stored = new Quota();
+
+  private volatile long version;
+  private volatile Runnable onChange = () -> {};
+
+  /**
+   * Creates the table. Do so before the memory loads.
+   *
+   * @param withinNanos how long an expected client may take to come
+   */
+  public Expectations(Memory memory, List<Expectation> declared, long withinNanos) {
+    this.memory = memory;
+    this.changes = new Changes(memory);
+    this.withinNanos = withinNanos;
+    for (Expectation one : declared) {
+      ofSettings.put(one.id(), one);
+      list(one);
+      if (!one.secretHash().isEmpty()) {
+        jobsBySecret.put(one.secretHash(), one.id());
+      }
     }
+    memory.listen(this::onRows);
+  }
 
-    @Override
-    public Expectation read(JsonObject fields) {
-      Map<String, String> options = new HashMap<>();
-      fields.forEach(field -> options.put(field.getKey(), String.valueOf(field.getValue())));
-      return Expectation.of(fields.getString("id"), options)
-          .withSecretHash(fields.getString("hash", ""));
+  /** Sets what runs on the memory's loop after each change. */
+  public void onChange(Runnable listener) {
+    onChange = listener;
+  }
+
+  private void onRows(List<Row> rows) {
+    long before = version;
+    for (Row row : rows) {
+      String subject = row.text().subject();
+      if (row.text().kind().equals(EXPECTATION) && !isFromSettings(subject)) {
+        followExpectation(subject);
+      } else if (row.text().kind().equals(SECRET)) {
+        followSecret(subject);
+      }
     }
-
-    @Override
-    public String scope(Expectation row) {
-      return row.scope();
-    }
-
-    @Override
-    public int rowsMax() {
-      return Expectation.COUNT_MAX;
+    if (version != before) {
+      onChange.run();
     }
   }
 
-  private final Vertx vertx;
-  private final NodeConfig config;
-  private final Shards shards;
-  private final ReplicatedTable<Expectation> table;
-  private final boolean hasDataDir;
-  private final Set<String> idsOfSettings;
-  private volatile SortedMap<String, Expectation> all = Collections.emptySortedMap();
-  private volatile Expected expected = Expected.NOTHING;
-  private volatile Map<String, ClientSpec> jobsBySecretHash = Map.of();
-
-  /** Creates the table with the expectations of the settings. */
-  public Expectations(
-      Vertx vertx, NodeConfig config, Shards shards, ClusterBackend cluster, Database database) {
-    this.vertx = vertx;
-    this.config = config;
-    this.shards = shards;
-    this.hasDataDir = database.isOnDisk();
-    this.idsOfSettings =
-        config.get(Settings.EXPECT_IDS).stream().map(Expectation::id).collect(Collectors.toSet());
-    this.table =
-        new ReplicatedTable<>("expectations", new Stored(), vertx, cluster, database, this::adopt);
+  private void followExpectation(String id) {
+    Row fact = memory.present(EXPECTATION, id);
+    Expectation now = fact == null ? null : Details.read(fact, fields -> read(id, fields));
+    if (fact != null && now == null) {
+      unreadable.add(id);
+    } else {
+      unreadable.remove(id);
+    }
+    Expectation before = all.get(id);
+    if (now == null ? before == null : now.equals(before)) {
+      return;
+    }
+    if (before != null) {
+      stored.add(ClientIds.tenant(before.scope()), -1);
+    }
+    if (now == null) {
+      all.remove(id);
+      groups.remove(id);
+    } else {
+      stored.add(ClientIds.tenant(now.scope()), 1);
+      list(now);
+    }
+    version = memory.clock();
   }
 
-  /** Reads the data directory and starts to follow the store. Call it before the store starts. */
-  public Future<Void> start() {
-    return table.start().onSuccess(started -> vertx.setPeriodic(TICK_MILLIS, timer -> tick()));
+  private void list(Expectation one) {
+    all.put(one.id(), one);
+    groups.compute(one.id(), (id, before) -> one.isGroup() ? one : null);
   }
 
-  /** Returns all expectations by id. The same instance is returned until they change. */
+  private static Expectation read(String id, JsonObject fields) {
+    Map<String, String> options = new HashMap<>();
+    fields.forEach(field -> options.put(field.getKey(), String.valueOf(field.getValue())));
+    return Expectation.of(id, options);
+  }
+
+  private void followSecret(String hash) {
+    Row fact = memory.present(SECRET, hash);
+    String job = fact == null ? null : Details.read(fact, fields -> fields.getString("job"));
+    if (job != null && !isFromSettings(job)) {
+      jobsBySecret.put(hash, job);
+      secretsByJob.computeIfAbsent(job, first -> new TreeSet<>()).add(hash);
+    } else if (jobsBySecret.containsKey(hash)) {
+      String before = jobsBySecret.remove(hash);
+      secretsByJob.computeIfPresent(
+          before, (id, own) -> own.remove(hash) && own.isEmpty() ? null : own);
+    }
+  }
+
+  /** Returns all expectations by id. The map follows their changes. */
   public SortedMap<String, Expectation> all() {
-    return all;
+    return Collections.unmodifiableSortedMap(all);
+  }
+
+  /** As {@link #all}, for the groups. */
+  public SortedMap<String, Expectation> groups() {
+    return Collections.unmodifiableSortedMap(groups);
+  }
+
+  /** Returns a number that changes with the expectations. */
+  public long version() {
+    return version;
   }
 
   /** Returns the job for which a ping secret speaks, or null. */
   public @Nullable ClientSpec jobOf(String secret) {
     // The time that this takes tells a guesser only about hashes.
-    return jobsBySecretHash.get(Expectation.hashOf(secret));
+    String id = jobsBySecret.get(Expectation.hashOf(secret));
+    Expectation job = id == null ? null : all.get(id);
+    return job == null || job.schedule() == null
+        ? null
+        : ClientSpec.of(job.id()).withSchedule(job.schedule());
   }
 
-  /** Returns whether this node has never read the store, or has expectations and cannot read it. */
+  /**
+   * Completes when {@link #jobOf} can be trusted not to know a secret: it was revoked, or a
+   * majority has been asked. Fails with {@link NotKeptException} if this node cannot tell.
+   */
+  public Future<Void> whenSureAbout(String secret) {
+    Row fact = memory.fact(SECRET, Expectation.hashOf(secret));
+    if (fact != null && fact.isRemoval()) {
+      return Future.succeededFuture();
+    }
+    return memory.mayLackCluster()
+        ? Future.failedFuture(new NotKeptException("this node has not found its cluster yet"))
+        : memory.readMajority();
+  }
+
+  /** Returns whether this node has not compared its facts with a majority since it started. */
   public boolean mayBeOutdated() {
-    return !table.isCurrent() && (!table.wasRead() || !all.isEmpty());
+    return !memory.nodes().isCaughtUp();
+  }
+
+  /** Returns what is wrong, one sentence each. */
+  public List<String> problems() {
+    return unreadable.stream()
+        .sorted()
+        .limit(1)
+        .map("this node cannot read some expectations, such as %s; declare them again, or forget them"::formatted)
+        .toList();
   }
 
   /** Returns whether the settings declare this id. */
   public boolean isFromSettings(String id) {
-    return idsOfSettings.contains(id);
+    return ofSettings.containsKey(id);
+  }
+
+  /** Returns whether any expectation comes from the API. */
+  public boolean hasStored() {
+    return all.size() > ofSettings.size();
   }
 
   /** Returns a hash of the settings' expectations, which is the same on nodes that agree. */
   public int settingsHash() {
-    return config.get(Settings.EXPECT_IDS).stream()
+    return ofSettings.values().stream()
         .map(
             one ->
                 one.text()
@@ -126,35 +230,91 @@ public final class Expectations {
     return expectation != null && !expectation.isGroup();
   }
 
-  /** Returns the ids of all expected clients and groups. */
+  /** Returns a copy of the ids of all expected clients and groups. */
   public Expected expected() {
-    return expected;
+    Set<String> clients =
+        all.values().stream()
+            .filter(one -> !one.isGroup())
+            .map(Expectation::id)
+            .collect(Collectors.toSet());
+    return new Expected(clients, Set.copyOf(groups.keySet()), withinNanos);
   }
 
-  /** Returns what is wrong, one sentence each. */
-  public List<String> problems() {
-    return !hasDataDir && all.size() > idsOfSettings.size()
-        ? List.of(
-            "this node has no node.data-dir, so a restart of all nodes may lose the expectations")
-        : List.of();
+  /** As {@link #expected}, without the single clients. */
+  public Expected expectedGroups() {
+    return new Expected(Set.of(), Set.copyOf(groups.keySet()), withinNanos);
   }
 
   /**
-   * Stores an expectation for a caller's right, or fails with {@link RefusedException}. A job keeps
-   * its schedule unless it gets another one.
+   * Stores an expectation. A job keeps its schedule unless it gets another one. Fails with {@link
+   * RefusedException}, {@link NotKeptException} or {@link ForbiddenException}.
    *
    * @param wanted with the secret for a job that has none yet
-   * @param isNewSecret whether that secret replaces the job's present one
-   * @return what was stored
+   * @param isNewSecret whether that secret replaces the job's present ones
+   * @param mayChange whether the author's right covers a scope
    */
-  public Future<Expectation> put(Expectation wanted, boolean isNewSecret, List<String> granted) {
-    if (isFromSettings(wanted.id())) {
-      return refuse(wanted);
+  public Future<Stored> put(
+      Expectation wanted, boolean isNewSecret, Author author, Predicate<String> mayChange) {
+    return changes.run(
+        author,
+        Quorum.MAJORITY,
+        rows -> {
+          String id = wanted.id();
+          Expectation before = all.get(id);
+          check(before, mayChange);
+          if (before == null) {
+            checkRoom(wanted, author);
+          }
+          Expectation next = merge(before, wanted, isNewSecret).withSecretHash("");
+          boolean isNewJob = before == null || before.schedule() == null;
+          boolean hasNewSecret =
+              next.schedule() != null && (isNewSecret || isNewJob || !secretsByJob.containsKey(id));
+          if (hasNewSecret) {
+            revokeSecrets(id, author, rows);
+            String job = JsonObject.of("job", id).encode();
+            rows.add(
+                memory.declare(new Row.Text(SECRET, wanted.secretHash(), "", job, author.name())));
+          }
+          Row unchanged = next.equals(before) ? memory.present(EXPECTATION, id) : null;
+          rows.add(unchanged != null ? unchanged : memory.put(text(next, author)));
+          if (unchanged == null || hasNewSecret) {
+            String text =
+                "expects "
+                    + next.text()
+                    + (next.schedule() == null ? "" : " " + next.scheduleOptions())
+                    + (hasNewSecret ? " with a new ping URL" : "");
+            rows.add(Changes.record(memory, next.scope(), text, author.name()));
+          }
+          onRows(rows);
+          return new Stored(next, hasNewSecret);
+        });
+  }
+
+  /** The author's right does not cover the expectation that has this id. */
+  public static final class ForbiddenException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    ForbiddenException(String id) {
+      super(id, null, false, false);
     }
-    Expectation[] stored = {wanted};
-    return table
-        .put(wanted.id(), granted, before -> stored[0] = merge(before, wanted, isNewSecret))
-        .map(done -> stored[0]);
+  }
+
+  private void check(@Nullable Expectation present, Predicate<String> mayChange) {
+    if (present != null && !mayChange.test(present.scope())) {
+      throw new ForbiddenException(present.id());
+    } else if (present != null && isFromSettings(present.id())) {
+      throw new RefusedException(
+          present.id() + " is declared in the setting expect.ids; change it there");
+    }
+  }
+
+  private void checkRoom(Expectation wanted, Author author) {
+    long ofTenant = stored.of(ClientIds.tenant(wanted.scope()));
+    changes.checkRoom("expectations", stored.total(), ofTenant, STORED_MAX, author);
+    if (memory.isFull()) {
+      throw new RefusedException(
+          "jobs and expectations fill this node's memory; give the nodes a larger heap");
+    }
   }
 
   private static Expectation merge(
@@ -163,86 +323,48 @@ public final class Expectations {
       if (isNewSecret && wanted.schedule() == null) {
         throw new RefusedException(wanted.id() + " needs a schedule to get a ping URL");
       }
-      return wanted.schedule() == null ? wanted.withSecretHash("") : wanted;
+      return wanted;
     } else if (wanted.isGroup()) {
       throw new RefusedException(wanted.id() + " is a job with a ping URL; forget it first");
     }
-    return (wanted.schedule() == null ? before : wanted)
-        .withSecretHash((isNewSecret ? wanted : before).secretHash());
+    return wanted.schedule() == null ? before : wanted;
   }
 
-  /** Removes an expectation, or fails with {@link RefusedException}. */
-  public Future<Void> remove(Expectation unwanted, List<String> granted) {
-    return isFromSettings(unwanted.id()) ? refuse(unwanted) : table.remove(unwanted, granted);
+  private static Row.Text text(Expectation one, Author author) {
+    JsonObject fields = JsonObject.of("min", one.min());
+    one.scheduleOptions().forEach(fields::put);
+    return new Row.Text(EXPECTATION, one.id(), "", fields.encode(), author.name());
   }
 
-  private static <T> Future<T> refuse(Expectation declared) {
-    return Future.failedFuture(
-        new RefusedException(
-            declared.id() + " is declared in the setting expect.ids; change it there"));
-  }
-
-  /** Merges this node's copy with the store's, for a caller's right or for none. */
-  public Future<Void> sync(List<String> granted) {
-    return table.sync(granted);
-  }
-
-  private void adopt(List<Expectation> stored) {
-    SortedMap<String, Expectation> merged = new TreeMap<>();
-    stored.forEach(expectation -> merged.put(expectation.id(), expectation));
-    config.get(Settings.EXPECT_IDS).forEach(declared -> merged.put(declared.id(), declared));
-    if (!merged.equals(all)) {
-      Map<String, ClientSpec> jobs = new HashMap<>();
-      for (Expectation one : merged.values()) {
-        if (one.schedule() != null) {
-          jobs.put(one.secretHash(), ClientSpec.of(one.id()).withSchedule(one.schedule()));
-        }
-      }
-      jobsBySecretHash = jobs;
-      Map<Boolean, Set<String>> ids =
-          merged.values().stream()
-              .collect(
-                  Collectors.partitioningBy(
-                      Expectation::isGroup,
-                      Collectors.mapping(Expectation::id, Collectors.toSet())));
-      expected =
-          new Expected(ids.get(false), ids.get(true), config.get(Settings.EXPECT_WITHIN).toNanos());
-      all = Collections.unmodifiableSortedMap(merged);
-      tellShards();
+  private void revokeSecrets(String id, Author author, List<Row> rows) {
+    for (String hash : secretsByJob.getOrDefault(id, Set.of())) {
+      rows.addAll(memory.remove(SECRET, hash, author.name()));
     }
   }
 
-  private void tick() {
-    if (table.hasChanges() || !all.isEmpty()) {
-      tellShards();
-    }
-  }
-
-  // A full queue drops the task, and the next tick repeats it.
-  private void tellShards() {
-    Map<ShardLoop, Set<String>> ids =
-        all.values().stream()
-            .filter(expectation -> !expectation.isGroup())
-            .map(Expectation::id)
-            .collect(Collectors.groupingBy(shards::ofId, Collectors.toSet()));
-    Map<ShardLoop, Map<String, Schedule>> schedules =
-        all.values().stream()
-            .filter(expectation -> expectation.schedule() != null)
-            .collect(
-                Collectors.groupingBy(
-                    job -> shards.ofId(job.id()),
-                    Collectors.toMap(Expectation::id, Expectation::schedule)));
-    long waitNanos = config.get(Settings.EXPECT_WITHIN).toNanos();
-    for (ShardLoop shard : shards.all()) {
-      shard.offer((own, now) -> own.health().expect(expected));
-      shard.offer(
-          (own, now) ->
-              own.owner()
-                  .expect(
-                      ids.getOrDefault(own, Set.of()),
-                      schedules.getOrDefault(own, Map.of()),
-                      waitNanos,
-                      now));
-    }
+  /**
+   * Removes the expectation of a client or a group, and returns whether there was one. Fails like
+   * {@link #put}.
+   */
+  public Future<Boolean> forget(String id, Author author, Predicate<String> mayChange) {
+    return changes.run(
+        author,
+        Quorum.MAJORITY,
+        rows -> {
+          Expectation known = all.getOrDefault(id, groups.get(Expectation.groupOf(id)));
+          check(known, mayChange);
+          if (known == null && !mayChange.test(id)) {
+            throw new ForbiddenException(id);
+          }
+          String subject = known == null ? id : known.id();
+          revokeSecrets(subject, author, rows);
+          rows.addAll(memory.remove(EXPECTATION, subject, author.name()));
+          if (known != null) {
+            rows.add(
+                Changes.record(memory, known.scope(), "forgets " + known.text(), author.name()));
+          }
+          onRows(rows);
+          return known != null;
+        });
   }
 }

@@ -2,17 +2,22 @@ package io.phial.node.expect;
 
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
+import io.phial.core.memory.Row;
 import io.phial.core.wire.ClientIds;
-import io.phial.node.disk.Database;
-import io.phial.node.store.ClusterBackend;
+import io.phial.node.expect.Changes.Author;
+import io.phial.node.memory.Details;
+import io.phial.node.memory.Memory;
+import io.phial.node.memory.Memory.Quorum;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Says which alerts nobody wants to hear about now. A mute changes no verdict and closes no alert.
@@ -20,7 +25,7 @@ import java.util.function.Predicate;
  */
 public final class Mutes {
 
-  /** With as many removals, and with the longest texts, the table still fits into the store. */
+  /** The most mutes at a time. Each alert is compared with all of them. */
   public static final int COUNT_MAX = 400;
 
   /**
@@ -31,54 +36,37 @@ public final class Mutes {
    */
   public record Mute(String id, long until, String reason) {}
 
-  private static final class Stored implements ReplicatedTable.Format<Mute> {
-    @Override
-    public JsonObject write(Mute row) {
-      return JsonObject.of("id", row.id, "until", row.until, "reason", row.reason);
-    }
+  private static final String KIND = "mute";
 
-    @Override
-    public Mute read(JsonObject fields) {
-      return new Mute(fields.getString("id"), fields.getLong("until"), fields.getString("reason"));
-    }
-
-    @Override
-    public String scope(Mute row) {
-      return scopeOf(row.id);
-    }
-
-    @Override
-    public int rowsMax() {
-      return COUNT_MAX;
-    }
-
-    @Override
-    public int syncSeconds() {
-      return 30; // These reads are much of an idle cluster's traffic.
-    }
-
-    @Override
-    public boolean hasEnded(Mute row) {
-      return row.until <= System.currentTimeMillis();
-    }
-  }
-
-  private final ReplicatedTable<Mute> table;
+  private final Memory memory;
+  private final Changes changes;
   private volatile List<Mute> all = List.of();
   private volatile Set<String> mutedKeys = Set.of();
 
-  /** Creates an empty table. */
-  public Mutes(Vertx vertx, ClusterBackend cluster, Database database) {
-    table = new ReplicatedTable<>("mutes", new Stored(), vertx, cluster, database, this::adopt);
+  /** Creates the table. Do so before the memory loads. */
+  public Mutes(Memory memory) {
+    this.memory = memory;
+    this.changes = new Changes(memory);
+    memory.listen(
+        rows -> {
+          if (rows.stream().anyMatch(row -> row.text().kind().equals(KIND))) {
+            follow();
+          }
+        });
   }
 
-  private void adopt(List<Mute> stored) {
-    all = stored.stream().sorted(Comparator.comparing(Mute::id)).toList();
+  private void follow() {
+    all =
+        memory.facts(KIND).stream()
+            .filter(fact -> !fact.isRemoval())
+            .flatMap(fact -> Stream.ofNullable(read(fact)))
+            .sorted(Comparator.comparing(Mute::id))
+            .toList();
   }
 
-  /** Reads the data directory and starts to follow the store. Call it before the store starts. */
-  public Future<Void> start() {
-    return table.start();
+  private static @Nullable Mute read(Row fact) {
+    return Details.read(
+        fact, it -> new Mute(fact.text().subject(), it.getLong("until"), it.getString("reason")));
   }
 
   /** Returns a text that only a right for all ids with this prefix covers. */
@@ -92,27 +80,73 @@ public final class Mutes {
     return all.stream().filter(mute -> mute.until > nowMillis).toList();
   }
 
-  /** Returns whether this node's last attempt to read the store failed. */
+  /** Returns whether this node has not compared its facts with a majority since it started. */
   public boolean mayBeOutdated() {
-    return !table.isCurrent();
+    return !memory.nodes().isCaughtUp();
   }
 
-  /** Adds or replaces a mute, or fails with {@link ReplicatedTable.RefusedException}. */
-  public Future<Void> put(Mute mute, List<String> granted) {
-    return table.put(mute.id, granted, before -> mute);
+  /** Adds or replaces a mute. Fails like {@link Expectations#put}, but needs no majority. */
+  public Future<Mute> put(Mute mute, Author author) {
+    return changes.run(
+        author,
+        Quorum.TWO_OR_ONE,
+        rows -> {
+          removeEnded();
+          String tenant = ClientIds.tenant(scopeOf(mute.id));
+          List<Mute> others = all.stream().filter(other -> !other.id.equals(mute.id)).toList();
+          long ofTenant =
+              others.stream().filter(it -> ClientIds.tenant(scopeOf(it.id)).equals(tenant)).count();
+          changes.checkRoom("mutes", others.size(), ofTenant, COUNT_MAX, author);
+          String details = JsonObject.of("until", mute.until, "reason", mute.reason).encode();
+          rows.add(memory.declare(new Row.Text(KIND, mute.id, "", details, author.name())));
+          String text =
+              "mutes "
+                  + mute.id
+                  + " until "
+                  + Instant.ofEpochMilli(mute.until)
+                  + (mute.reason.isEmpty() ? "" : " (" + mute.reason + ")");
+          rows.add(Changes.record(memory, subjectOf(mute.id), text, author.name()));
+          follow();
+          return mute;
+        });
+  }
+
+  /**
+   * A step of the wall clock must delete nothing, so the nodes must also have run for that long.
+   */
+  private void removeEnded() {
+    for (Mute mute : all) {
+      Row fact = memory.present(KIND, mute.id);
+      if (fact != null
+          && mute.until <= memory.loop().epochMillis()
+          && memory.runningMillis() - fact.bornMillis() >= mute.until - fact.atMillis()) {
+        memory.remove(KIND, mute.id, "");
+      }
+    }
+    follow();
+  }
+
+  /** A mute of all that begins with a text may cover several tenants. */
+  private static String subjectOf(String prefix) {
+    return prefix.endsWith("*") ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
   }
 
   /** Ends the mute with exactly this prefix, and returns whether there was one. */
-  public Future<Boolean> end(String id, List<String> granted) {
-    // Another node may have stored the mute a moment ago.
-    return table
-        .sync(granted)
-        .map(current -> all.stream().anyMatch(mute -> mute.id.equals(id)))
-        .compose(
-            isKnown ->
-                isKnown
-                    ? table.remove(new Mute(id, 0, ""), granted).map(true)
-                    : Future.succeededFuture(false));
+  public Future<Boolean> end(String id, Author author) {
+    return changes.run(
+        author,
+        Quorum.TWO_OR_ONE,
+        rows -> {
+          boolean wasActive =
+              active(memory.loop().epochMillis()).stream().anyMatch(mute -> mute.id.equals(id));
+          rows.addAll(memory.remove(KIND, id, author.name()));
+          if (wasActive) {
+            rows.add(
+                Changes.record(memory, subjectOf(id), "ends the mute of " + id, author.name()));
+          }
+          follow();
+          return wasActive;
+        });
   }
 
   /**

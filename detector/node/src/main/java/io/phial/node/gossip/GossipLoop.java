@@ -223,6 +223,11 @@ public final class GossipLoop extends VerticleBase {
         });
   }
 
+  /** Declares a silent node DEAD on an operator's word. Thread-safe. */
+  void declareGone(String id, String reason) {
+    context.runOnContext(v -> guarded(() -> membership.declareGone(id, reason, System.nanoTime())));
+  }
+
   /** Replaces the seeds. Thread-safe. */
   void seeds(Collection<Endpoint> now) {
     context.runOnContext(

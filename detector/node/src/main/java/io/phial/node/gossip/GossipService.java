@@ -113,6 +113,11 @@ public final class GossipService implements MembershipSource {
     started.start(vertx);
   }
 
+  /** Declares a silent node DEAD on an operator's word. */
+  public void declareGone(String id) {
+    opened().declareGone(id, "an operator has declared it gone");
+  }
+
   /** Says goodbye and closes the port, if it was opened. */
   public Future<Void> leave() {
     GossipLoop open = loop;

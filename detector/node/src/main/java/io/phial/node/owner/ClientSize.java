@@ -32,7 +32,8 @@ final class ClientSize {
 
   static int of(ClientRecord record) {
     int bytes = bytes(record.spec()) + record.log().length;
-    for (PastVerdict past : record.history()) {
+    PastVerdict past = record.last();
+    if (past != null) {
       bytes += VERDICT_BYTES + ByteBufUtil.utf8Bytes(past.reason());
     }
     return units(bytes);

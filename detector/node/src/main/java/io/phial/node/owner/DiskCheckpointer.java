@@ -66,7 +66,7 @@ final class DiskCheckpointer {
   private int refresh(ShardLoop shard, List<String> ids, long nowNanos) {
     for (String id : ids) {
       int row = shard.shard().rowOf(id);
-      if (row != Shard.NONE) {
+      if (row != Shard.NONE && !shard.shard().jobs().contains(row)) {
         saved.put(shard.record(row, nowNanos));
       } else if (!shard.owner().isLoading() && !isStopping) {
         saved.delete(id);

@@ -122,7 +122,7 @@ public final class RecordCheckpointer {
 
   private static void add(List<ClientRecord> records, ShardLoop shard, int row, long nowNanos) {
     ClientRecord record = shard.record(row, nowNanos);
-    if (!record.spec().anonymous() && !record.isOver()) {
+    if (!record.spec().anonymous() && !record.isOver() && !record.spec().isJob()) {
       records.add(record);
     }
   }

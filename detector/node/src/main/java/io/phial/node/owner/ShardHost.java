@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
 import io.phial.core.alert.FailureScan;
 import io.phial.core.health.ClientHealth;
+import io.phial.core.owner.JobReport;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
@@ -26,6 +27,7 @@ import io.phial.node.logging.RateLimitedLog;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -38,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /** Does for one {@link Owner} what the core cannot: quotas, metrics, events and the store. */
 final class ShardHost implements Owner.Actions {
   final LatestPayloads payloads;
-  final VerdictHistories histories;
+  final LastVerdicts lastVerdicts;
   final DuplicateIds duplicates;
 
   private final String selfId;
@@ -68,9 +70,9 @@ final class ShardHost implements Owner.Actions {
     shards = config.node().eventLoops();
     int payloadBytes = DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES;
     payloads = new LatestPayloads(payloadBytes / shards, meters);
-    histories =
-        new VerdictHistories(
-            Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / shards, meters);
+    lastVerdicts =
+        new LastVerdicts(
+            Runtime.getRuntime().maxMemory() / LastVerdicts.HEAP_DIVISOR / shards, meters);
     duplicates = new DuplicateIds(meters);
     crashesDropped = meters.counter("phial_table_full", "table", "crashes");
     evictedJobs = meters.counter("phial.jobs.evicted");
@@ -89,7 +91,7 @@ final class ShardHost implements Owner.Actions {
   }
 
   ClientHealth newHealth(Shard shard) {
-    return new ClientHealth(shard, histories::of, this::payloadOf, crashesDropped::increment);
+    return new ClientHealth(shard, lastVerdicts::of, this::payloadOf, crashesDropped::increment);
   }
 
   @Override
@@ -105,41 +107,59 @@ final class ShardHost implements Owner.Actions {
     if (!change.isRoutine()) {
       TransitionLogger.log(event);
     }
-    // The handovers of a dead node's clients would flood the event log.
+    // The handovers of a dead node's clients would flood the history.
     if (change.isHandover()) {
       return;
     }
 
-    if (loop.shard().rowOf(change.id()) != Shard.NONE) {
-      histories.add(
-          change.id(),
-          new PastVerdict(atEpochMillis, change.to(), change.evidence(), change.reason()));
+    int row = loop.shard().rowOf(change.id());
+    if (row != Shard.NONE) {
+      var last = new PastVerdict(atEpochMillis, change.to(), change.evidence(), change.reason());
+      lastVerdicts.put(change.id(), last.after(lastVerdicts.of(change.id())));
     }
     if (change.isRoutine()) {
       return;
     }
     Objects.requireNonNull(published.get(change.to())).increment();
     loop.health().onVerdict(change, incarnation, nowNanos);
-    outputs.publish(event, isPartial);
+    boolean isViaBroker = row != Shard.NONE && loop.shard().spec(row).terms().viaBroker();
+    outputs.publish(
+        event.withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker)), isPartial);
   }
 
   @Override
   public void save(ClientRecord record, long statement) {
-    Future<Void> saved = outputs.save(withHistory(record), statement != 0);
+    Future<Void> saved = outputs.save(withLastVerdict(record), statement != 0);
     if (statement != 0) {
       saved.onSuccess(done -> loop.command((own, now) -> own.owner().onSaved(statement, now)));
     }
   }
 
-  /** Adds as much history as there is room for, and charges the client for the result. */
-  ClientRecord withHistory(ClientRecord bare) {
+  @Override
+  public void saveJob(ClientRecord record, List<JobReport> reports, long statement) {
+    Future<Void> kept = outputs.saveJob(withLastVerdict(record), reports, statement != 0);
+    if (statement != 0) {
+      kept.onComplete(
+          done -> loop.command((own, now) -> own.owner().onJobSaved(statement, done.succeeded())));
+    }
+  }
+
+  @Override
+  public @Nullable ClientRecord takeJob(String id) {
+    return outputs.jobs().take(id);
+  }
+
+  /**
+   * Adds as much of the last verdict as there is room for, and charges the client for the result.
+   */
+  ClientRecord withLastVerdict(ClientRecord bare) {
     String id = bare.spec().id();
-    ClientRecord record = bare.withHistory(histories.of(id));
+    ClientRecord record = bare.withLast(lastVerdicts.of(id));
     int row = loop.shard().rowOf(id);
     // The past of a live client must not keep new ones out. The reason of a death matters more.
     double shareMax = bare.isOver() ? 1 : 0.7;
     if (row != Shard.NONE && !quotas.mayGrow(row, id, ClientSize.of(record), shareMax)) {
-      record = bare.withHistory(histories.shortened(id));
+      record = bare.withLast(lastVerdicts.shortened(id));
     }
     charge(row, record);
     return record;
@@ -164,6 +184,12 @@ final class ShardHost implements Owner.Actions {
   @Override
   public Reply.@Nullable Refused withinQuotas(
       ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
+    // Every node keeps every job. One that an operator expects was admitted with its expectation.
+    if (spec.isJob()
+        && outputs.jobs().isFullFor(spec.id())
+        && !loop.shard().runs().isExpected(spec.id())) {
+      return new Reply.Refused("no room for another job", 60_000);
+    }
     Reply.Refused full = quotas.list(loop.shard(), spec.id(), caller, mayBeKnown, list);
     return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);
   }
@@ -256,10 +282,7 @@ final class ShardHost implements Owner.Actions {
     long nowNanos = System.nanoTime();
     evictionShownUntilNanos = nowNanos + TimeUnit.DAYS.toNanos(1);
     log.warn("", "dropped the DEAD job " + id + " early, because clients.max is reached", nowNanos);
-    // Without its grace, the record expires like that of any other client.
-    long nowMillis = System.currentTimeMillis();
-    outputs.save(
-        new ClientRecord(ClientSpec.of(id), selfId, Verdict.DEAD, nowMillis, new byte[0]), false);
+    outputs.jobs().remove(id);
   }
 
   /** Whether a DEAD job was dropped early within the last day. Thread-safe. */
@@ -270,14 +293,16 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void onRestored(ClientRecord record, boolean wasListed) {
     String id = record.spec().id();
-    if (wasListed) {
-      histories.merge(record, loop.shard());
-    } else {
-      histories.put(id, record.history());
+    if (!wasListed) {
+      lastVerdicts.put(id, record.last());
+    }
+    if (!wasListed && !record.spec().isJob()) {
       outputs.onTakenOver(record);
     }
     charge(loop.shard().rowOf(id), record);
-    if (record.log().length > 0 && payloads.of(id) == null) {
+    if (!wasListed
+        && record.spec().isJob()
+        && (record.log().length > 0 || payloads.of(id) != null)) {
       long ageMillis = Math.max(0, System.currentTimeMillis() - record.lastSeenEpochMillis());
       payloads.put(id, "", record.log(), System.nanoTime() - ageMillis * MILLI);
       payloads.endRun(id);

@@ -129,8 +129,8 @@ public final class ShardLoop extends VerticleBase {
   }
 
   /** Returns the clients' last verdicts. Shard thread only. */
-  public VerdictHistories histories() {
-    return host.histories;
+  public LastVerdicts lastVerdicts() {
+    return host.lastVerdicts;
   }
 
   /** Returns the ids that several senders use. Shard thread only. */
@@ -156,9 +156,9 @@ public final class ShardLoop extends VerticleBase {
     return gauges;
   }
 
-  /** Builds the record of a row, with its history. Shard thread only. */
+  /** Builds the record of a row, with its last verdict. Shard thread only. */
   ClientRecord record(int row, long nowNanos) {
-    return host.withHistory(owner.record(row, nowNanos));
+    return host.withLastVerdict(owner.record(row, nowNanos));
   }
 
   /**
@@ -370,7 +370,7 @@ public final class ShardLoop extends VerticleBase {
     if (nowNanos - sweptNanos > SWEEP_NANOS) {
       sweptNanos = nowNanos;
       host.payloads.sweep(id -> shard.rowOf(id) != Shard.NONE);
-      host.histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
+      host.lastVerdicts.sweep(id -> shard.rowOf(id) != Shard.NONE);
       health.sweep(nowNanos);
       gauges.onSecond(shard, nowNanos);
     }

@@ -8,6 +8,7 @@ import io.phial.Verdict;
 import io.phial.core.FairShares;
 import io.phial.core.Nanos;
 import io.phial.core.health.ClientHealth;
+import io.phial.core.owner.JobReport;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.BeatStatistics;
@@ -25,6 +26,7 @@ import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.memory.JobFacts;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -62,8 +64,14 @@ public final class Shards {
     /** Publishes a verdict that is not a handover. */
     void publish(VerdictEvent event, boolean isPartial);
 
-    /** Queues a record. For a statement, the result completes once the record is safe. */
+    /** Queues a service's record. For a statement, the result completes once the record is safe. */
     Future<Void> save(ClientRecord record, boolean isStatement);
+
+    /** Saves a job. If somebody waits for that, the result completes once the disks have it. */
+    Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited);
+
+    /** Returns the facts about jobs. */
+    JobFacts jobs();
 
     /** A client was listed from a record that the store has. */
     default void onTakenOver(ClientRecord record) {}

@@ -18,12 +18,11 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves this node's clients and the known nodes, and restores them after a restart of the whole
+ * Saves this node's services and the known nodes, and restores them after a restart of the whole
  * cluster. Does nothing without a data directory.
  *
  * <p>The first node writes a random name, the era, into an empty store. If the era differs from the
@@ -184,7 +183,6 @@ public final class WarmRestart {
                     ? Future.succeededFuture(false)
                     : store
                         .readRecords(all)
-                        .andThen(read -> mergeHistories(records))
                         .compose(held -> announceAndPut(lacking(records, held))));
   }
 
@@ -204,18 +202,6 @@ public final class WarmRestart {
     return store
         .writeMark(RESTART_MARK, millis, bytes(Long.toString(millis)))
         .compose(marked -> put(records, 0));
-  }
-
-  // The ports open first, so some clients have reconnected and written new records by now.
-  private void mergeHistories(List<ClientRecord> saved) {
-    saved.stream()
-        .filter(record -> !record.history().isEmpty())
-        .collect(Collectors.groupingBy(record -> clients.ofId(record.spec().id())))
-        .forEach(
-            (shard, own) ->
-                shard.command(
-                    (asked, now) ->
-                        own.forEach(record -> asked.histories().merge(record, asked.shard()))));
   }
 
   private static List<ClientRecord> lacking(List<ClientRecord> records, List<ClientRecord> held) {
@@ -253,8 +239,7 @@ public final class WarmRestart {
 
   private static boolean isRecent(ClientRecord record) {
     long seenMillis = record.lastSeenEpochMillis();
-    return record.spec().isJob()
-        || seenMillis == 0
+    return seenMillis == 0
         || System.currentTimeMillis() - seenMillis <= TimeUnit.DAYS.toMillis(AGE_DAYS_MAX);
   }
 

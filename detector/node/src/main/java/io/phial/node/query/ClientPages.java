@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -280,7 +281,7 @@ final class ClientPages {
             client,
             selfId,
             Slots.slotOf(id),
-            shard.histories().of(id),
+            Stream.ofNullable(shard.lastVerdicts().of(id)).toList(),
             health,
             shard.health().reason(client, health))
         .with(
@@ -293,7 +294,7 @@ final class ClientPages {
   }
 
   private static boolean hasReported(ShardLoop shard, String id) {
-    return shard.histories().of(id).stream()
+    return Stream.ofNullable(shard.lastVerdicts().of(id))
         .anyMatch(past -> past.verdict() == Verdict.ALIVE || past.evidence() == Evidence.REPORTED);
   }
 

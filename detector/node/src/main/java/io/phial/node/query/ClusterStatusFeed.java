@@ -38,7 +38,7 @@ public final class ClusterStatusFeed implements StatusFeed {
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
       // A late event may be older than one about the same client that was delivered.
-      if (event != null && event.kind() == VerdictEvent.Kind.CLIENT && !item.late()) {
+      if (event.kind() == VerdictEvent.Kind.CLIENT && !item.late()) {
         changes.add(new Status(event.id(), event.to(), event.phi(), event.reason()));
       }
     }

@@ -44,12 +44,14 @@ public final class ExpectationCounts {
   /**
    * What one node counted.
    *
-   * @param live by {@link Expectation#text}
+   * @param live by {@link Expectation#text}, for all groups and for the single clients that are
+   *     live
+   * @param known a hash of the expectations that it has counted
    * @param settings the node's {@link Expectations#settingsHash}
    * @param slots how many slots it has counted
    */
-  record Counts(Map<String, Long> live, int settings, int slots) {
-    static final Counts MISSING = new Counts(Map.of(), 0, 0);
+  record Counts(Map<String, Long> live, int known, int settings, int slots) {
+    static final Counts MISSING = new Counts(Map.of(), 0, 0, 0);
 
     Counts {
       live = Map.copyOf(live);
@@ -64,11 +66,27 @@ public final class ExpectationCounts {
   private final GroupScan scan = new GroupScan();
   private final Map<String, Integer> settingsOfPeers = new ConcurrentHashMap<>();
   private final Set<String> wereMet = ConcurrentHashMap.newKeySet();
-  private @Nullable Future<ExpectationsAnswer> round;
-  private Map<String, Expectation> asked = Map.of();
-  private long roundNanos;
-  private Map<String, Long> complete = Map.of();
-  private long completeNanos;
+  private final Rounds ofAll = new Rounds(false);
+
+  /** The alerts and the metric ask often, and need no single client. */
+  private final Rounds ofGroups = new Rounds(true);
+
+  private final class Rounds {
+    final boolean isOnlyGroups;
+    @Nullable Future<ExpectationsAnswer> last;
+    long version;
+    long lastNanos;
+    Map<String, Long> complete = Map.of();
+    long completeNanos;
+
+    Rounds(boolean isOnlyGroups) {
+      this.isOnlyGroups = isOnlyGroups;
+    }
+
+    List<Expectation> asked() {
+      return List.copyOf((isOnlyGroups ? table.groups() : table.all()).values());
+    }
+  }
 
   /** Creates the counter without starting it. */
   public ExpectationCounts(
@@ -86,30 +104,47 @@ public final class ExpectationCounts {
 
   /** Answers other nodes and keeps the metric current. Call once, before the store starts. */
   public void start(Vertx vertx) {
-    bus.serve(OPERATION, none -> local().map(counts -> Buffer.buffer(Json.encode(counts))));
-    vertx.setPeriodic(METRICS_MILLIS, timer -> get());
+    bus.serve(
+        OPERATION,
+        body ->
+            local((body.length() == 0 ? ofAll : ofGroups).asked())
+                .map(counts -> Buffer.buffer(Json.encode(counts))));
+    vertx.setPeriodic(METRICS_MILLIS, timer -> ofGroups());
   }
 
   /**
    * Counts in the whole cluster. Requests that arrive close together share a round. Never fails.
    */
-  public synchronized Future<ExpectationsAnswer> get() {
-    Map<String, Expectation> all = table.all();
+  public Future<ExpectationsAnswer> get() {
+    return get(ofAll);
+  }
+
+  /** As {@link #get}, without the single clients. */
+  public Future<ExpectationsAnswer> ofGroups() {
+    return get(ofGroups);
+  }
+
+  private synchronized Future<ExpectationsAnswer> get(Rounds rounds) {
     long nowNanos = System.nanoTime();
+    Future<ExpectationsAnswer> round = rounds.last;
     if (round == null
-        || (round.isComplete() && nowNanos - roundNanos > SHARED_NANOS)
-        || !all.equals(asked)) {
-      roundNanos = nowNanos;
-      asked = all;
+        || (round.isComplete() && nowNanos - rounds.lastNanos > SHARED_NANOS)
+        || rounds.version != table.version()) {
+      rounds.lastNanos = nowNanos;
+      rounds.version = table.version();
+      List<Expectation> all = rounds.asked();
       List<Future<Counts>> parts = new ArrayList<>();
-      List<String> peers = all.isEmpty() ? List.of() : queries.peers();
+      List<String> peers = queries.peers();
       settingsOfPeers.keySet().retainAll(peers);
-      peers.forEach(peer -> parts.add(ask(peer)));
-      if (!all.isEmpty()) {
+      if (!table.all().isEmpty()) {
+        peers.forEach(peer -> parts.add(ask(peer, rounds)));
         parts.add(
-            local().timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).otherwise(Counts.MISSING));
+            local(all)
+                .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .otherwise(Counts.MISSING));
       }
-      round = Future.all(parts).map(done -> sum(all, done.list()));
+      round = Future.all(parts).map(done -> sum(rounds, all, done.list()));
+      rounds.last = round;
     }
     return round;
   }
@@ -127,31 +162,33 @@ public final class ExpectationCounts {
         .toList();
   }
 
-  private Future<Counts> ask(String peer) {
-    return bus.request(peer, OPERATION, Buffer.buffer(), TIMEOUT)
+  private Future<Counts> ask(String peer, Rounds rounds) {
+    return bus.request(peer, OPERATION, Buffer.buffer(rounds.isOnlyGroups ? "groups" : ""), TIMEOUT)
         .map(body -> Json.decode(body.getBytes(), Counts.class))
         .onSuccess(counts -> settingsOfPeers.put(peer, counts.settings()))
         .otherwise(Counts.MISSING);
   }
 
-  private synchronized ExpectationsAnswer sum(Map<String, Expectation> all, List<Counts> nodes) {
+  private synchronized ExpectationsAnswer sum(
+      Rounds rounds, List<Expectation> all, List<Counts> nodes) {
     boolean isPartial =
         table.mayBeOutdated() || (!all.isEmpty() && queries.isPartial(nodes, Counts::slots));
-    List<String> keys = all.values().stream().map(Expectation::text).toList();
+    List<String> keys = all.stream().map(Expectation::text).toList();
+    int known = keys.hashCode();
     Map<String, Long> counted = new HashMap<>();
     for (Counts node : nodes) {
-      isPartial |= !node.live().keySet().containsAll(keys);
+      isPartial |= !all.isEmpty() && node.known() != known;
       node.live().forEach((key, live) -> counted.merge(key, live, Long::sum));
     }
     if (!isPartial) {
-      complete = counted;
-      completeNanos = System.nanoTime();
-    } else if (System.nanoTime() - completeNanos < BRIDGE_NANOS) {
-      complete.forEach((key, live) -> counted.merge(key, live, Math::max));
+      rounds.complete = counted;
+      rounds.completeNanos = System.nanoTime();
+    } else if (System.nanoTime() - rounds.completeNanos < BRIDGE_NANOS) {
+      rounds.complete.forEach((key, live) -> counted.merge(key, live, Math::max));
     }
     List<ExpectationsAnswer.Row> rows = new ArrayList<>();
     List<MultiGauge.Row<?>> series = new ArrayList<>();
-    for (Expectation one : all.values()) {
+    for (Expectation one : all) {
       long live = counted.getOrDefault(one.text(), 0L);
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
       rows.add(
@@ -174,15 +211,14 @@ public final class ExpectationCounts {
     return new ExpectationsAnswer(isPartial, rows);
   }
 
-  private Future<Counts> local() {
-    Map<String, Expectation> all = table.all();
+  private Future<Counts> local(List<Expectation> all) {
     Map<String, Long> live = new ConcurrentHashMap<>();
     List<Future<Integer>> slots = new ArrayList<>();
     for (ShardLoop shard : shards.all()) {
       slots.add(shard.ask((own, now) -> lookUp(own, all, live, now)));
     }
     Map<String, String> groups =
-        all.values().stream()
+        all.stream()
             .filter(Expectation::isGroup)
             .collect(Collectors.toMap(Expectation::id, Expectation::text));
     if (!groups.isEmpty()) {
@@ -191,7 +227,13 @@ public final class ExpectationCounts {
     }
     return Future.all(slots)
         .map(done -> slots.stream().map(Future::result).reduce(Shards::steadySlots).orElse(0))
-        .map(covered -> new Counts(live, table.settingsHash(), covered));
+        .map(
+            covered ->
+                new Counts(
+                    live,
+                    all.stream().map(Expectation::text).toList().hashCode(),
+                    table.settingsHash(),
+                    covered));
   }
 
   private static int copy(Part<GroupsAnswer> from, Map<String, String> keys, Map<String, Long> to) {
@@ -203,12 +245,14 @@ public final class ExpectationCounts {
 
   /** Counts the single clients of one shard, and returns how many slots that covers. */
   private int lookUp(
-      ShardLoop shard, Map<String, Expectation> all, Map<String, Long> live, long nowNanos) {
-    for (Expectation one : all.values()) {
+      ShardLoop shard, List<Expectation> all, Map<String, Long> live, long nowNanos) {
+    for (Expectation one : all) {
       if (!one.isGroup() && shards.ofId(one.id()) == shard) {
         int row = shard.shard().rowOf(one.id());
         boolean isLive = row != Shard.NONE && shard.health().of(row, one.id(), nowNanos).isLive();
-        live.put(one.text(), isLive ? 1L : 0L);
+        if (isLive) {
+          live.put(one.text(), 1L);
+        }
       }
     }
     return shard.owner().loadedSlots();

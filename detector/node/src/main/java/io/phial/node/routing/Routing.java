@@ -93,6 +93,8 @@ public final class Routing implements ReportSink {
   private final Shards shards;
   private final ClusterStore store;
   private final Supplier<Map<String, Takeover.LastEvent>> lastEvents;
+  private final Supplier<Future<?>> refresh;
+  private final Function<BitSet, List<String>> jobsInSlots;
   private final ContextInternal loop;
   private final StreamConnections connections;
   private final StoreMergeWatch merges;
@@ -121,6 +123,7 @@ public final class Routing implements ReportSink {
   /**
    * Creates the routing without a view.
    *
+   * @param refresh fetches the other nodes' facts
    * @param lastEvents returns the last event of each client; may take long
    */
   public Routing(
@@ -129,6 +132,8 @@ public final class Routing implements ReportSink {
       Shards shards,
       ClusterBackend cluster,
       Supplier<Map<String, Takeover.LastEvent>> lastEvents,
+      Supplier<Future<?>> refresh,
+      Function<BitSet, List<String>> jobsInSlots,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.admissions = AdmissionBacklog.of(vertx);
@@ -136,6 +141,8 @@ public final class Routing implements ReportSink {
     this.shards = shards;
     this.store = cluster.store();
     this.lastEvents = lastEvents;
+    this.refresh = refresh;
+    this.jobsInSlots = jobsInSlots;
     this.loop = (ContextInternal) DedicatedEventLoop.of(vertx);
     this.connections =
         new StreamConnections(
@@ -307,6 +314,11 @@ public final class Routing implements ReportSink {
   /** Reads the records of this node's slots again, because other nodes may have added some. */
   public void reload() {
     locked(takeover::reload);
+  }
+
+  /** Has the owners take these jobs again, because other nodes have changed their facts. */
+  public void onJobsChanged(List<String> ids) {
+    locked(nowNanos -> takeover.onJobsChanged(ids));
   }
 
   /** Drops all clients without events, because other nodes judge them now. */
@@ -592,8 +604,7 @@ public final class Routing implements ReportSink {
     public void read(long load, BitSet slots) {
       loop.runOnContext(
           onLoop ->
-              store
-                  .readRecords(slots)
+              readJobsAndRecords(load, slots)
                   .compose(
                       records ->
                           vertx.executeBlocking(() -> onRecords(load, slots, records), false))
@@ -602,6 +613,13 @@ public final class Routing implements ReportSink {
                         LOG.warn("takeover is waiting for the store: {}", failure.toString());
                         locked(nowNanos -> takeover.onReadFailed(load, nowNanos));
                       }));
+    }
+
+    private Future<List<ClientRecord>> readJobsAndRecords(long load, BitSet slots) {
+      Future<List<ClientRecord>> records = store.readRecords(slots);
+      return Future.fromCompletionStage(refresh.get().toCompletionStage(), loop)
+          .andThen(fetched -> locked(nowNanos -> takeover.onJobs(load, jobsInSlots)))
+          .compose(listed -> records);
     }
 
     private boolean onRecords(long load, BitSet slots, List<ClientRecord> records) {

@@ -41,7 +41,7 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
     CurrentKeyRing keys = ring == null ? null : new CurrentKeyRing(ring, () -> GossipSeal.salt(id));
 
     if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
-      var embedded = new SingleNodeCluster(id, vertx, config.get(Settings.EVENTS_CAPACITY), meters);
+      var embedded = new SingleNodeCluster(id, vertx, meters);
       return new ClusterBackend(embedded, embedded.bus(), keys);
     }
     HazelcastCluster hazelcast =
@@ -71,7 +71,6 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
         members(config),
         config.cluster().operationTimeout(),
         config.cluster().startTimeout(),
-        config.get(Settings.EVENTS_CAPACITY),
         config.get(Settings.CLIENTS_DEAD_RETENTION));
   }
 

@@ -93,12 +93,19 @@ final class ClusterBus implements NodeBus {
 
   @Override
   public void publish(String topic, Buffer body) {
+    if (body.length() <= BusHandlers.BODY_BYTES_MAX) {
+      handlers.hear(new BusFrame(topic, body.copy()));
+    }
+    publishToOthers(topic, body);
+  }
+
+  @Override
+  public void publishToOthers(String topic, Buffer body) {
     if (body.length() > BusHandlers.BODY_BYTES_MAX) {
       meters.publicationsDropped.increment();
       return;
     }
-    BusFrame frame = new BusFrame(topic, body.copy());
-    handlers.hear(frame);
+    BusFrame frame = new BusFrame(topic, body);
     if (link == null) {
       return;
     }

@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The shared store, which holds the view, the client records and the event log. It is slow, so
- * beats never wait for it.
+ * The shared store, which holds the view and the records of services. It is slow, so beats never
+ * wait for it.
  *
  * <p>Thread-safe and non-blocking. Futures complete within the operation timeout, on the caller's
  * Vert.x context if there is one. They fail while the store is unavailable.
  */
-public interface ClusterStore extends SharedLog {
+public interface ClusterStore {
   /** Returned by {@link #viewEpoch} before the first probe and after a failed one. */
   long EPOCH_UNKNOWN = -1;
 
@@ -65,6 +65,15 @@ public interface ClusterStore extends SharedLog {
 
   /** Reads all records in the given slots. */
   Future<List<ClientRecord>> readRecords(BitSet slots);
+
+  /** Reads one of a few small values that last as long as the store. */
+  Future<Optional<byte[]>> readMark(String name);
+
+  /** Writes such a value. When a partition heals, the higher version wins. */
+  Future<Void> writeMark(String name, long version, byte[] mark);
+
+  /** Queues the removal of a record, because its client has become a job. */
+  void removeRecord(String id);
 
   /**
    * Evicts a node that gossip declared dead. If the node has already restarted and joined the store

@@ -21,7 +21,6 @@ import org.slf4j.LoggerFactory;
  * @param records writes client records one batch at a time; separate so that overload cannot stop
  *     it
  * @param scan record scans; tightly bounded, because they block while a member hangs
- * @param log event log reads, one at a time; may block
  * @param renewal slow re-encryption during key rotation
  * @param life opens and closes sessions in order; may block for the start timeout
  * @param control evictions; separate because they unblock the other threads
@@ -31,7 +30,6 @@ record ClusterThreads(
     ExecutorService worker,
     ExecutorService records,
     ExecutorService scan,
-    ExecutorService log,
     ExecutorService renewal,
     ExecutorService life,
     ExecutorService control,
@@ -45,7 +43,6 @@ record ClusterThreads(
         pool("worker", 2, 10_000),
         pool("records", 1, 16),
         pool("scan", 2, 16),
-        pool("log", 1, 4),
         pool("renewal", 1, 1),
         pool("life", 1, 16),
         pool("control", 1, 1_024),
@@ -86,7 +83,7 @@ record ClusterThreads(
   }
 
   void shutdown() {
-    List.of(worker, records, scan, log, renewal, life, control, timer)
+    List.of(worker, records, scan, renewal, life, control, timer)
         .forEach(ExecutorService::shutdown);
   }
 }

@@ -281,36 +281,26 @@ public final class HazelcastCluster implements ClusterStore {
   }
 
   @Override
-  public Future<Void> appendEvents(List<byte[]> entries) {
-    SharedLog.checkEntries(entries);
-    return entries.isEmpty()
-        ? Future.succeededFuture()
-        : operations.run("append events", joined -> joined.log().append(entries), end -> null);
-  }
-
-  @Override
-  public Future<LogPage> readEvents(long from, int max) {
-    return operations.run(
-        "read events", threads.log(), joined -> joined.log().read(from, max), page -> page);
+  public void removeRecord(String id) {
+    enqueue(id, RecordChange.REMOVE);
+    writer.kick();
   }
 
   @Override
   public Future<Optional<byte[]>> readMark(String name) {
-    return operations.run("read mark", joined -> joined.log().mark(name), mark -> mark);
+    return operations.run(
+        "read mark",
+        joined -> joined.marks().getAsync(name),
+        bytes ->
+            Optional.ofNullable(bytes)
+                .flatMap(it -> seal.open(HazelcastSettings.MARKS_MAP, name, it)));
   }
 
   @Override
   public Future<Void> writeMark(String name, long version, byte[] mark) {
-    SharedLog.checkMark(name, mark);
+    byte[] packed = seal.pack(HazelcastSettings.MARKS_MAP, name, version, mark);
     return operations.run(
-        "write mark", joined -> joined.log().mark(name, version, mark), written -> null);
-  }
-
-  @Override
-  public Future<Boolean> swapMark(String name, long version, byte[] mark) {
-    SharedLog.checkMark(name, mark);
-    return operations.run(
-        "write mark", joined -> joined.log().swapMark(name, version, mark), swapped -> swapped);
+        "write mark", joined -> joined.marks().setAsync(name, packed), written -> null);
   }
 
   @Override

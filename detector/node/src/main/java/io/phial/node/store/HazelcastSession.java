@@ -41,7 +41,7 @@ final class HazelcastSession {
   private final IMap<String, byte[]> view;
   private final IMap<String, byte[]> clients;
   private final RecordScan scan;
-  private final HazelcastLog log;
+  private final IMap<String, byte[]> marks;
   private @Nullable Vertx vertx;
   private @Nullable HazelcastBus bus;
   private volatile boolean closing;
@@ -54,7 +54,7 @@ final class HazelcastSession {
     this.manager = new SingleThreadClusterManager(hazelcast, this::onMembership);
     this.view = hazelcast.getMap(HazelcastSettings.VIEW_MAP);
     this.clients = hazelcast.getMap(HazelcastSettings.CLIENTS_MAP);
-    this.log = new HazelcastLog(hazelcast, seal);
+    this.marks = hazelcast.getMap(HazelcastSettings.MARKS_MAP);
     this.scanParts = ClusterThreads.pool("scan-part", RecordScan.PARTS, 8 * RecordScan.PARTS);
     this.scan = new RecordScan(clients, hazelcast.getPartitionService(), seal, scanParts);
   }
@@ -174,8 +174,8 @@ final class HazelcastSession {
     return scan;
   }
 
-  HazelcastLog log() {
-    return log;
+  IMap<String, byte[]> marks() {
+    return marks;
   }
 
   HazelcastInstance hazelcast() {

@@ -10,7 +10,6 @@ import com.hazelcast.config.MapConfig;
 import com.hazelcast.config.MergePolicyConfig;
 import com.hazelcast.config.MultiMapConfig;
 import com.hazelcast.config.MultiMapConfig.ValueCollectionType;
-import com.hazelcast.config.RingbufferConfig;
 import com.hazelcast.config.ServerSocketEndpointConfig;
 import com.hazelcast.config.SocketInterceptorConfig;
 import com.hazelcast.map.listener.MapListener;
@@ -28,7 +27,6 @@ final class HazelcastSettings {
   static final String VIEW_MAP = "phial.view";
   static final String VIEW_KEY = "view";
   static final String CLIENTS_MAP = "phial.clients";
-  static final String EVENTS_RING = "phial.events";
   static final String MARKS_MAP = "phial.marks";
   static final String NODE_ATTRIBUTE = "phial.node";
 
@@ -75,7 +73,6 @@ final class HazelcastSettings {
                     new SocketInterceptorConfig().setEnabled(seal.gate() != null)));
     serialization(config);
     maps(config, hints);
-    events(config, options);
     properties(config, options);
     config.getMetricsConfig().setEnabled(false);
     config.getJetConfig().setEnabled(false);
@@ -134,19 +131,6 @@ final class HazelcastSettings {
         new MultiMapConfig(SUBSCRIPTIONS)
             .setBackupCount(BACKUPS)
             .setValueCollectionType(ValueCollectionType.SET));
-  }
-
-  /**
-   * After a partition, the larger side's ring survives. Nodes on the other side append their events
-   * again.
-   */
-  private static void events(Config config, ClusterOptions options) {
-    config.addRingBufferConfig(
-        new RingbufferConfig(EVENTS_RING)
-            .setCapacity(options.eventsMax())
-            .setBackupCount(BACKUPS)
-            .setTimeToLiveSeconds(0)
-            .setInMemoryFormat(InMemoryFormat.BINARY));
   }
 
   private static MapConfig map(String name) {

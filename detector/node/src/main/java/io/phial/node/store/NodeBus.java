@@ -26,6 +26,11 @@ public interface NodeBus {
   /** Publishes to all nodes, including this one. Delivery is not guaranteed. */
   void publish(String topic, Buffer body);
 
+  /** As {@link #publish}, but this node need not get it. */
+  default void publishToOthers(String topic, Buffer body) {
+    publish(topic, body);
+  }
+
   /** Listens to a topic; call before the store starts. */
   void listen(String topic, Consumer<Buffer> listener);
 }

@@ -5,7 +5,6 @@ import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
-import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.BitSet;
@@ -29,7 +28,7 @@ public final class SingleNodeCluster implements ClusterStore {
   private final NodeBus bus;
   private final ViewChangeNotifier hints;
   private final Map<String, byte[]> records = new HashMap<>();
-  private final InMemoryLog log;
+  private final Map<String, byte[]> marks = new HashMap<>();
   private @Nullable View view;
   private volatile boolean running;
 
@@ -38,11 +37,9 @@ public final class SingleNodeCluster implements ClusterStore {
    *
    * @param nodeId this node's id
    * @param vertx the node's Vert.x; handlers, listeners and hints run on a context of it
-   * @param eventsMax entries of the event log kept
    * @param registry where the {@code phial_cluster_} meters go
    */
-  public SingleNodeCluster(String nodeId, Vertx vertx, int eventsMax, MeterRegistry registry) {
-    this.log = new InMemoryLog(eventsMax);
+  public SingleNodeCluster(String nodeId, Vertx vertx, MeterRegistry registry) {
     this.meters = new ClusterMeters(registry);
     BusHandlers handlers = new BusHandlers(vertx);
     this.bus = new ClusterBus(nodeId, handlers, meters, Runnable::run, null);
@@ -132,36 +129,18 @@ public final class SingleNodeCluster implements ClusterStore {
   }
 
   @Override
-  public Future<Void> appendEvents(List<byte[]> entries) {
-    SharedLog.checkEntries(entries);
-    return operate(
-        "append events",
-        () -> {
-          log.append(entries);
-          return null;
-        });
-  }
-
-  @Override
-  public Future<LogPage> readEvents(long from, int max) {
-    return operate("read events", () -> log.read(from, max));
+  public synchronized void removeRecord(String id) {
+    records.remove(id);
   }
 
   @Override
   public Future<Optional<byte[]>> readMark(String name) {
-    return operate("read mark", () -> log.mark(name));
+    return operate("read mark", () -> Optional.ofNullable(marks.get(name)));
   }
 
   @Override
   public Future<Void> writeMark(String name, long version, byte[] mark) {
-    SharedLog.checkMark(name, mark);
-    return operate("write mark", () -> log.mark(name, mark))
-        .compose(
-            kept ->
-                kept
-                    ? Future.succeededFuture()
-                    : Future.failedFuture(
-                        new ClusterException(Reason.REFUSED, "write mark: too many marks")));
+    return operate("write mark", () -> marks.put(name, mark)).mapEmpty();
   }
 
   private <T extends @Nullable Object> Future<T> operate(

@@ -33,7 +33,6 @@ final class ValueResealer {
   private final long timeoutMillis;
   private final Supplier<@Nullable HazelcastSession> joined;
   private @Nullable HazelcastSession life;
-  private @Nullable LogResealer log;
   private volatile @Nullable KeyRing ring;
   private volatile int clean;
   private volatile int found;
@@ -80,16 +79,12 @@ final class ValueResealer {
 
   private void pass(KeyRing now, HazelcastSession here) {
     try {
-      LogResealer events = log;
-      if (events == null || !now.equals(ring) || here != life) {
+      if (!now.equals(ring) || here != life) {
         clean = 0;
-        events = new LogResealer(here.log(), seal, timeoutMillis);
-        log = events;
         life = here;
         ring = now;
       }
-      int values = renew(here.view()) + renew(here.clients()) + renew(here.log().marks());
-      found = values + (events.pass() ? 0 : 1);
+      found = renew(here.view()) + renew(here.clients()) + renew(here.marks());
       clean = found == 0 ? clean + 1 : 0;
     } catch (RuntimeException e) {
       clean = 0;

@@ -153,7 +153,7 @@ BlindTime:
       type: array
       items:
         type: string
-        enum: [STALL, LATE_REPORTS, ADMISSION, IMPAIRED, TAKEOVER, NODE_LOST, PARTITION, RESTART, BROKER_AWAY, CROWD]
+        enum: [STALL, LATE_REPORTS, ADMISSION, IMPAIRED, TAKEOVER, NODE_LOST, PARTITION, RESTART, BROKER_AWAY, CROWD, CATCHING_UP]
       description: The main cause first.
     reason: {type: string, description: The causes in words.}
 

@@ -1,5 +1,6 @@
 package io.phial.node.alerts;
 
+import io.phial.node.memory.MemoriesFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -36,25 +37,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AlertEvaluatorTest {
   private static final long DAY_MILLIS = 86_400_000;
 
+  private final MemoriesFixture memories = new MemoriesFixture();
   private final Map<String, Node> nodes = new TreeMap<>();
   private final Map<String, Health> clients = new HashMap<>();
   private final List<String> chat = new ArrayList<>();
-  private long seconds;
   private long events;
   private boolean areSlotsMoving;
 
   private final class Node implements AlertEvaluator.Port {
     final String id;
     final AlertEvaluator evaluator;
-    long aheadMillis;
-    boolean isFrozen;
-    boolean isOnBus = true;
+    final MemoriesFixture.Node process;
     List<Blindness> blindness = List.of();
-    @Nullable Stamped disk;
 
     Node(String id, long aheadMillis) throws ConfigException {
       this.id = id;
-      this.aheadMillis = aheadMillis;
+      process = memories.node(id);
+      process.aheadMillis = aheadMillis;
       var settings = Map.of("PHIAL_ALERTS_RECEIVERS", "chat http://chat/ format=text");
       var delivery =
           new Delivery(
@@ -65,26 +64,25 @@ class AlertEvaluatorTest {
               },
               () -> "http://page",
               new SimpleMeterRegistry());
-      evaluator = new AlertEvaluator(id, 300_000, false, delivery, this);
+      evaluator = new AlertEvaluator(id, 300_000, false, delivery, process.start().memory, this);
+      evaluator.load();
       evaluator.start();
       nodes.put(id, this);
     }
 
     @Override
     public long nowNanos() {
-      return seconds * Nanos.SECOND + id.hashCode() * Nanos.SECOND;
+      return process.nowNanos();
     }
 
     @Override
     public long epochMillis() {
-      return 1_000_000_000_000L + seconds * 1_000 + aheadMillis;
+      return process.epochMillis();
     }
 
     @Override
     public List<String> peers() {
-      return nodes.keySet().stream()
-          .filter(other -> !other.equals(id) && !nodes.get(other).isFrozen)
-          .toList();
+      return process.ids();
     }
 
     @Override
@@ -100,10 +98,10 @@ class AlertEvaluatorTest {
     @Override
     public Future<Survey> ask(Survey.Question question) {
       List<String> silent =
-          peers().stream().filter(peer -> !isOnBus || !nodes.get(peer).isOnBus).toList();
+          peers().stream().filter(peer -> !process.isOnBus || !nodes.get(peer).process.isOnBus).toList();
       List<Survey.Answer> answers =
           nodes.values().stream()
-              .filter(node -> !node.isFrozen && !silent.contains(node.id))
+              .filter(node -> !node.process.isFrozen && !silent.contains(node.id))
               .map(node -> node.answer(question))
               .toList();
       return Future.succeededFuture(
@@ -139,27 +137,6 @@ class AlertEvaluatorTest {
     }
 
     @Override
-    public Future<Stamped> fetch(String node, @Nullable AlertCopy handedOver) {
-      return Future.succeededFuture(nodes.get(node).evaluator.onFetch(handedOver));
-    }
-
-    @Override
-    public Future<Optional<Stamped>> readStore() {
-      return Future.succeededFuture(Optional.empty());
-    }
-
-    @Override
-    public Future<?> writeStore(Stamped copy) {
-      return Future.succeededFuture();
-    }
-
-    @Override
-    public Future<?> writeDisk(Stamped copy) {
-      disk = copy;
-      return Future.succeededFuture();
-    }
-
-    @Override
     public Predicate<Alert> muted(List<AlertTable.Row> rows) {
       return any -> false;
     }
@@ -183,9 +160,9 @@ class AlertEvaluatorTest {
   private List<String> pass(int duration) {
     chat.clear();
     for (int i = 0; i < duration; i++) {
-      seconds++;
+      memories.pass(1_000);
       nodes.values().stream()
-          .filter(node -> !node.isFrozen)
+          .filter(node -> !node.process.isFrozen)
           .forEach(node -> assertThat(node.evaluator.turn().cause()).isNull());
     }
     return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
@@ -201,7 +178,7 @@ class AlertEvaluatorTest {
     set("recovers", Health.WELL);
     pass(1);
 
-    node.aheadMillis = stepMillis;
+    node.process.aheadMillis = stepMillis;
     set("next", Health.DEAD);
     assertThat(pass(35)).containsExactly("ALERT: next");
     assertThat(pass(260)).isEmpty();
@@ -217,7 +194,7 @@ class AlertEvaluatorTest {
     set("first", Health.DEAD);
     assertThat(pass(15)).containsExactly("ALERT: first");
 
-    nodes.remove("n1");
+    nodes.remove("n1").process.kill();
     set("next", Health.DEAD);
     assertThat(pass(35)).containsExactly("ALERT: next");
   }
@@ -231,22 +208,22 @@ class AlertEvaluatorTest {
     set("pump", Health.WELL);
     assertThat(pass(303)).isEmpty();
 
-    first.isFrozen = true;
+    first.process.isFrozen = true;
     set("pump", Health.DEAD);
     assertThat(pass(60)).containsExactly("ALERT: pump");
 
     // Its own shards are empty, and it needs a while to find the others on the bus.
-    first.isFrozen = false;
-    first.isOnBus = false;
+    first.process.isFrozen = false;
+    first.process.isOnBus = false;
     clients.clear();
     assertThat(pass(7)).isEmpty();
-    first.isFrozen = true;
+    first.process.isFrozen = true;
     set("pump", Health.DEAD);
     assertThat(pass(8)).isEmpty();
-    first.isFrozen = false;
+    first.process.isFrozen = false;
     clients.clear();
     assertThat(pass(7)).as("a second pause does not use up the wait").isEmpty();
-    first.isOnBus = true;
+    first.process.isOnBus = true;
     set("pump", Health.DEAD);
     assertThat(pass(60)).isEmpty();
   }
@@ -263,17 +240,17 @@ class AlertEvaluatorTest {
     }
 
     // While slots move, the copy of the stand-in cannot get the higher version.
-    first.isFrozen = true;
+    first.process.isFrozen = true;
     areSlotsMoving = true;
     set("pump", Health.DEAD);
     pass(20);
-    first.isFrozen = false;
+    first.process.isFrozen = false;
     assertThat(pass(40)).noneMatch(line -> line.startsWith("RESOLVED"));
   }
 
   @Test
   void shouldSendAlthoughALiveNodeNeverAnswers() throws Exception {
-    new Node("n1", 0).isOnBus = false;
+    new Node("n1", 0).process.isOnBus = false;
     new Node("n2", 0);
     set("pump", Health.DEAD);
     assertThat(pass(20)).containsExactly("ALERT: pump");
@@ -281,13 +258,34 @@ class AlertEvaluatorTest {
 
   @Test
   void shouldGoOnAfterARestartWithACorrectedClock() throws Exception {
-    Node before = new Node("n1", 3_000_000);
+    new Node("n1", 3_000_000);
     set("first", Health.DEAD);
     pass(15);
 
-    new Node("n1", 0).evaluator.load(before.disk);
+    new Node("n1", 0);
     set("next", Health.DEAD);
     assertThat(pass(35)).containsExactly("ALERT: next");
+  }
+
+  @Test
+  void shouldKeepTheAlertsWhenTheEvaluatingNodeReturnsFirstAndWithoutItsDisk() throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    assertThat(pass(15)).containsExactly("ALERT: pump");
+
+    nodes.remove("n2").process.kill();
+    memories.destroy("n1");
+    clients.clear();
+    Node first = new Node("n1", 0);
+    set("other", Health.DEAD);
+    pass(15);
+    new Node("n2", 0);
+    pass(30);
+    assertThat(first.evaluator.copy().rows())
+        .extracting(row -> row.alert().subject())
+        .containsExactlyInAnyOrder("pump", "other");
+    assertThat(first.process.memory.facts("alerts")).filteredOn(it -> !it.isRemoval()).hasSize(1);
   }
 
   @ParameterizedTest

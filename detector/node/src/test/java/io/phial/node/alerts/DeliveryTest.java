@@ -54,7 +54,7 @@ class DeliveryTest {
         Alert.of(
             kind + subject, kind, subject, Math.max(1, clients.length), "why", 1, closedAtMillis);
     alerts.removeIf(row -> row.alert().key().equals(alert.key()));
-    alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false));
+    alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false, 0));
   }
 
   private void pass(int seconds) {
@@ -109,7 +109,7 @@ class DeliveryTest {
             false,
             Alert.Basis.CONFIRMED,
             Alert.Ending.RECOVERED);
-    alerts.add(new Row(group, List.of(), 0, 0, 0, false));
+    alerts.add(new Row(group, List.of(), 0, 0, 0, false, 0));
     pass(10);
     assertThat(heardBy("web"))
         .singleElement()

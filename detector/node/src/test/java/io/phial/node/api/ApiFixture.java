@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
@@ -59,14 +60,14 @@ public final class ApiFixture implements AutoCloseable {
     this(settings, true);
   }
 
-  /** If {@code isLoaded} is false, the test decides when the log finishes loading. */
+  /** If {@code isLoaded} is false, the test decides when the journal finishes loading. */
   ApiFixture(NodeConfig.Http settings, boolean isLoaded) {
     this(settings, isLoaded, Authenticator.OPEN);
   }
 
   ApiFixture(NodeConfig.Http settings, boolean isLoaded, Authenticator authenticator) {
     if (isLoaded) {
-      journal.caughtUp(0);
+      journal.load(List.of(), 0);
     }
     api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, authenticator, metrics);
     api.admin(admin);
@@ -102,9 +103,10 @@ public final class ApiFixture implements AutoCloseable {
         metrics);
   }
 
-  /** Appends to the log, as its follower does. */
+  /** Adds an event that is newer than all before it. */
   void append(VerdictEvent event) {
-    journal.append(appended++, event, false);
+    appended++;
+    journal.add(List.of(new Stamped(event, appended)), appended);
   }
 
   public static <T> T await(Future<T> future) {

@@ -179,8 +179,7 @@ class ApiRightsTest {
               "DEAD",
               "",
               0,
-              0,
-              EventJournalTest.event(i).origin()));
+              0).withOrigin(EventJournalTest.event(i).origin()));
     }
     assertThat(untilLast("?tail=2"))
         .contains("shop/90")

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.events.EventJournal.Stamped;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.NodeConfig;
@@ -115,7 +116,7 @@ class HttpEventsTest {
       api.append(EventJournalTest.event(2));
 
       assertThat(next(lines, "event: ")).isEqualTo("event: verdict");
-      assertThat(lines.readLine()).matches("id: 0-[0-9a-f]{8}-[0-9a-z]+-[0-9a-z]+");
+      assertThat(lines.readLine()).matches("id: 0-[0-9a-z]+-[0-9a-z]+");
       assertThat(lines.readLine())
           .isEqualTo("data: " + EventLine.encode(EventJournalTest.event(2)));
       assertThat(lines.readLine()).isEmpty();
@@ -139,18 +140,19 @@ class HttpEventsTest {
 
   /** A browser never retries a rejected request. */
   @Test
-  void shouldHoldStreamsOpenUntilTheLogIsRead() throws Exception {
+  void shouldHoldStreamsOpenUntilTheHistoryIsRead() throws Exception {
     try (ApiFixture starting = new ApiFixture(ApiFixture.SETTINGS, false)) {
-      starting.append(EventJournalTest.event(1));
       HttpResponse<InputStream> resumed = open(starting, "0", "/v1/events");
       HttpResponse<InputStream> fresh = open(starting, "", "/v1/events");
       assertThat(resumed.statusCode()).isEqualTo(200);
       try (BufferedReader resumedLines = lines(resumed);
           BufferedReader freshLines = lines(fresh)) {
-        assertThat(resumedLines.readLine()).isEqualTo(": the log is still being read");
-        assertThat(freshLines.readLine()).isEqualTo(": the log is still being read");
-        starting.append(EventJournalTest.event(2));
-        starting.journal.caughtUp(0);
+        assertThat(resumedLines.readLine()).isEqualTo(": the history is still being read");
+        assertThat(freshLines.readLine()).isEqualTo(": the history is still being read");
+        starting.journal.load(
+            List.of(
+                new Stamped(EventJournalTest.event(1), -2), new Stamped(EventJournalTest.event(2), -1)),
+            0);
         next(freshLines, "retry: ");
         starting.append(EventJournalTest.event(3));
         assertThat(next(resumedLines, "data: ")).contains("\"at\":1,");
@@ -188,20 +190,6 @@ class HttpEventsTest {
       assertThat(next(lines, "data: ")).contains("\"at\":1,");
     }
     assertThat(api.get("/v1/events?after=x").statusCode()).isEqualTo(400);
-  }
-
-  @Test
-  void shouldTellALossOfTheLogAsAGap() throws Exception {
-    try (BufferedReader lines = lines(open(""))) {
-      next(lines, "retry");
-      api.append(EventJournalTest.event(1));
-      api.journal.appendGap(1, 7);
-      api.append(EventJournalTest.event(2));
-      assertThat(next(lines, "event: ")).isEqualTo("event: verdict");
-      assertThat(next(lines, "event: ")).isEqualTo("event: missed");
-      assertThat(lines.readLine()).isEqualTo("data: {\"missed\":7}");
-      assertThat(next(lines, "data: ")).contains("\"at\":2,");
-    }
   }
 
   @Test
@@ -339,13 +327,11 @@ class HttpEventsTest {
   }
 
   @Test
-  void shouldRenewTheIdOnceTheLogHasCaughtUp() throws Exception {
-    api.journal.tell(EventJournalTest.event(1));
+  void shouldRenewTheIdOnceTheNodeHasAllEvents() throws Exception {
+    api.append(EventJournalTest.event(1));
     try (BufferedReader lines = lines(open("", "/v1/events?tail=1"))) {
       assertThat(next(lines, "id: ")).startsWith("id: 0-");
-      api.journal.place(0, EventJournalTest.event(1));
-      api.journal.caughtUp(1);
-      api.journal.caughtUp(2);
+      api.journal.onComplete(1);
       assertThat(next(lines, "id: ")).startsWith("id: 1-");
     }
   }

@@ -76,12 +76,12 @@ class NodeCommandTest {
   @Test
   void shouldPrintEveryEventFromTheFirstOnAndNothingElse() throws Exception {
     PuppetNode node = PuppetNode.willing();
-    node.events.tell(PuppetNode.event("before"));
+    node.register("before");
     Future<Integer> run = run(node, "--print-events");
     while (!out.toString().contains("before")) {
       TimeUnit.MILLISECONDS.sleep(5);
     }
-    node.events.tell(PuppetNode.event("after"));
+    node.register("after");
     signals.request();
 
     assertThat(code(run)).isEqualTo(Main.OK);

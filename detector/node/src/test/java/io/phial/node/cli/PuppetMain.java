@@ -10,7 +10,7 @@ public final class PuppetMain {
         args,
         config -> {
           PuppetNode node = new PuppetNode();
-          node.events.tell(PuppetNode.event("c1"));
+          node.register("c1");
           node.started.complete();
           if (!config.node().id().equals("stubborn")) {
             node.stopped.complete();

@@ -1,5 +1,7 @@
 package io.phial.node.cli;
 
+import java.util.List;
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.NodeHandle;
@@ -17,7 +19,7 @@ final class PuppetNode implements NodeHandle {
   volatile boolean isStopWanted;
 
   PuppetNode() {
-    events.caughtUp(0);
+    events.load(List.of(), 0);
   }
 
   /** Returns a node that starts and stops immediately. */
@@ -26,6 +28,11 @@ final class PuppetNode implements NodeHandle {
     node.started.complete();
     node.stopped.complete();
     return node;
+  }
+
+  /** Publishes the registration of a client. */
+  void register(String id) {
+    events.add(List.of(new Stamped(event(id), 1)), 1);
   }
 
   static VerdictEvent event(String id) {

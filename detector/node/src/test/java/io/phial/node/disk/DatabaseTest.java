@@ -1,5 +1,10 @@
 package io.phial.node.disk;
 
+import io.phial.core.memory.SpanSet;
+import io.phial.core.memory.Span;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -37,7 +42,8 @@ class DatabaseTest {
   private Path directory;
   private Database database;
   private SavedClients clients;
-  private SavedFacts facts;
+  private SavedMemory facts;
+  private long lastRow;
 
   @BeforeEach
   void start(@TempDir Path parent) throws Exception {
@@ -55,7 +61,7 @@ class DatabaseTest {
     database = new Database(vertx, directory.toString(), meters);
     await(database.open());
     clients = new SavedClients(vertx, database, 5_000);
-    facts = new SavedFacts(database, "mutes");
+    facts = new SavedMemory(database, "n1");
   }
 
   private void reopen() throws Exception {
@@ -73,8 +79,21 @@ class DatabaseTest {
         .toList();
   }
 
+  private Row fact(String subject, String details) {
+    var text = new Row.Text("mute", subject, "", details);
+    return new Row(Lane.FACTS.stream(1), ++lastRow, 1, 1, 1, 1, "n1", text);
+  }
+
+  private Future<Void> write(List<Row> deleted, Row... rows) {
+    return facts.write(new DiskState(1, 1, deleted, List.of(rows), List.of(), List.of()));
+  }
+
+  private Future<Void> writeFact(String details) {
+    return write(List.of(), fact("x", details));
+  }
+
   private List<String> savedFacts() throws Exception {
-    return await(facts.read(Function.identity()));
+    return await(facts.load()).rows().stream().map(row -> row.text().details()).toList();
   }
 
   @Test
@@ -86,8 +105,8 @@ class DatabaseTest {
     clients.put(record("c", Verdict.ALIVE));
     clients.delete("c");
     await(clients.flush());
-    await(facts.replace(Map.of("x", "1", "y", "2")));
-    await(facts.replace(Map.of("y", "3")));
+    await(write(List.of(), fact("x", "1"), fact("y", "2")));
+    await(write(List.of(fact("x", "1")), fact("y", "3")));
     var row = new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7);
     SavedNodeState state = new SavedNodeState(7, "era", 1, List.of(row));
     await(state.write(database));
@@ -112,7 +131,7 @@ class DatabaseTest {
     assertThatThrownBy(() -> await(second.open()))
         .hasCauseInstanceOf(StartException.class)
         .hasMessageContaining("is in use by another node");
-    await(facts.replace(Map.of("x", "1")));
+    await(writeFact("1"));
   }
 
   @Test
@@ -128,7 +147,7 @@ class DatabaseTest {
   void shouldConfirmNothingWhileWritesFailAndCatchUpAfterwards() throws Exception {
     Disks.fail(database, true);
     Future<Void> statement = clients.putNow(record("a", Verdict.LEFT));
-    assertThatThrownBy(() -> await(facts.replace(Map.of("x", "1"))))
+    assertThatThrownBy(() -> await(writeFact("1")))
         .hasMessageContaining("READONLY");
     until("two problems", () -> database.problems().size() == 2);
     assertThat(statement.isComplete()).isFalse();
@@ -137,7 +156,7 @@ class DatabaseTest {
     Disks.fail(database, false);
     await(statement);
     await(clients.flush());
-    await(facts.replace(Map.of("x", "1")));
+    await(writeFact("1"));
     assertThat(saved()).containsExactly("a ALIVE");
     assertThat(savedFacts()).containsExactly("1");
     assertThat(database.problems()).isEmpty();
@@ -164,20 +183,20 @@ class DatabaseTest {
     await(clients.putNow(record("good", Verdict.DEAD)));
     assertThat(database.problems()).singleElement().asString().contains("some clients");
 
-    Disks.ask(database, "INSERT INTO clients VALUES ('bad', 1, 'DEAD', x'63')");
+    Disks.ask(database, "INSERT INTO clients VALUES ('bad', 'DEAD', x'63')");
     Disks.ask(database, "INSERT INTO nodes VALUES ('bad', 'ALIVE', 1, x'63')");
-    await(facts.replace(Map.of("x", "1", "y", "no number")));
+    await(write(List.of(), fact("x", "1"), fact("y", "no JSON")));
     reopen();
     assertThat(saved()).containsExactly("good DEAD");
-    assertThat(await(facts.read(Integer::parseInt))).containsExactly(1);
+    assertThat(savedFacts()).containsExactlyInAnyOrder("1", "no JSON");
     assertThat(await(SavedNodeState.read(database))).isEqualTo(SavedNodeState.NONE);
-    assertThat(database.problems()).hasSize(3).allMatch(it -> it.contains("(rows lost: 1)"));
-    assertThat(meters.counter("phial.disk.rows.lost").count()).isEqualTo(3);
+    assertThat(database.problems()).hasSize(2).allMatch(it -> it.contains("(rows lost: 1)"));
+    assertThat(meters.counter("phial.disk.rows.lost").count()).isEqualTo(2);
   }
 
   @Test
   void shouldKeepADamagedDatabaseAsideAndSaveWhatIsReadable() throws Exception {
-    await(facts.replace(Map.of("x", "1")));
+    await(writeFact("1"));
     IntStream.range(1_000, 4_000).forEach(i -> clients.put(record("c" + i, Verdict.ALIVE)));
     await(clients.flush());
     await(database.close());
@@ -194,8 +213,54 @@ class DatabaseTest {
   }
 
   @Test
+  void shouldClaimOnlyTheRowsThatItHasSalvaged() throws Exception {
+    long runs = Lane.HISTORY.stream(1);
+    var text = new Row.Text("run", "job", "failed", "needle" + " ".repeat(1_000));
+    List<Row> rows =
+        IntStream.rangeClosed(1, 100).mapToObj(i -> new Row(runs, i, 0, i, 1, 1, "n1", text)).toList();
+    var held = List.of(new Span(runs, 1, 100), new Span(Lane.FACTS.stream(1), 1, 50));
+    await(facts.write(new DiskState(1, 1, List.of(), rows, held, List.of())));
+    await(writeFact("1"));
+    await(database.close());
+    byte[] bytes = Files.readAllBytes(directory.resolve("phial.db"));
+    String all = new String(bytes, ISO_8859_1);
+    int page = all.indexOf("needle", (all.indexOf("needle") + all.length()) / 2) / PAGE_BYTES;
+    Arrays.fill(bytes, page * PAGE_BYTES, (page + 1) * PAGE_BYTES, (byte) 0);
+    Files.write(directory.resolve("phial.db"), bytes);
+
+    open();
+    DiskState state = await(facts.load());
+    SpanSet claimed = SpanSet.of(state.held());
+    List<Row> left = await(facts.read(new Span(runs, 1, 100)));
+    assertThat(left).hasSizeBetween(90, 99);
+    assertThat(rows.stream().filter(claimed::contains)).containsExactlyElementsOf(left);
+    assertThat(state.rows()).singleElement().matches(claimed::contains);
+    assertThat(claimed.spans(Lane.FACTS.stream(1))).isEmpty();
+  }
+
+  @Test
+  void shouldRepairALargeHistoryAfterItsDamageHasShown() throws Exception {
+    long runs = Lane.HISTORY.stream(1);
+    var text = new Row.Text("run", "job", "failed", "needle" + " ".repeat(3_000));
+    List<Row> rows =
+        IntStream.rangeClosed(1, 9_000).mapToObj(i -> new Row(runs, i, 0, i, 1, 1, "n1", text)).toList();
+    await(write(List.of(), rows.toArray(Row[]::new)));
+    await(database.close());
+    byte[] bytes = Files.readAllBytes(directory.resolve("phial.db"));
+    int page = new String(bytes, ISO_8859_1).indexOf("needle", 100 * PAGE_BYTES) / PAGE_BYTES;
+    Arrays.fill(bytes, page * PAGE_BYTES, (page + 1) * PAGE_BYTES, (byte) 0);
+    Files.write(directory.resolve("phial.db"), bytes);
+
+    open();
+    assertThatThrownBy(() -> await(facts.read(new Span(runs, 1, 500)))).isNotNull();
+    assertThat(database.problems()).singleElement().asString().contains("restart this node");
+    reopen();
+    assertThat(await(facts.read(new Span(runs, 1, 500)))).hasSize(499);
+  }
+
+  @Test
   void shouldSaveWhatIsReadableOfAFileThatIsTooShort() throws Exception {
-    await(facts.replace(Map.of("x", "1")));
+    await(writeFact("1"));
     IntStream.range(1_000, 2_000).forEach(i -> clients.put(record("c" + i, Verdict.ALIVE)));
     await(clients.flush());
     await(database.close());
@@ -208,7 +273,7 @@ class DatabaseTest {
 
   @Test
   void shouldGoOnAfterACrashWhileItCopiedADamagedDatabase() throws Exception {
-    await(facts.replace(Map.of("x", "1")));
+    await(writeFact("1"));
     await(database.close());
     Files.createFile(directory.resolve("phial.db.unsalvaged"));
     Files.move(directory.resolve("phial.db"), directory.resolve("phial.db.damaged-1"));
@@ -221,7 +286,7 @@ class DatabaseTest {
 
   @Test
   void shouldNotTakeALogWithoutItsDatabaseForANewOne(@TempDir Path crashed) throws Exception {
-    await(facts.replace(Map.of("x", "1")));
+    await(writeFact("1"));
     directory = Disks.crashCopy(database, directory, crashed);
     Files.write(directory.resolve("phial.db"), new byte[0]);
     reopen();
@@ -230,7 +295,7 @@ class DatabaseTest {
 
   @Test
   void shouldSoonHaveAChangeOutsideItsLog() throws Exception {
-    await(facts.replace(Map.of("x", "needle")));
+    await(writeFact("needle"));
     until(
         "a checkpoint",
         () -> {
@@ -242,7 +307,7 @@ class DatabaseTest {
   @Test
   void shouldNotWriteToADatabaseThatWasDeleted() throws Exception {
     Files.delete(directory.resolve("phial.db"));
-    assertThatThrownBy(() -> await(facts.replace(Map.of("x", "1"))))
+    assertThatThrownBy(() -> await(writeFact("1")))
         .hasMessageContaining("deleted");
   }
 

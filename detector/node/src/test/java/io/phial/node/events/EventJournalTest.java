@@ -1,5 +1,6 @@
 package io.phial.node.events;
 
+import io.phial.node.events.EventJournal.Stamped;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.events.EventJournal.Page;
@@ -14,29 +15,36 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
 public class EventJournalTest {
-  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
-
   /** Builds a client event whose sequence number is its timestamp plus one. */
   public static VerdictEvent event(long at) {
     return new VerdictEvent(at, VerdictEvent.Kind.CLIENT, "c", "ALIVE", "DEAD", "because", 1, 0)
         .withOrigin(new EventOrigin("n1", 1, at + 1, 1, false));
   }
 
-  private static VerdictEvent node(String to, EventOrigin origin) {
-    return new VerdictEvent(1, VerdictEvent.Kind.NODE, "n3", "ALIVE", to, "why", 8, 0)
-        .withOrigin(origin);
+  /** Returns an event about a client of its own, whose time and clock are the same. */
+  private static Stamped at(long clock) {
+    return about(VerdictEvent.Kind.CLIENT, "c" + clock, "DEAD", clock);
+  }
+
+  private static Stamped about(VerdictEvent.Kind kind, String id, String to, long clock) {
+    return new Stamped(new VerdictEvent(clock, kind, id, "SUSPECT", to, "why", 8, 0), clock);
   }
 
   private static EventJournal journal(int capacity) {
     EventJournal journal = new EventJournal(capacity);
-    journal.caughtUp(0);
+    journal.load(List.of(), 0);
     return journal;
   }
 
+  /** Adds events that reach the node without delay. */
+  private static void add(EventJournal journal, long... clocks) {
+    for (long clock : clocks) {
+      journal.add(List.of(at(clock)), clock);
+    }
+  }
+
   private static List<Long> times(EventJournal journal, long from) {
-    return journal.read(from, 100).items().stream()
-        .map(item -> item.event() == null ? -item.missed() : item.event().atEpochMillis())
-        .toList();
+    return journal.read(from, 100).items().stream().map(item -> item.event().atEpochMillis()).toList();
   }
 
   private static String lastId(EventJournal journal) {
@@ -62,14 +70,14 @@ public class EventJournalTest {
     long position = EventJournal.FIRST;
     for (int burst : bursts) {
       for (int i = 0; i < burst; i++) {
-        journal.tell(event(told++));
+        add(journal, told++);
       }
       Page page = journal.read(position, max);
       long first = position - EventJournal.FIRST + page.missed();
       assertThat(page.missed())
           .isEqualTo(Math.max(0, EventJournal.FIRST + told - capacity - position));
       for (int i = 0; i < page.items().size(); i++) {
-        assertThat(page.items().get(i).event()).isEqualTo(event(first + i));
+        assertThat(page.items().get(i).event()).isEqualTo(at(first + i).event());
         read.add(first + i);
       }
       assertThat(page.items()).hasSizeLessThanOrEqualTo(max);
@@ -83,20 +91,18 @@ public class EventJournalTest {
     EventJournal journal = journal(1);
     AtomicInteger told = new AtomicInteger();
     EventJournal.Subscription subscription = journal.subscribe(told::incrementAndGet);
-    journal.tell(event(1));
+    add(journal, 1);
     subscription.close();
-    journal.tell(event(2));
+    add(journal, 2);
     assertThat(told).hasValue(1);
   }
 
   @Test
-  void shouldPutWhatTheLogHeldBeforeWhatIsNew() {
+  void shouldPutWhatTheHistoryHeldBeforeWhatIsNew() {
     EventJournal journal = new EventJournal(8);
-    journal.tell(event(3));
-    journal.append(0, event(1), false);
+    add(journal, 3);
     assertThat(times(journal, 0)).as("not loaded").isEmpty();
-    journal.append(1, event(2), false);
-    journal.caughtUp(0);
+    journal.load(List.of(at(1), at(2)), 4);
     assertThat(times(journal, 0)).containsExactly(1L, 2L, 3L);
     assertThat(times(journal, EventJournal.FIRST)).containsExactly(3L);
   }
@@ -105,159 +111,95 @@ public class EventJournalTest {
   void shouldGoOnExactlyAtTheSameNodeAndMissNothingAtAnother() {
     EventJournal here = journal(100);
     EventJournal there = journal(100);
-    for (int i = 0; i < 3; i++) {
-      here.append(i, event(i), false);
-      there.append(i, event(i), false);
-    }
-    here.caughtUp(1);
-    there.caughtUp(1);
-    here.caughtUp(2);
-    here.tell(event(4));
-    here.tell(event(5));
+    add(here, 1, 2);
+    add(there, 1, 2);
+    here.onComplete(3);
+    add(here, 4, 5);
     // Use the reverse order, and add an event that the first journal lacks.
-    there.tell(event(5));
-    there.tell(event(6));
-    there.tell(event(4));
+    add(there, 5, 6);
+    there.add(List.of(at(4)), 7);
     String last = lastId(here);
     assertThat(resumed(here, last)).isEmpty();
     assertThat(resumed(there, last)).containsExactly(5L, 6L, 4L);
-    assertThat(there.place(3, event(4))).isTrue();
-    assertThat(there.place(3, event(4))).as("a second copy").isFalse();
-    assertThat(resumed(there, last)).as("beyond its place").containsExactly(5L, 6L, 4L);
-    here.tell(event(6));
+    add(here, 6);
     assertThat(resumed(here, last)).containsExactly(6L);
   }
 
   @Test
-  void shouldKnowAnIdOfAnotherLog() {
-    EventJournal here = journal(8);
-    here.append(0, event(1), false);
-    here.caughtUp(1);
-    here.caughtUp(2);
-    here.tell(event(2));
-    EventJournal other = journal(8);
-    other.append(0, event(7), false);
-    Start start = other.after(lastId(here));
-    assertThat(start.missed()).isEqualTo(Start.UNKNOWN);
-    assertThat(times(other, start.position())).containsExactly(7L);
-    here.logBeganAnew();
-    assertThat(resumed(here, "0")).containsExactly(1L, 2L);
-    assertThat(here.awaited()).isEqualTo(2);
+  void shouldResumeAfterARestartOnlyIfTheHistoryReachesBackToTheId() {
+    EventJournal before = journal(8);
+    add(before, 10);
+    before.onComplete(15);
+    String last = before.idAtEnd(before.end());
+
+    EventJournal restarted = new EventJournal(8);
+    restarted.load(List.of(at(10), at(20)), 30);
+    assertThat(resumed(restarted, last)).containsExactly(20L);
+
+    EventJournal emptied = new EventJournal(8);
+    emptied.load(List.of(), 30);
+    add(emptied, 40);
+    assertThat(emptied.after(last)).isEqualTo(new Start(EventJournal.FIRST, Start.UNKNOWN));
+    assertThat(resumed(emptied, "0")).containsExactly(40L);
   }
 
-  /** Such an id names no log entry, because its node had read the log only while it was empty. */
   @Test
-  void shouldTellARestartFromASwitchOfNodesByAnIdFromTheFirstSeconds() {
+  void shouldTellAReaderFromAnotherNodeOnceItsNextEventIsOverwritten() {
+    EventJournal here = journal(2);
+    EventJournal there = journal(2);
+    here.onComplete(15);
+    String last = here.idAtEnd(here.end());
+    add(there, 10, 20, 30);
+    assertThat(resumed(there, last)).containsExactly(20L, 30L);
+    add(there, 40);
+    assertThat(there.after(last).missed()).isEqualTo(Start.UNKNOWN);
+  }
+
+  @Test
+  void shouldNotVouchForWhatAReaderSawWhileThisNodeWasCutOff() {
     EventJournal here = journal(8);
-    String beforeAnyEvent = here.idAtEnd(here.end());
-    here.tell(event(1));
     EventJournal there = journal(8);
-    there.append(0, event(1), false);
-    there.append(1, event(2), false);
-    assertThat(resumed(there, lastId(here))).containsExactly(1L, 2L);
-
-    EventJournal restarted = journal(8);
-    assertThat(restarted.after(lastId(here)).missed()).isEqualTo(Start.UNKNOWN);
-    restarted.append(0, event(7), false);
-    assertThat(restarted.after(lastId(here)).missed()).isEqualTo(Start.UNKNOWN);
-    assertThat(restarted.after(beforeAnyEvent).missed()).isEqualTo(Start.UNKNOWN);
-    assertThat(resumed(restarted, "0")).containsExactly(7L);
-  }
-
-  /** Otherwise a reader that switches nodes would receive all later events again. */
-  @Test
-  void shouldGiveUpWhatTheLogNeverGets() {
-    EventJournal journal = journal(8);
-    journal.tell(event(1));
-    journal.append(0, event(2), false);
-    for (int i = 1; i < 130; i++) {
-      journal.caughtUp(i * SECOND);
-    }
-    assertThat(journal.awaited()).isZero();
-    journal.tell(event(3));
-    journal.caughtUp(131 * SECOND);
-    journal.caughtUp(600 * SECOND);
-    assertThat(journal.awaited()).as("the log was away").isEqualTo(1);
-  }
-
-  /** Gossip may deliver DEAD without the earlier SUSPECT that the log's writer saw. */
-  @Test
-  void shouldNotTellAnOlderVerdictOfANodeAfterTheOneItSawItself() {
-    EventJournal journal = journal(8);
-    journal.tell(node("DEAD", new EventOrigin("n2", 7, -1, 1, false)));
-    VerdictEvent dead = node("DEAD", new EventOrigin("n1", 5, 2, 1, false));
-    journal.append(0, node("SUSPECT", new EventOrigin("n1", 5, 1, 1, false)), false);
-    assertThat(journal.place(1, dead)).isTrue();
-    assertThat(journal.read(0, 9).items())
-        .extracting(EventJournal.Item::event)
-        .containsExactly(dead);
+    here.onComplete(15);
+    there.onCutOff(20);
+    assertThat(there.after(here.idAtEnd(here.end())).missed()).isEqualTo(Start.UNKNOWN);
   }
 
   @Test
-  void shouldMarkAnEntryLateWhenAnotherJudgeToldANewerVerdictOfTheClient() {
+  void shouldKeepItsIdWhileNothingHappens() {
     EventJournal journal = journal(8);
-    journal.tell(event(5).withOrigin(new EventOrigin("n2", 7, 1, 1, false)));
-    journal.append(0, event(3), false);
-    journal.append(1, event(4), false);
-    journal.append(2, event(6), false);
+    add(journal, 1);
+    journal.onComplete(2);
+    String id = journal.idAtEnd(journal.end());
+    journal.onComplete(3);
+    assertThat(journal.idAtEnd(journal.end())).isEqualTo(id);
+  }
+
+  @Test
+  void shouldMarkAnOlderVerdictLateAndRepeatTheNewest() {
+    EventJournal journal = journal(8);
+    journal.add(List.of(about(VerdictEvent.Kind.CLIENT, "c", "ALIVE", 5)), 5);
+    journal.add(
+        List.of(
+            about(VerdictEvent.Kind.CLIENT, "c", "ALIVE", 2),
+            about(VerdictEvent.Kind.CLIENT, "c", "SUSPECT", 3),
+            about(VerdictEvent.Kind.CLIENT, "c", "DEAD", 4)),
+        6);
+    assertThat(times(journal, 0)).containsExactly(5L, 3L, 4L, 5L);
     assertThat(journal.read(0, 9).items())
         .extracting(EventJournal.Item::late)
         .containsExactly(false, true, true, false);
   }
 
   @Test
-  void shouldKnowInTheLogWhatItSawOfANodeItself() {
-    EventJournal journal = journal(8);
-    EventOrigin sight = new EventOrigin("n2", 7, -1, 1, false);
-    EventOrigin logged = new EventOrigin("n1", 5, 12, 1, false);
-    journal.tell(node("DEAD", sight));
-    journal.tell(node("DEAD", new EventOrigin("n2", 7, -2, 1, false)));
-    assertThat(journal.place(0, node("DEAD", logged))).isTrue();
-    assertThat(journal.read(0, 9).items()).hasSize(1);
-    assertThat(journal.read(0, 9).items().get(0).event()).isEqualTo(node("DEAD", logged));
-    assertThat(journal.append(1, node("DEAD", new EventOrigin("n4", 1, 1, 1, false)), false))
-        .as("two nodes wrote it")
-        .isFalse();
-    assertThat(journal.append(2, node("ALIVE", new EventOrigin("n4", 1, 2, 1, false)), false))
-        .as("not seen here")
-        .isTrue();
-  }
-
-  @Test
-  void shouldReportNoGapToAReaderWhoseNodeHadReadFurtherInTheLog() {
-    EventJournal ahead = new EventJournal(8);
-    EventJournal behind = new EventJournal(8);
-    ahead.append(0, event(1), false);
-    ahead.append(1, event(2), false);
-    ahead.caughtUp(0);
-    behind.append(0, event(1), false);
-    behind.caughtUp(0);
-    behind.tell(event(2));
-    behind.tell(event(3));
-
-    EventJournal.Start start = behind.after(ahead.idAtEnd(ahead.end()));
-
-    assertThat(start.missed()).isZero();
-    assertThat(behind.read(start.position(), 8).items())
-        .extracting(EventJournal.Item::event)
-        .containsExactly(event(2), event(3));
-  }
-
-  @Test
-  void shouldResumeAfterANodeVerdictThatItDroppedAsADuplicate() {
-    VerdictEvent second = node("ALIVE", new EventOrigin("n2", 7, 1, 1, false));
-    EventJournal there = new EventJournal(2);
-    there.append(1, second, false);
-    there.caughtUp(0);
-    EventJournal here = journal(2);
-    here.append(0, node("ALIVE", new EventOrigin("n4", 5, 1, 1, false)), false);
-    assertThat(here.place(1, second) || here.append(1, second, false)).isFalse();
-    here.append(2, event(2), false);
-
-    assertThat(resumed(here, lastId(there))).containsExactly(2L);
-
-    here.append(3, event(3), false);
-    here.append(4, event(4), false);
-    assertThat(here.after(lastId(there)).missed()).isEqualTo(1);
+  void shouldTellOfANodeOnceWhatTheHistoryHasAlready() {
+    EventJournal journal = new EventJournal(8);
+    journal.add(List.of(about(VerdictEvent.Kind.NODE, "n3", "ALIVE", 3)), 3);
+    journal.load(
+        List.of(
+            about(VerdictEvent.Kind.NODE, "n3", "ALIVE", 1),
+            about(VerdictEvent.Kind.NODE, "n3", "ALIVE", 2)),
+        4);
+    journal.add(List.of(about(VerdictEvent.Kind.NODE, "n3", "DEAD", 5)), 5);
+    assertThat(times(journal, 0)).containsExactly(1L, 5L);
   }
 }

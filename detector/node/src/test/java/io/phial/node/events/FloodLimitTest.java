@@ -48,7 +48,7 @@ class FloodLimitTest {
 
   private void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
-      limit.tick(0);
+      limit.tick();
     }
   }
 
@@ -132,16 +132,6 @@ class FloodLimitTest {
     limit.onHeard(change("shop/moved", "ALIVE"));
     pass(2);
     assertThat(log).extracting(VerdictEvent::id).containsExactly("shop/x");
-  }
-
-  @Test
-  void shouldKeepADeathInTheOutboxWhileTheLogIsAway() {
-    judge("bank/1", "DEAD");
-    for (int second = 0; second < 3_600; second++) {
-      flood(20, "LEFT");
-      limit.tick(log.size());
-    }
-    assertThat(log).hasSizeLessThan(QUEUE_MAX);
   }
 
   @Test

@@ -1,5 +1,9 @@
 package io.phial.node.events;
 
+import io.vertx.core.json.JsonObject;
+import io.phial.core.memory.Row;
+import io.phial.node.memory.Memory;
+import io.phial.node.memory.MemoriesFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -38,7 +42,10 @@ class WebhookTest {
 
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final EventJournal journal = new EventJournal(8);
-  private SingleNodeCluster store;
+  private final MemoriesFixture memories = new MemoriesFixture();
+  private final MemoriesFixture.Node firstNode = memories.node("n1").start();
+  private final MemoriesFixture.Node secondNode = memories.node("n2").start();
+  private volatile Memory marks = firstNode.memory;
   private final List<String> bodies = new CopyOnWriteArrayList<>();
   private final List<String> wrong = new CopyOnWriteArrayList<>();
   private final AtomicInteger failing = new AtomicInteger();
@@ -85,15 +92,13 @@ class WebhookTest {
     int port = ApiFixture.await(server.listen(0, "127.0.0.1")).actualPort();
     settings = settings("http://127.0.0.1:" + port + "/hook");
     loop = vertx.getOrCreateContext();
-    store = new SingleNodeCluster("n1", vertx, 16, meters);
-    ApiFixture.await(store.start());
-    first = hook();
-    second = hook();
+    first = hook(firstNode.memory);
+    second = hook(secondNode.memory);
     mine = first;
-    journal.caughtUp(0);
+    journal.load(List.of(), 0);
     // A receiver without a mark would first get a request without events.
-    byte[] start = journal.idAtEnd(journal.end()).getBytes(StandardCharsets.US_ASCII);
-    ApiFixture.await(store.writeMark(Webhook.markName(settings.urls().get(0)), 1, start));
+    String start = JsonObject.of("after", journal.idAtEnd(journal.end())).encode();
+    marks.put(new Row.Text("webhook", Webhook.markName(settings.urls().get(0)), "", start));
     loop.runOnContext(v -> vertx.setPeriodic(5, id -> step()));
   }
 
@@ -114,29 +119,32 @@ class WebhookTest {
         loaded.urls(), loaded.secret(), Duration.ofMillis(300), Duration.ofSeconds(1));
   }
 
-  private Webhook hook() {
+  private Webhook hook(Memory memory) {
     return new Webhook(
         vertx,
         settings.urls().get(0),
         settings,
         journal,
-        store,
+        memory,
         this::deadAfter,
         new SplittableRandom(1),
         meters);
   }
 
   private String mark() {
-    return ApiFixture.await(store.readMark(Webhook.markName(settings.urls().get(0))))
-        .map(bytes -> new String(bytes, StandardCharsets.US_ASCII))
-        .orElse("");
+    Row fact = marks.present("webhook", Webhook.markName(settings.urls().get(0)));
+    return fact == null ? "" : new JsonObject(fact.text().details()).getString("after");
   }
 
-  private void moveToASenderWithAnEmptyStore() {
-    store = new SingleNodeCluster("n2", vertx, 16, new SimpleMeterRegistry());
-    ApiFixture.await(store.start());
-    second = hook();
-    mine = second;
+  private void moveToASenderWithoutFacts() {
+    onLoop(
+        () -> {
+          firstNode.kill();
+          secondNode.kill();
+          marks = memories.node("n3").start().memory;
+          second = hook(marks);
+          mine = second;
+        });
   }
 
   /** Lists one client at a time. */
@@ -148,6 +156,7 @@ class WebhookTest {
   }
 
   private void step() {
+    memories.pass(5);
     long now = System.nanoTime();
     first.step(mine == first, now);
     second.step(mine == second, now);
@@ -161,10 +170,16 @@ class WebhookTest {
   }
 
   private void append(int at) {
+    long clock = ++appended;
+    var event = new EventJournal.Stamped(EventJournalTest.event(at), clock);
+    onLoop(() -> journal.add(List.of(event), clock));
+  }
+
+  private void onLoop(Runnable task) {
     Promise<Void> done = Promise.promise();
     loop.runOnContext(
         v -> {
-          journal.append(appended++, EventJournalTest.event(at), false);
+          task.run();
           done.complete();
         });
     ApiFixture.await(done.future());
@@ -235,7 +250,7 @@ class WebhookTest {
 
   @Test
   void shouldSayOnceThatItDoesNotKnowWhatWasMissedWhenTheMarkIsLost() throws Exception {
-    moveToASenderWithAnEmptyStore();
+    moveToASenderWithoutFacts();
     until(() -> !bodies.isEmpty());
     append(1);
     until(() -> count("phial.webhooks.events.delivered") == 1);
@@ -251,7 +266,7 @@ class WebhookTest {
           new VerdictEvent(id.charAt(0), VerdictEvent.Kind.CLIENT, id, "DEAD", "DEAD", "", 0, 0));
     }
     isListWhole = false;
-    moveToASenderWithAnEmptyStore();
+    moveToASenderWithoutFacts();
     until(() -> !bodies.isEmpty());
     append(1);
     until(() -> count("phial.webhooks.events.delivered") == 1);

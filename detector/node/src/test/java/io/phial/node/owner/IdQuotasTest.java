@@ -132,7 +132,7 @@ class IdQuotasTest {
       report("shop/" + i, Caller.UNKNOWN);
     }
     assertThat(node.verdict("shop/64")).isEqualTo(Verdict.ALIVE);
-    assertThat(roomUsed()).isBetween(0.66, 0.75);
+    assertThat(roomUsed()).isEqualTo(0.65);
     assertThat(report("shop/new", Caller.UNKNOWN)).isEmpty();
   }
 

@@ -1,6 +1,7 @@
 package io.phial.node.owner;
 
-import static io.phial.node.NodeFixture.await;
+import io.phial.node.expect.Changes.Author;
+import io.phial.node.memory.MemoriesFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert;
@@ -11,7 +12,6 @@ import io.phial.node.expect.Mutes;
 import io.phial.node.expect.Mutes.Mute;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingStore;
-import io.phial.node.store.SharedLog;
 import io.vertx.core.Vertx;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -21,24 +21,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which alerts a mute covers. */
 class MutedAlertsTest {
-  private static final List<String> ALL = List.of("*");
+  private static final Author ALL = new Author("ann", List.of("*"));
 
-  private final long end = System.currentTimeMillis() + 3_600_000;
-  private final Vertx vertx = Vertx.vertx();
-  private final RecordingStore store = new RecordingStore();
-  private final ShardsFixture node = new ShardsFixture("n1", store);
-  private final Mutes mutes =
-      new Mutes(
-          vertx, new ClusterBackend(store, node.bus, null), new Database(vertx, "", node.meters));
-
-  @AfterEach
-  void close() throws Exception {
-    await(vertx.close());
-  }
+  private final MemoriesFixture memories = new MemoriesFixture();
+  private final MemoriesFixture.Node node = memories.node("n1");
+  private final Mutes mutes = new Mutes(node.memory);
+  private final long end = node.start().epochMillis() + 3_600_000;
 
   private static Row row(Kind kind, String subject, int count, String... clients) {
     var alert = Alert.of(subject, kind, subject, count, "", 1, 0);
-    return new Row(alert, List.of(clients), 0, 0, 0, false);
+    return new Row(alert, List.of(clients), 0, 0, 0, false, 0);
   }
 
   @ParameterizedTest
@@ -53,17 +45,16 @@ class MutedAlertsTest {
     "n*, PHIAL, n1, false",
     "*, PHIAL, n1, true"
   })
-  void shouldCoverOnlyWholeSubjects(String prefix, Kind kind, String subject, boolean isMuted)
-      throws Exception {
-    await(mutes.put(new Mute(prefix, end, ""), ALL));
+  void shouldCoverOnlyWholeSubjects(String prefix, Kind kind, String subject, boolean isMuted) {
+    memories.await(mutes.put(new Mute(prefix, end, ""), ALL));
     assertThat(mutes.until(row(kind, subject, 1), end - 1)).isEqualTo(isMuted ? end : 0);
     assertThat(mutes.until(row(kind, subject, 1), end)).isZero();
   }
 
   @Test
-  void shouldMuteAFoldOnlyWhileAllItsClientsAreMuted() throws Exception {
-    await(mutes.put(new Mute("shop/web-", end, ""), ALL));
-    await(mutes.put(new Mute("shop/db", end + 1, ""), ALL));
+  void shouldMuteAFoldOnlyWhileAllItsClientsAreMuted() {
+    memories.await(mutes.put(new Mute("shop/web-", end, ""), ALL));
+    memories.await(mutes.put(new Mute("shop/db", end + 1, ""), ALL));
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1", "shop/db"), 0)).isEqualTo(end);
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1", "shop/cart"), 0)).isZero();
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1"), 0))
@@ -72,10 +63,10 @@ class MutedAlertsTest {
   }
 
   @Test
-  void shouldNotSendWhatRecoveredDuringTheMute() throws Exception {
-    await(mutes.put(new Mute("shop/web-", end, ""), ALL));
+  void shouldNotSendWhatRecoveredDuringTheMute() {
+    memories.await(mutes.put(new Mute("shop/web-", end, ""), ALL));
     Row failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
-    Row recovering = new Row(failing.alert(), List.of(), 0, end - 1, 0, false);
+    Row recovering = new Row(failing.alert(), List.of(), 0, end - 1, 0, false, 0);
 
     assertThat(mutes.apply(List.of(failing), end - 2)).accepts(failing.alert());
     assertThat(mutes.apply(List.of(recovering), end - 1)).accepts(failing.alert());
@@ -85,11 +76,13 @@ class MutedAlertsTest {
   }
 
   @Test
-  void shouldFitTheLongestMutesAndTheirRemovalsIntoTheStore() throws Exception {
-    // JSON inside JSON turns a quote into four bytes.
+  void shouldBringTheLongestMuteToANodeThatStartsLater() {
     String longest = "\"".repeat(128);
-    await(mutes.put(new Mute(longest, end, longest), ALL));
-    assertThat(store.marks.get("mutes").length * 2 * Mutes.COUNT_MAX)
-        .isLessThan(SharedLog.MARK_BYTES_MAX);
+    memories.await(mutes.put(new Mute(longest, end, longest), ALL));
+    MemoriesFixture.Node other = memories.node("n2");
+    Mutes copy = new Mutes(other.memory);
+    other.start();
+    memories.pass(2_000);
+    assertThat(copy.active(0)).containsExactly(new Mute(longest, end, longest));
   }
 }

@@ -138,7 +138,7 @@ class RecordCheckpointerTest {
   }
 
   @Test
-  void shouldRestoreLostRecordsOfJobsAndQuietClients() {
+  void shouldRestoreLostRecordsOfQuietClientsButNotOfJobs() {
     reportRun(Report.Run.Step.SUCCESS);
     Sender sleeper = parts.connect(tcp("sleeper"), "").from();
     parts.report(new Report.Quiet(sleeper, 60_000));
@@ -146,12 +146,13 @@ class RecordCheckpointerTest {
     parts.report(new Report.Closed(sleeper, Report.Closed.Cause.LOST));
     store.records.clear();
     round();
-    assertThat(store.records).containsOnlyKeys("backup", "sleeper");
+    assertThat(store.records).containsOnlyKeys("sleeper");
   }
 
   @Test
-  void shouldWriteDeadJobsAgainOnceAfterTheStoreLostRecords() {
+  void shouldWriteDeadServicesAgainOnceAfterTheStoreLostRecords() {
     reportRun(Report.Run.Step.FAILURE);
+    parts.report(new Report.Failure(parts.connect(tcp("pump"), "").from(), ""));
     store.lossEpochMillis = 1;
     for (int expected : new int[] {1, 0}) {
       store.records.clear();

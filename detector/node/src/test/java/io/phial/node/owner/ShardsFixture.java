@@ -1,5 +1,8 @@
 package io.phial.node.owner;
 
+import io.phial.core.owner.JobReport;
+import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.MemoriesFixture;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Endpoint;
 import io.phial.Transport;
@@ -64,6 +67,7 @@ public final class ShardsFixture {
   long nowNanos;
 
   private final RecordingStore store;
+  private final JobFacts jobs = jobFacts();
   private final Takeover takeover;
   private final ArrayDeque<Runnable> reads = new ArrayDeque<>();
   private final SessionMasterSecret secret = SessionMasterSecret.of(new byte[16]);
@@ -121,6 +125,17 @@ public final class ShardsFixture {
     }
 
     @Override
+    public Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited) {
+      jobs.save(record, reports);
+      return Future.succeededFuture();
+    }
+
+    @Override
+    public JobFacts jobs() {
+      return jobs;
+    }
+
+    @Override
     public SessionMasterSecret secret() {
       return secret;
     }
@@ -135,6 +150,7 @@ public final class ShardsFixture {
 
     @Override
     public void read(long load, BitSet slots) {
+      reads.add(() -> takeover.onJobs(load, jobs::idsIn));
       reads.add(
           () ->
               store
@@ -240,6 +256,11 @@ public final class ShardsFixture {
 
   double count(String counter) {
     return meters.get(counter).counter().count();
+  }
+
+  /** Returns the facts about jobs of a node that shares them with nobody. */
+  public static JobFacts jobFacts() {
+    return new JobFacts(new MemoriesFixture().node("n1").start().memory, Nanos.SECOND, ids -> {});
   }
 
   public static NodeConfig config(Map<String, String> options) {

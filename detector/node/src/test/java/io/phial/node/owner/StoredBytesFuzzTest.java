@@ -35,7 +35,7 @@ class StoredBytesFuzzTest {
           new byte[25],
           9,
           0,
-          List.of(),
+          null,
           0,
           0,
           false,

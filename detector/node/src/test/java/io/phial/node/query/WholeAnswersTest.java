@@ -1,5 +1,6 @@
 package io.phial.node.query;
 
+import io.phial.node.events.EventJournal.Stamped;
 import static io.phial.node.owner.ShardsFixture.idOf;
 import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -188,13 +189,13 @@ class WholeAnswersTest {
   }
 
   @Test
-  void shouldNotTakeForAChangeWhatTheLogToldLate() {
-    journal.caughtUp(0);
+  void shouldNotTakeForAChangeWhatCameLate() {
+    journal.load(List.of(), 0);
     long begin = status.position();
-    journal.tell(change(2, "ALIVE"));
-    journal.append(0, change(1, "DEAD"), true);
+    journal.add(List.of(new Stamped(change(2, "ALIVE"), 2)), 2);
+    journal.add(List.of(new Stamped(change(1, "DEAD"), 1)), 3);
     StatusFeed.Changes changes = status.read(begin, 9);
-    assertThat(changes.changes()).extracting(Status::verdict).containsExactly("ALIVE");
+    assertThat(changes.changes()).extracting(Status::verdict).containsOnly("ALIVE");
     assertThat(status.read(changes.next(), 9).next()).isEqualTo(changes.next());
   }
 

@@ -1,5 +1,7 @@
 package io.phial.node.routing;
 
+import io.phial.core.owner.JobReport;
+import io.phial.node.memory.JobFacts;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.report.Reply.APPLIED;
 import static io.phial.node.NodeFixture.await;
@@ -65,6 +67,8 @@ class RoutingTest {
             shards,
             new ClusterBackend(new RecordingStore(), new RecordingBus(), null),
             Map::of,
+            Future::succeededFuture,
+            slots -> List.of(),
             meters);
     await(Future.all(shards.all().stream().map(vertx::deployVerticle).toList()));
     routing.start();
@@ -189,6 +193,8 @@ class RoutingTest {
   }
 
   private final class Outputs implements Shards.Outputs {
+    private final JobFacts jobs = ShardsFixture.jobFacts();
+
     @Override
     public void send(String node, Message message) {
       routing.reply(node, message);
@@ -209,6 +215,16 @@ class RoutingTest {
     @Override
     public Future<Void> save(ClientRecord record, boolean isStatement) {
       return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited) {
+      return Future.succeededFuture();
+    }
+
+    @Override
+    public JobFacts jobs() {
+      return jobs;
     }
 
     @Override

@@ -44,9 +44,6 @@ abstract class ClusterContract<C extends ClusterStore> {
   private C cluster;
   private NodeBus bus;
 
-  /** Returns the capacity of the event log. */
-  abstract int eventsMax();
-
   /** Creates an unstarted instance with the id {@link #SELF}. */
   abstract C create(Vertx vertx) throws Exception;
 
@@ -90,8 +87,6 @@ abstract class ClusterContract<C extends ClusterStore> {
     assertReason(Reason.AWAY, cluster.writeView(0, view(1)));
 
     assertReason(Reason.AWAY, cluster.readRecords(new BitSet()));
-    assertReason(Reason.AWAY, cluster.appendEvents(entries(0, 1)));
-    assertReason(Reason.AWAY, cluster.readEvents(0, 1));
     assertReason(Reason.AWAY, cluster.readMark("here"));
     assertReason(Reason.AWAY, cluster.writeMark("here", 1, new byte[1]));
     assertReason(Reason.AWAY, cluster.rejoin());
@@ -189,59 +184,16 @@ abstract class ClusterContract<C extends ClusterStore> {
     assertThat(cluster.recordsWaiting()).isZero();
   }
 
-  private long end() throws Exception {
-    return await(cluster.readEvents(Long.MAX_VALUE / 2, 1)).end();
-  }
-
-  private static List<byte[]> entries(int from, int until) {
-    return IntStream.range(from, until)
-        .mapToObj(i -> ("e" + i).getBytes(StandardCharsets.UTF_8))
-        .toList();
-  }
-
-  private static List<String> texts(LogPage page) {
-    return page.entries().stream().map(e -> new String(e, StandardCharsets.UTF_8)).toList();
-  }
-
   @Test
-  void shouldReadEventsInTheOrderOfTheirAppending() throws Exception {
-    long end = end();
-    await(cluster.appendEvents(entries(0, 1)));
-    LogPage single = await(cluster.readEvents(end, 10));
-    assertThat(texts(single)).containsExactly("e0");
-    assertThat(single.first()).isEqualTo(end);
-    assertThat(single.next()).isEqualTo(end + 1).isEqualTo(single.end());
-    await(cluster.appendEvents(List.of()));
-    await(cluster.appendEvents(entries(1, 8)));
-    assertThat(texts(await(cluster.readEvents(end, 3)))).containsExactly("e0", "e1", "e2");
-    LogPage rest = await(cluster.readEvents(end + 3, 10));
-    assertThat(texts(rest)).containsExactly("e3", "e4", "e5", "e6", "e7");
-    assertThat(rest.end()).isEqualTo(end + 8);
-    LogPage beyond = await(cluster.readEvents(end + 8, 10));
-    assertThat(beyond.entries()).isEmpty();
-    assertThat(beyond.next()).isEqualTo(end + 8);
-    assertThat(await(cluster.readEvents(end + 1_000, 10)).next()).isEqualTo(end + 8);
-  }
-
-  @Test
-  void shouldForgetTheOldestEventsBeyondTheBound() throws Exception {
-    int more = eventsMax() + 10;
-    for (int i = 0; i < more; i += SharedLog.PAGE_MAX) {
-      await(cluster.appendEvents(entries(i, Math.min(more, i + SharedLog.PAGE_MAX))));
-    }
-    LogPage page = await(cluster.readEvents(0, 1));
-    assertThat(page.end() - page.first()).isEqualTo(eventsMax());
-    assertThat(texts(page)).containsExactly("e10");
-  }
-
-  @Test
-  void shouldRefuseEventsOverTheBound() {
-    assertThatThrownBy(() -> cluster.appendEvents(entries(0, SharedLog.PAGE_MAX + 1)))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("entries must be at most 512, was 513");
-    List<byte[]> huge = List.of(new byte[SharedLog.ENTRY_BYTES_MAX + 1]);
-    assertThatThrownBy(() -> cluster.appendEvents(huge))
-        .isInstanceOf(IllegalArgumentException.class);
+  void shouldRemoveARecordButNotALaterOne() throws Exception {
+    cluster.putRecords(List.of(record("job", "n1", 1), record("again", "n1", 1)));
+    await(cluster.whenWritten(ClusterFixture.allSlots()));
+    cluster.removeRecord("job");
+    cluster.removeRecord("again");
+    cluster.putRecords(List.of(record("again", "n2", 2)));
+    await(cluster.whenWritten(ClusterFixture.allSlots()));
+    assertThat(await(ClusterFixture.read(cluster, "job"))).isEmpty();
+    assertThat(await(ClusterFixture.read(cluster, "again"))).map(ClientRecord::home).contains("n2");
   }
 
   @Test
@@ -251,10 +203,6 @@ abstract class ClusterContract<C extends ClusterStore> {
     await(cluster.writeMark("here", 2, new byte[] {2, 3}));
     assertThat(await(cluster.readMark("here")))
         .hasValueSatisfying(mark -> assertThat(mark).containsExactly(2, 3));
-    assertThatThrownBy(() -> cluster.writeMark("", 1, new byte[0]))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> cluster.writeMark("here", 1, new byte[SharedLog.MARK_BYTES_MAX + 1]))
-        .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test

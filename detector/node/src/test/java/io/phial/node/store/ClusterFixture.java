@@ -167,7 +167,6 @@ final class ClusterFixture {
         members,
         Duration.ofSeconds(8),
         Duration.ofSeconds(60),
-        16_384,
         Duration.ofSeconds(1));
   }
 

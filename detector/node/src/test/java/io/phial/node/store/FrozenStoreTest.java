@@ -51,7 +51,6 @@ class FrozenStoreTest {
   @Test
   void shouldKeepNames() {
     FROZEN.check("maps", new TreeSet<>(config.getMapConfigs().keySet()));
-    FROZEN.check("rings", config.getRingbufferConfigs().keySet());
     FROZEN.check("view-key", HazelcastSettings.VIEW_KEY);
     FROZEN.check(
         "attributes", new TreeSet<>(config.getMemberAttributeConfig().getAttributes().keySet()));

@@ -44,7 +44,6 @@ final class HazelcastClusterKeysTest {
   private static final String NEW = "8: AQIDBAUGBwgJCgsMDQ4PEA==\n";
   private static final Duration LIMIT = Duration.ofSeconds(2);
   private static final int RECORDS = 1_200;
-  private static final int EVENTS = 600;
 
   private final List<Integer> ports = freePorts(3);
   private final List<HazelcastCluster> nodes = new ArrayList<>();
@@ -116,14 +115,12 @@ final class HazelcastClusterKeysTest {
     assertThat(await(first.writeView(0, view(1)))).isTrue();
     first.putRecords(List.of(record("ours", "n1", 1)));
     await(first.writeMark("mark", 1, new byte[] {1}));
-    await(first.appendEvents(List.of("secret".getBytes(StandardCharsets.UTF_8))));
     until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
 
     // The member with the wrong key cannot read records or exchange messages.
     assertThat(await(ClusterFixture.read(stranger, "ours"))).isEmpty();
     assertThat(await(stranger.readRecords(allSlots()))).isEmpty();
     assertThat(await(stranger.readMark("mark"))).isEmpty();
-    assertThat(await(stranger.readEvents(0, 10)).entries()).containsExactly(new byte[0]);
     assertThatThrownBy(() -> await(stranger.readView())).isInstanceOf(ClusterException.class);
     assertThat(count(2, "phial_cluster_records_malformed")).isPositive();
     assertThatThrownBy(() -> ask(stranger, "n1")).hasMessageContaining("no answer within");
@@ -212,9 +209,6 @@ final class HazelcastClusterKeysTest {
     assertThat(await(first.writeView(0, view(1)))).isTrue();
     first.putRecords(IntStream.range(0, RECORDS).mapToObj(i -> record("c" + i, "n1", i)).toList());
     await(first.writeMark("mark", 1, new byte[] {1, 2}));
-    for (int i = 0; i < EVENTS; i += 100) {
-      await(first.appendEvents(events(i, i + 100)));
-    }
     until("written", 60, () -> first.recordsWaiting() == 0);
     IMap<String, byte[]> clients = map(first, HazelcastSettings.CLIENTS_MAP);
     assertThat(clients.setTtl("c7", 1, TimeUnit.HOURS)).isTrue();
@@ -243,37 +237,10 @@ final class HazelcastClusterKeysTest {
     assertAllReadable();
   }
 
-  /** An idle node reads every 10 s and would otherwise report missed events. */
-  @Test
-  void shouldNotOverrunAReaderAtTheEndOfTheLogWhenKeysChange() throws Exception {
-    HazelcastCluster node = start(CLUSTER + KEY);
-    await(node.appendEvents(events(0, 10)));
-    keys.get(0).ring(KeyRing.parse(CLUSTER + NEW + KEY));
-    until("nothing under the old key", 120, () -> left() == 0);
-    assertThat(await(node.readEvents(10, 1)).first()).isEqualTo(10);
-  }
-
-  @Test
-  void shouldKeepOldEventsWhenNewOnesComeWhileKeysChange() throws Exception {
-    HazelcastCluster node = start(CLUSTER + KEY);
-    await(node.appendEvents(events(0, 10)));
-    keys.get(0).ring(KeyRing.parse(CLUSTER + NEW + KEY));
-    until("copying has begun", 120, () -> await(node.readEvents(0, 1)).end() > 10);
-    await(node.appendEvents(events(10, 15)));
-    until("nothing under the old key", 120, () -> left() == 0);
-    assertThat(log(node)).hasSize(15);
-  }
-
   private double left() {
     return meters.stream()
         .mapToDouble(registry -> registry.get("phial_cluster_values_old_key").gauge().value())
         .sum();
-  }
-
-  private static List<byte[]> events(int from, int until) {
-    return IntStream.range(from, until)
-        .mapToObj(i -> ("e" + i).getBytes(StandardCharsets.UTF_8))
-        .toList();
   }
 
   private void assertAllReadable() throws Exception {
@@ -282,20 +249,7 @@ final class HazelcastClusterKeysTest {
       assertThat(await(node.readMark("mark")).orElseThrow()).containsExactly(1, 2);
       assertThat(await(node.readRecords(allSlots()))).hasSize(RECORDS);
       assertThat(await(ClusterFixture.read(node, "c1")).map(ClientRecord::home)).contains("n1");
-      assertThat(log(node))
-          .containsExactlyElementsOf(IntStream.range(0, EVENTS).mapToObj(i -> "e" + i).toList());
       assertThat(ask(node, "n2")).hasToString("hello");
     }
-  }
-
-  /** Reads the log like a newly started node, keeping the first occurrence of each event. */
-  private static Set<String> log(HazelcastCluster node) throws Exception {
-    Set<String> seen = new LinkedHashSet<>();
-    LogPage page = await(node.readEvents(0, SharedLog.PAGE_MAX));
-    while (!page.entries().isEmpty()) {
-      page.entries().forEach(entry -> seen.add(new String(entry, StandardCharsets.UTF_8)));
-      page = await(node.readEvents(page.next(), SharedLog.PAGE_MAX));
-    }
-    return seen;
   }
 }

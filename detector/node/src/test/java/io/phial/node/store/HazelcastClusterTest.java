@@ -12,11 +12,6 @@ final class HazelcastClusterTest extends ClusterContract<HazelcastCluster> {
   private final List<HazelcastCluster> others = new ArrayList<>();
 
   @Override
-  int eventsMax() {
-    return 16_384;
-  }
-
-  @Override
   HazelcastCluster create(Vertx vertx) throws Exception {
     List<Integer> ports = ClusterFixture.freePorts(3);
     String name = "contract-" + ports.get(0);

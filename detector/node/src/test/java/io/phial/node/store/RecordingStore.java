@@ -24,12 +24,6 @@ import org.jspecify.annotations.Nullable;
 public final class RecordingStore implements ClusterStore {
   public final Map<String, ClientRecord> records = new TreeMap<>();
   public final List<View> written = new ArrayList<>();
-  public final List<byte[]> log = new ArrayList<>();
-
-  /** How many of the oldest log entries have been overwritten. */
-  public int overwritten;
-
-  public final List<List<byte[]>> appends = new ArrayList<>();
   public final Map<String, byte[]> marks = new TreeMap<>();
   public @Nullable View view;
   public boolean away;
@@ -146,23 +140,8 @@ public final class RecordingStore implements ClusterStore {
   }
 
   @Override
-  public Future<Void> appendEvents(List<byte[]> entries) {
-    appends.add(List.copyOf(entries));
-    return operate(
-        () -> {
-          log.addAll(entries);
-          return null;
-        });
-  }
-
-  @Override
-  public Future<LogPage> readEvents(long from, int max) {
-    return operate(
-        () -> {
-          int first = (int) Math.max(overwritten, Math.min(from, log.size()));
-          List<byte[]> page = log.subList(first, Math.min(log.size(), first + max));
-          return new LogPage(first, List.copyOf(page), log.size());
-        });
+  public void removeRecord(String id) {
+    records.remove(id);
   }
 
   @Override

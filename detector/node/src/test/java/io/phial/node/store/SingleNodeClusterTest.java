@@ -5,13 +5,8 @@ import io.vertx.core.Vertx;
 
 final class SingleNodeClusterTest extends ClusterContract<SingleNodeCluster> {
   @Override
-  int eventsMax() {
-    return 64;
-  }
-
-  @Override
   SingleNodeCluster create(Vertx vertx) {
-    return new SingleNodeCluster(SELF, vertx, 64, new SimpleMeterRegistry());
+    return new SingleNodeCluster(SELF, vertx, new SimpleMeterRegistry());
   }
 
   @Override

@@ -1,0 +1,154 @@
+package io.phial.chaos.check;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.SplittableRandom;
+import io.phial.chaos.check.Api.Answer;
+import io.phial.chaos.check.Api.Call;
+import io.phial.chaos.check.Api.Status;
+import io.phial.chaos.check.Api.Verb;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * Looks after one job or one mute. It makes one call at a time, at any node and so on both sides of
+ * a partition, and records each. {@link MemoryRules} says what must remain of them.
+ */
+public final class Operator {
+  /** All its jobs and mutes begin with this. It is muted, so no receiver may hear of those jobs. */
+  public static final String PREFIX = "ops/";
+
+  private static final int JOBS = 60;
+  private static final int MUTES = 30;
+  private static final int STEPS_MAX = 12;
+  private static final int ATTEMPTS_MAX = 3;
+
+  /** Longer than a node takes to give up. */
+  private static final long TIMEOUT_MILLIS = 12_000;
+
+  /**
+   * One call and its outcome.
+   *
+   * @param endMillis when the answer came, or when the operator gave up
+   */
+  record Attempt(Call call, int node, long beginMillis, long endMillis, Answer answer) {
+    Verb verb() {
+      return call.verb();
+    }
+
+    boolean is(Status status) {
+      return answer.status() == status;
+    }
+
+    boolean isUnsure() {
+      return is(Status.FAILED) || is(Status.UNANSWERED);
+    }
+
+    @Override
+    public String toString() {
+      String value = verb() == Verb.FORGET || verb() == Verb.UNMUTE ? "" : " " + call.value();
+      String text = verb() + value + " at " + Backend.name(node) + ", " + answer.status();
+      return text.toLowerCase(Locale.ROOT).replace('_', ' ')
+          + (" after " + (endMillis - beginMillis) + " ms");
+    }
+  }
+
+  private final String id;
+  private final long endMillis;
+  private final Backend backend;
+  private final Api api;
+  private final History history;
+  private final RandomGenerator random;
+
+  /** The ping URL that it was given last; empty if it has none or has tried to revoke it. */
+  private String secret = "";
+
+  private int steps;
+
+  private Operator(
+      String id, long endMillis, Backend backend, Api api, History history, RandomGenerator random) {
+    this.id = id;
+    this.endMillis = endMillis;
+    this.backend = backend;
+    this.api = api;
+    this.history = history;
+    this.random = random;
+  }
+
+  /** Mutes the {@link #PREFIX}, and then starts all operators at random times. */
+  static void play(
+      long endMillis, Backend backend, Api api, History history, SplittableRandom random) {
+    Operator first = new Operator(PREFIX, endMillis, backend, api, history, random.split());
+    Consumer<Answer> then =
+        muted -> {
+          for (int i = 0; i < JOBS + MUTES && muted.status() == Status.DONE; i++) {
+            String id = PREFIX + (i < JOBS ? "j" : "m") + i;
+            Operator one = new Operator(id, endMillis, backend, api, history, random.split());
+            int count = random.nextInt(2, STEPS_MAX + 1);
+            backend.later(random.nextLong(endMillis), () -> one.nextStep(count));
+          }
+          if (muted.status() != Status.DONE) {
+            history.couldNotCheck("no node took the operator's first mute");
+          }
+        };
+    first.attempt(new Call(Verb.MUTE, PREFIX, 0, ""), 0, 1, then);
+  }
+
+  /** Returns whether an id is that of a mute. */
+  static boolean isMute(String id) {
+    return !id.startsWith(PREFIX + "j");
+  }
+
+  private void nextStep(int count) {
+    if (steps++ == count || backend.nowMillis() >= endMillis) {
+      return;
+    }
+    // Some steps follow so closely that they overtake the news of the previous one.
+    long pauseMillis = random.nextLong(random.nextInt(4) == 0 ? 50 : endMillis / 15);
+    attempt(
+        nextCall(),
+        random.nextInt(Backend.SPARE),
+        1,
+        answer -> backend.later(pauseMillis, () -> nextStep(count)));
+  }
+
+  private Call nextCall() {
+    // Each value is unique, and an interval outlasts any step of a clock.
+    int value = steps + 2;
+    int choice = random.nextInt(10);
+    if (isMute(id)) {
+      return new Call(steps == 1 || choice < 5 ? Verb.MUTE : Verb.UNMUTE, id, value, "");
+    } else if (secret.isEmpty() || choice == 0) {
+      secret = "";
+      return new Call(steps == 1 ? Verb.DECLARE : Verb.NEW_URL, id, value, "");
+    } else if (choice == 1) {
+      secret = "";
+      return new Call(Verb.FORGET, id, 0, "");
+    }
+    return choice == 2
+        ? new Call(Verb.DECLARE, id, value, "")
+        : new Call(Verb.PING, id, choice < 7 ? 0 : value, secret);
+  }
+
+  private void attempt(Call call, int node, int number, Consumer<Answer> then) {
+    long beginMillis = backend.nowMillis();
+    AtomicBoolean isOver = new AtomicBoolean();
+    Consumer<Answer> once =
+        answer -> {
+          if (isOver.getAndSet(true)) {
+            return;
+          }
+          Attempt attempt = new Attempt(call, node, beginMillis, backend.nowMillis(), answer);
+          history.add(attempt);
+          secret = answer.secret().isEmpty() ? secret : answer.secret();
+          boolean isRepeated = attempt.isUnsure() || attempt.is(Status.NOT_SENT);
+          if (isRepeated && number < ATTEMPTS_MAX && backend.nowMillis() < endMillis) {
+            attempt(call, (node + 1) % Backend.SPARE, number + 1, then);
+          } else {
+            then.accept(answer);
+          }
+        };
+    api.call(node, call, once);
+    backend.later(TIMEOUT_MILLIS, () -> once.accept(new Answer(Status.UNANSWERED)));
+  }
+}

@@ -1,0 +1,229 @@
+package io.phial.chaos.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpServer;
+import io.phial.chaos.job.ImageJvm;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
+import io.phial.demo.ClusterSpec;
+import io.phial.demo.DemoCluster;
+import io.phial.demo.DemoNode;
+import io.phial.harness.Poll;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Fills the facts and the history of three nodes that run with the launcher's options. */
+@ClaimSuite
+@Tag("memory")
+@Tag(ClaimSuite.SLOW)
+final class MemoryClaims {
+  private static final int JOBS = 20_000;
+  private static final int REPORTS = 2_000;
+  private static final int CALLERS = 64;
+  private static final Duration LIMIT = Duration.ofMinutes(5);
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @Test
+  void shouldHoldManyJobs(Claims claims) throws Exception {
+    List<String> alerts = new CopyOnWriteArrayList<>();
+    HttpServer receiver = receiver(alerts);
+    String url = "http://127.0.0.1:" + receiver.getAddress().getPort();
+    try (var cluster = new DemoCluster(spec(claims, "alerts.receivers=" + url))) {
+      cluster.start();
+      List<DemoNode> nodes = cluster.nodes();
+      IntFunction<String> declare = job -> "/v1/expectations/job-" + job + "?interval=24h&grace=1h";
+      // Changing the same few jobs warms the nodes up, and leaves the table small.
+      putAll(nodes, 5_000, i -> declare.apply(i % 100) + (i / 100 % 50 + 1) + "s");
+      double fewMillis = medianChangeMillis(nodes.get(0));
+      putAll(nodes, JOBS, declare);
+      assertTrue(Poll.until(LIMIT, () -> listed(nodes.get(0), "UNKNOWN") == JOBS), "not all are listed");
+      claims.atMost(
+          "time of one change with 20,000 jobs, relative to that with 100",
+          2,
+          "times",
+          medianChangeMillis(nodes.get(0)) / fewMillis);
+
+      long startNanos = System.nanoTime();
+      putAll(nodes, REPORTS, job -> "/v1/clients/job-" + job + "/beat?exit=0");
+      claims.atMost(
+          "time until 2,000 of 20,000 jobs have their results acknowledged",
+          10_000,
+          "ms",
+          (System.nanoTime() - startNanos) / 1_000_000);
+      nodes.forEach(cluster::kill);
+      List<String> beforeKill = List.copyOf(alerts);
+      cluster.restart(nodes);
+      Poll.until(LIMIT, () -> listed(nodes.get(0), "ALIVE") == REPORTS);
+      claims.none(
+          "of those results, lost when all nodes are killed at once",
+          "runs",
+          REPORTS - rows(nodes.get(0), "kind=run").size());
+      claims.none("false alerts while three nodes take 20,000 jobs", "alerts", beforeKill);
+
+      // The silence of the receiver counts only if it would have heard of a failure.
+      putAll(nodes, 1, job -> "/v1/clients/job-0/beat?exit=1");
+      assertTrue(Poll.until(LIMIT, () -> alerts.stream().anyMatch(it -> it.contains("job-0"))));
+      claims.none(
+          "false alerts about 20,000 jobs after all nodes were killed",
+          "alerts",
+          alerts.stream().filter(it -> it.contains("job-") && !it.contains("job-0")).toList());
+    } finally {
+      receiver.stop(0);
+    }
+  }
+
+  @Test
+  void shouldKeepAFloodOfDeaths(Claims claims) throws Exception {
+    int clients = 100_000;
+    try (var cluster = new DemoCluster(spec(claims))) {
+      cluster.start();
+      DemoNode away = cluster.nodes().get(2);
+      cluster.leave(away);
+      List<DemoNode> staying = cluster.nodes().subList(0, 2);
+      var ports = staying.stream().map(node -> node.ports().udpEndpoint()).toList();
+      String options = "--protocol=udp --interval=10s --starts-per-second=3000 --clients=";
+      try (Program fleet = Program.bench(cluster, 512, ports, options + clients)) {
+        fleet.awaitRegistered(clients, LIMIT);
+        assertTrue(Poll.until(LIMIT, () -> listed(staying.get(0), "ALIVE") == clients));
+        fleet.process().kill();
+      }
+      assertTrue(Poll.until(LIMIT, () -> listed(staying.get(0), "DEAD") == clients));
+      cluster.restart(away);
+      long missing = 0;
+      List<List<JsonNode>> histories = new ArrayList<>();
+      for (DemoNode node : cluster.nodes()) {
+        Poll.until(LIMIT, () -> countDead(rows(node, "kind=client")) == clients);
+        histories.add(rows(node, "kind=client"));
+        missing += clients - countDead(histories.get(histories.size() - 1));
+      }
+      claims.none("of 100,000 deaths at once, missing from a node's history", "verdicts", missing);
+      claims.exactly(
+          "different histories among three nodes, of which one was away meanwhile",
+          1,
+          "",
+          histories.stream().distinct().count());
+    }
+  }
+
+  private static long countDead(List<JsonNode> rows) {
+    return rows.stream()
+        .filter(row -> row.path("state").asText().equals("DEAD"))
+        .map(row -> row.path("subject"))
+        .distinct()
+        .count();
+  }
+
+  private static ClusterSpec spec(Claims claims, String... settings) throws IOException {
+    Stream<String> common = Stream.of("events.print=false", "node.data-dir={data}");
+    return ImageJvm.cluster(claims.seed())
+        .withSettings(Stream.concat(common, Stream.of(settings)).toList());
+  }
+
+  private static HttpServer receiver(List<String> bodies) throws IOException {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    HttpServer server = HttpServer.create(address, 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          bodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+          exchange.sendResponseHeaders(204, -1);
+          exchange.close();
+        });
+    server.start();
+    return server;
+  }
+
+  private static long listed(DemoNode node, String verdict) throws InterruptedException {
+    return node.api().count(verdict).orElse(-1);
+  }
+
+  private double medianChangeMillis(DemoNode node) throws Exception {
+    List<Double> millis = new ArrayList<>();
+    for (int i = 1; i <= 200; i++) {
+      long startNanos = System.nanoTime();
+      put(node, "/v1/expectations/job-1?interval=24h&grace=" + (60 + i) + "m");
+      millis.add((System.nanoTime() - startNanos) / 1e6);
+    }
+    return Claims.median(millis.stream().mapToDouble(Double::doubleValue));
+  }
+
+  private void putAll(List<DemoNode> nodes, int count, IntFunction<String> path) throws Exception {
+    List<Callable<Boolean>> calls = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      int number = i;
+      calls.add(() -> put(nodes.get(number % nodes.size()), path.apply(number)));
+    }
+    ExecutorService callers = Executors.newFixedThreadPool(CALLERS);
+    try {
+      for (Future<Boolean> call : callers.invokeAll(calls)) {
+        call.get();
+      }
+    } finally {
+      callers.shutdownNow();
+    }
+  }
+
+  /** Tries again after a 503, as any caller must. That time counts. */
+  private boolean put(DemoNode node, String path) throws InterruptedException {
+    assertTrue(Poll.until(LIMIT, () -> send(node, "PUT", path).statusCode() == 200), path);
+    return true;
+  }
+
+  private List<JsonNode> rows(DemoNode node, String filter) throws InterruptedException {
+    List<JsonNode> rows = new ArrayList<>();
+    String after = "";
+    try {
+      do {
+        var answer = send(node, "GET", "/v1/history?limit=1000&" + filter + after);
+        assertEquals(200, answer.statusCode(), answer.body());
+        JsonNode page = JSON.readTree(answer.body());
+        page.path("rows").forEach(rows::add);
+        after = page.hasNonNull("next") ? "&after=" + page.get("next").asText() : "";
+      } while (!after.isEmpty());
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+    return rows;
+  }
+
+  private HttpResponse<String> send(DemoNode node, String method, String path)
+      throws InterruptedException {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(node.ports().url() + path))
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .timeout(LIMIT)
+            .build();
+    try {
+      HttpResponse<String> answer = http.send(request, HttpResponse.BodyHandlers.ofString());
+      assertTrue(answer.statusCode() == 200 || answer.statusCode() == 503, answer.body());
+      return answer;
+    } catch (IOException e) {
+      throw new AssertionError(path, e);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+
+import io.phial.core.member.MemberState;
+import io.phial.core.memory.Batch;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.memory.Disk;
+import io.phial.node.memory.Loop;
+import io.phial.node.memory.Memory;
+import io.phial.node.memory.Peers;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Connects one real {@link Memory} with its node, as {@code NodeMemory} does. */
+final class SimMemory implements Loop, Disk, Peers {
+  private static final long BYTES_MAX = 64 << 20;
+  private static final long SYNC_NANOS_MAX = 10 * MILLI;
+
+  final Memory memory;
+
+  private final SimProcess process;
+  private final Inbox.Source loop;
+
+  SimMemory(SimProcess process) {
+    this.process = process;
+    loop = process.inbox.source();
+    var options = new Memory.Options(process.id, true, BYTES_MAX, process.random.nextLong());
+    memory = new Memory(options, this, this, this);
+  }
+
+  @Override
+  public long nowNanos() {
+    return process.clock();
+  }
+
+  @Override
+  public long epochMillis() {
+    return process.epochMillis();
+  }
+
+  @Override
+  public void later(long millis, Runnable task) {
+    if (millis == 0) {
+      loop.post(task);
+    } else {
+      loop.later(millis * MILLI, task);
+    }
+  }
+
+  @Override
+  public Future<DiskState> load() {
+    return Future.succeededFuture(process.disk.load());
+  }
+
+  /** A transaction is lost with its process until it commits. The answer takes a while longer. */
+  @Override
+  public Future<Void> write(DiskState changes) {
+    return afterDiskAccess()
+        .compose(committing -> process.disk.write(changes))
+        .compose(committed -> afterDiskAccess());
+  }
+
+  @Override
+  public Future<List<Row>> read(Span span) {
+    return afterDiskAccess().map(read -> process.disk.read(span));
+  }
+
+  @Override
+  public Future<List<Row>> latestVerdicts(int countMax) {
+    return afterDiskAccess().map(read -> process.disk.latestVerdicts(countMax));
+  }
+
+  private Future<Void> afterDiskAccess() {
+    Promise<Void> done = Promise.promise();
+    loop.later(process.random.nextLong(SYNC_NANOS_MAX), done::complete);
+    return done.future();
+  }
+
+  @Override
+  public List<String> ids() {
+    GossipLoop.Snapshot now = process.gossip();
+    Set<String> ids = new TreeSet<>(process.store.memberIds());
+    now.members().forEach(member -> ids.remove(member.node().id()));
+    ids.addAll(now.ids(MemberState.ALIVE, MemberState.SUSPECT));
+    ids.remove(process.id);
+    return List.copyOf(ids);
+  }
+
+  @Override
+  public void publish(Batch batch) {
+    for (SimProcess other : process.run.processes()) {
+      if (!other.equals(process)) {
+        process.bus.send(other, there -> there.memory.onRows(batch));
+      }
+    }
+  }
+
+  @Override
+  public Future<?> store(String node, Batch batch) {
+    return process.bus.request(node, other -> other.memory.onStore(batch));
+  }
+
+  @Override
+  public Future<Inventory> ask(String node, Question question) {
+    return process.bus.request(
+        node, other -> Future.succeededFuture(other.memory.onQuestion(question)));
+  }
+
+  @Override
+  public Future<Batch> fetch(String node, Span span) {
+    return process.bus.request(node, other -> other.memory.onFetch(span));
+  }
+}

@@ -1,0 +1,25 @@
+package io.phial.core.memory;
+
+import java.util.List;
+
+/**
+ * What a disk gives a {@link Replica} at its start, or what one transaction adds to it.
+ *
+ * @param clock see {@link Replica#clock}
+ * @param runningMillis see {@link Replica#runningMillis}
+ * @param deleted facts to delete, unless a newer row has replaced them
+ * @param rows facts replace those of the same name. At a start, there are only facts.
+ * @param held all ranges of some streams; they replace the earlier ranges of those streams
+ * @param expired likewise, for {@link Replica#expired}
+ */
+public record DiskState(
+    long clock,
+    long runningMillis,
+    List<Row> deleted,
+    List<Row> rows,
+    List<Span> held,
+    List<Span> expired) {
+  /** The state of a new disk. */
+  public static final DiskState EMPTY =
+      new DiskState(0, 0, List.of(), List.of(), List.of(), List.of());
+}

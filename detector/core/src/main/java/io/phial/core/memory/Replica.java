@@ -1,0 +1,417 @@
+package io.phial.core.memory;
+
+import static io.phial.core.Nanos.MILLI;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node's copy of the facts and the history. It holds all facts, and the history that is not on
+ * the disk yet. It also knows by name every row that it has ever had, so it never fetches one again
+ * that was replaced, removed or pruned. Thread-safe; no method does I/O.
+ */
+/*
+ * Nodes reconcile by the names of rows, as in van Renesse et al., "Efficient Reconciliation and Flow
+ * Control for Anti-Entropy Protocols" (2008), section 3.2. A node that claims a span holds each row
+ * of it that still counts, because all nodes agree on which of two rows replaces the other.
+ */
+public final class Replica {
+  /** Runs and changes wait for at most this much other history in a transaction. */
+  private static final int HISTORY_ROWS_PER_WRITE = 4_096;
+
+  private record Name(long stream, long number) {
+    static final Comparator<Name> ORDER =
+        Comparator.comparingLong(Name::stream).thenComparingLong(Name::number);
+
+    static Name of(Row row) {
+      return new Name(row.stream(), row.number());
+    }
+  }
+
+  /** A transaction, and the rows that it stands for. */
+  public record Write(DiskState state, List<Span> spans) {}
+
+  private final String node;
+  private final long random;
+  private final long unsavedBytesMax;
+  private final long startNanos;
+  private final Map<Lane, Long> numbers = new EnumMap<>(Lane.class);
+
+  /** The facts by kind and subject. */
+  private final Map<String, Map<String, Row>> facts = new HashMap<>();
+
+  /** The facts and the unsaved history. */
+  private final TreeMap<Name, Row> rows = new TreeMap<>(Name.ORDER);
+
+  private final SpanSet held = new SpanSet();
+  private final SpanSet unsaved = new SpanSet();
+  private final SpanSet expired = new SpanSet();
+
+  /** History that has come by, and was dropped for lack of room. */
+  private final SpanSet dropped = new SpanSet();
+
+  private final List<Row> deleted = new ArrayList<>();
+  private final SpanSet unsavedExpired = new SpanSet();
+
+  private long clockAtStart;
+  private long lastStamp;
+  private long runningMillisAtStart;
+  private long factBytes;
+  private long unsavedBytes;
+
+  /**
+   * Creates an empty replica.
+   *
+   * @param random names the streams of this process
+   * @param unsavedBytesMax limits the history that waits for the disk
+   */
+  public Replica(String node, long random, long unsavedBytesMax, long epochMillis, long nowNanos) {
+    this.node = node;
+    this.random = random;
+    this.unsavedBytesMax = unsavedBytesMax;
+    this.startNanos = nowNanos;
+    this.clockAtStart = epochMillis * 1_000;
+  }
+
+  /** Continues from a disk. Call it before the first row is written. */
+  public synchronized void load(DiskState disk, long nowNanos) {
+    observe(disk.clock(), nowNanos);
+    runningMillisAtStart = disk.runningMillis();
+    disk.held().forEach(held::add);
+    disk.expired().forEach(expired::add);
+    disk.rows().forEach(this::merge);
+  }
+
+  /**
+   * Reads a hybrid logical clock in microseconds (Kulkarni et al., "Logical Physical Clocks",
+   * 2014). It is later than every row that this node has seen. It starts at the wall clock and then
+   * follows the monotonic one, so no step of a wall clock reorders rows. It may jump ahead, so it
+   * measures no durations.
+   */
+  public synchronized long clock(long nowNanos) {
+    lastStamp = Math.max(lastStamp + 1, clockAtStart + (nowNanos - startNanos) / 1_000);
+    return lastStamp;
+  }
+
+  /** Moves the clock past that of another node. */
+  public synchronized void observe(long clock, long nowNanos) {
+    clockAtStart = Math.max(clockAtStart, clock + 1 - (nowNanos - startNanos) / 1_000);
+  }
+
+  /** Returns for how long nodes have run with this disk. Only this time makes a row old. */
+  public synchronized long runningMillis(long nowNanos) {
+    return runningMillisAtStart + (nowNanos - startNanos) / MILLI;
+  }
+
+  /** Returns a fact, which may be a removal, or null. */
+  public synchronized @Nullable Row fact(String kind, String subject) {
+    return facts.getOrDefault(kind, Map.of()).get(subject);
+  }
+
+  /** Returns all facts of a kind, with the removals, in no order. */
+  public synchronized List<Row> facts(String kind) {
+    return List.copyOf(facts.getOrDefault(kind, Map.of()).values());
+  }
+
+  /** Returns about how much memory the facts need. */
+  public synchronized long factBytes() {
+    return factBytes;
+  }
+
+  /** Writes a row of this node. If it is history and finds no room, {@link #isHeld} says so. */
+  public synchronized Row write(
+      Lane lane, long generation, long clock, Row.Text text, long atMillis, long nowNanos) {
+    long number = numbers.merge(lane, 1L, Long::sum);
+    Row row =
+        new Row(
+            lane.stream(random),
+            number,
+            generation,
+            clock,
+            runningMillis(nowNanos),
+            atMillis,
+            node,
+            text);
+    take(Span.of(row), List.of(row), new ArrayList<>());
+    return row;
+  }
+
+  /** Takes rows of another node, and returns the facts that have changed and the new history. */
+  public synchronized List<Row> receive(Batch batch, long nowNanos) {
+    observe(batch.clock(), nowNanos);
+    TreeMap<Name, Row> offered = new TreeMap<>(Name.ORDER);
+    long shiftMillis = runningMillis(nowNanos) - batch.runningMillis();
+    batch.rows().forEach(row -> offered.put(Name.of(row), row.shifted(shiftMillis)));
+    List<Row> news = new ArrayList<>();
+    for (Span span : batch.spans()) {
+      for (Span gap : held.lacking(span)) {
+        take(gap, in(offered, gap).values(), news);
+      }
+    }
+    return news;
+  }
+
+  private void take(Span span, Collection<Row> offered, List<Row> news) {
+    if (span.lane() == Lane.FACTS) {
+      offered.stream().filter(this::merge).forEach(news::add);
+    } else {
+      offered.stream().filter(row -> !dropped.contains(row)).forEach(news::add);
+      // Verdicts leave a quarter of the room to the other history.
+      if (unsavedBytes > unsavedBytesMax / 4 * (span.lane() == Lane.VERDICTS ? 3 : 4)) {
+        dropped.add(span);
+        return;
+      }
+      dropped.remove(span);
+      for (Row row : offered) {
+        rows.put(Name.of(row), row);
+        unsavedBytes += row.bytes();
+      }
+    }
+    held.add(span);
+    unsaved.add(span);
+  }
+
+  private boolean merge(Row row) {
+    Map<String, Row> ofKind = facts.computeIfAbsent(row.text().kind(), first -> new HashMap<>());
+    Row before = ofKind.get(row.text().subject());
+    if (before != null && Row.merge(before, row).equals(before)) {
+      return false;
+    } else if (before != null) {
+      rows.remove(Name.of(before));
+      factBytes -= before.bytes();
+    }
+    ofKind.put(row.text().subject(), row);
+    rows.put(Name.of(row), row);
+    factBytes += row.bytes();
+    return true;
+  }
+
+  private static SortedMap<Name, Row> in(SortedMap<Name, Row> all, Span span) {
+    return all.subMap(
+        new Name(span.stream(), span.first()), new Name(span.stream(), span.last() + 1));
+  }
+
+  /** Returns whether this node has a row, or has had it. */
+  public synchronized boolean isHeld(Row row) {
+    return held.contains(row);
+  }
+
+  /** Returns the rows that this node has, or has had. */
+  public synchronized List<Span> held() {
+    return held.spans();
+  }
+
+  /** As {@link #held()}, for some streams. */
+  public synchronized List<Span> held(Collection<Long> streams) {
+    return streams.stream().flatMap(stream -> held.spans(stream).stream()).toList();
+  }
+
+  /** Returns a hash of {@link #held()} without some streams, and of {@link #expired}. */
+  public synchronized long digestWithout(Set<Long> streams) {
+    long digest = 0;
+    for (Span span : held.spans()) {
+      digest = streams.contains(span.stream()) ? digest : mix(digest, span);
+    }
+    for (Span span : expired.spans()) {
+      digest = mix(digest, span);
+    }
+    return digest;
+  }
+
+  private static long mix(long digest, Span span) {
+    long prime = 0x9E3779B97F4A7C15L;
+    return ((digest * prime + span.stream()) * prime + span.first()) * prime + span.last();
+  }
+
+  /** Returns the parts of some spans that this node has never had. */
+  public synchronized List<Span> lacking(Collection<Span> spans) {
+    return held.lacking(spans);
+  }
+
+  /** Returns whether the disk has all of these rows, or newer ones in their place. */
+  public synchronized boolean isSaved(Collection<Span> spans) {
+    return held.lacking(spans).isEmpty()
+        && spans.stream().allMatch(span -> unsaved.within(span).isEmpty());
+  }
+
+  /** Returns the rows that are not on the disk yet. */
+  public synchronized List<Span> unsaved() {
+    return unsaved.spans();
+  }
+
+  /** Returns whether so little history waits for the disk that more may be fetched. */
+  public synchronized boolean hasRoom() {
+    return unsavedBytes < unsavedBytesMax / 8;
+  }
+
+  /** Returns the first part of a span that this node has, or null. */
+  public synchronized @Nullable Span firstHeld(Span wanted) {
+    Span first = held.within(wanted).stream().findFirst().orElse(null);
+    if (first == null || first.lane() == Lane.FACTS) {
+      return first;
+    }
+    // It must be either in memory or on the disk.
+    Span waiting = unsaved.within(first).stream().findFirst().orElse(first);
+    return waiting.first() == first.first() ? waiting : first.until(waiting.first() - 1);
+  }
+
+  /** Returns the first page of a {@link #firstHeld} span, or null if only the disk has it. */
+  public synchronized @Nullable Batch page(Span span, long nowNanos) {
+    boolean isHere = span.lane() == Lane.FACTS || unsaved.lacking(span).isEmpty();
+    return isHere ? page(span, in(rows, span).values(), nowNanos) : null;
+  }
+
+  /** Returns the first page of a span, from more of its rows than fit or from all of them. */
+  public synchronized Batch page(Span span, Collection<Row> inOrder, long nowNanos) {
+    List<Row> page = new ArrayList<>();
+    long bytes = 0;
+    long last = span.last();
+    for (Row row : inOrder) {
+      if (page.size() == Batch.ROWS_MAX || bytes >= Batch.BYTES_MAX) {
+        last = row.number() - 1;
+        break;
+      }
+      page.add(row);
+      bytes += row.bytes();
+    }
+    return new Batch(clock(nowNanos), runningMillis(nowNanos), List.of(span.until(last)), page);
+  }
+
+  /** Returns a batch of exactly these rows. */
+  public synchronized Batch batchOf(List<Row> some, long nowNanos) {
+    SpanSet spans = new SpanSet();
+    some.forEach(row -> spans.add(Span.of(row)));
+    return new Batch(clock(nowNanos), runningMillis(nowNanos), spans.spans(), some);
+  }
+
+  /** Returns the next transaction. Until {@link #onWritten}, the following one repeats it. */
+  public synchronized Write nextWrite(long nowNanos) {
+    List<Span> spans = new ArrayList<>();
+    List<Row> taken = new ArrayList<>();
+    int room = HISTORY_ROWS_PER_WRITE;
+    for (Span waiting : unsaved.spans()) {
+      // All facts go together, or the disk could lack both a fact and the row that replaced it.
+      boolean isFacts = waiting.lane() == Lane.FACTS;
+      if (isFacts || room > 0) {
+        Span span = isFacts ? waiting : waiting.until(endOfFirst(room, waiting));
+        Collection<Row> own = in(rows, span).values();
+        room -= isFacts ? 0 : own.size();
+        spans.add(span);
+        taken.addAll(own);
+      }
+    }
+    var state =
+        new DiskState(
+            clock(nowNanos),
+            runningMillis(nowNanos),
+            List.copyOf(deleted),
+            taken,
+            savedWith(spans),
+            streamsOf(unsavedExpired.spans()).stream()
+                .flatMap(stream -> expired.spans(stream).stream())
+                .toList());
+    return new Write(state, spans);
+  }
+
+  private long endOfFirst(int count, Span span) {
+    return in(rows, span).values().stream()
+        .skip(count)
+        .findFirst()
+        .map(next -> next.number() - 1)
+        .orElse(span.last());
+  }
+
+  /** Returns what the disk will have of some streams, once it has these spans of them. */
+  private List<Span> savedWith(List<Span> spans) {
+    SpanSet saved = SpanSet.of(unsaved.lacking(held(streamsOf(spans))));
+    spans.forEach(saved::add);
+    return saved.spans();
+  }
+
+  private static Set<Long> streamsOf(List<Span> spans) {
+    Set<Long> streams = new LinkedHashSet<>();
+    spans.forEach(span -> streams.add(span.stream()));
+    return streams;
+  }
+
+  /** Notes that the disk has a transaction. */
+  public synchronized void onWritten(Write write) {
+    for (Span span : write.spans) {
+      unsaved.remove(span);
+      if (span.lane() != Lane.FACTS) {
+        SortedMap<Name, Row> saved = in(rows, span);
+        saved.values().forEach(row -> unsavedBytes -= row.bytes());
+        saved.clear();
+      }
+    }
+    deleted.subList(0, write.state.deleted().size()).clear();
+    write.state.expired().forEach(unsavedExpired::remove);
+  }
+
+  /**
+   * Returns the spans from which some node has dropped a removal. A node that lacks any of them may
+   * still have the fact that was removed, and must {@link #sweep}.
+   */
+  public synchronized List<Span> expired() {
+    return expired.spans();
+  }
+
+  /** Returns whether this node may have missed a removal that another node has dropped. */
+  public synchronized boolean mustSweep(List<Span> expiredElsewhere) {
+    return !expired.lacking(held.lacking(expiredElsewhere)).isEmpty();
+  }
+
+  /** Drops the removals that were written before a running time. */
+  public synchronized void expire(long bornBeforeMillis) {
+    List<Span> spans = new ArrayList<>();
+    for (Row row : allFacts()) {
+      if (row.isRemoval() && row.bornMillis() < bornBeforeMillis) {
+        spans.addAll(held.within(new Span(row.stream(), 1, row.number())));
+      }
+    }
+    adoptExpired(spans);
+  }
+
+  /** Drops the removals that another node has dropped. Call it unless {@link #mustSweep}. */
+  public synchronized void adoptExpired(List<Span> spans) {
+    for (Span span : expired.lacking(SpanSet.of(spans).spans())) {
+      expired.add(span);
+      unsavedExpired.add(span);
+      in(rows, span).values().stream().filter(Row::isRemoval).toList().forEach(this::delete);
+    }
+  }
+
+  /**
+   * Deletes the facts that another node has had and no longer has, and returns them.
+   *
+   * @param had what that node has had
+   * @param has the facts that it still has of those
+   */
+  public synchronized List<Row> sweep(SpanSet had, SpanSet has) {
+    List<Row> gone = allFacts().stream().filter(r -> had.contains(r) && !has.contains(r)).toList();
+    gone.forEach(this::delete);
+    return gone;
+  }
+
+  private List<Row> allFacts() {
+    return facts.values().stream().flatMap(ofKind -> ofKind.values().stream()).toList();
+  }
+
+  private void delete(Row fact) {
+    Objects.requireNonNull(facts.get(fact.text().kind())).remove(fact.text().subject());
+    rows.remove(Name.of(fact));
+    factBytes -= fact.bytes();
+    deleted.add(fact);
+  }
+}

@@ -1,0 +1,210 @@
+package io.phial.node;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.member.MemberState;
+import io.phial.core.memory.Batch;
+import io.phial.core.memory.Span;
+import io.phial.node.api.Json;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
+import io.phial.node.config.ViewStoreKind;
+import io.phial.node.disk.Database;
+import io.phial.node.disk.HistoryPruner;
+import io.phial.node.disk.SavedMemory;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.memory.Loop;
+import io.phial.node.memory.Memory;
+import io.phial.node.memory.Peers;
+import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.store.ClusterBackend;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+
+/** Connects a {@link Memory} with an event loop, the database and the event bus. Thread-safe. */
+final class NodeMemory implements Loop, Peers {
+  private static final String ROWS = "rows";
+  private static final String STORE = "rows-store";
+  private static final String ASK = "rows-ask";
+  private static final String FETCH = "rows-fetch";
+  private static final long PRUNE_MILLIS = 2_000;
+  private static final int MEGABYTES_IN_MEMORY_MAX = 16;
+
+  final Database database;
+  final SavedMemory disk;
+  final Memory memory;
+
+  private final HistoryPruner pruner;
+  private final Vertx vertx;
+  private final Context context;
+  private final String selfId;
+  private final ClusterBackend cluster;
+  private final MembershipSource gossip;
+
+  NodeMemory(
+      Vertx vertx,
+      NodeConfig config,
+      ClusterBackend cluster,
+      MembershipSource gossip,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.context = DedicatedEventLoop.of(vertx);
+    this.selfId = config.node().id();
+    this.cluster = cluster;
+    this.gossip = gossip;
+    database = new Database(vertx, config.get(Settings.NODE_DATA_DIR), meters);
+    disk = new SavedMemory(database, selfId);
+    int megabytes = config.get(Settings.HISTORY_MEGABYTES_MAX);
+    pruner =
+        new HistoryPruner(
+            config.get(Settings.HISTORY_RETENTION),
+            1_000_000L
+                * (database.isOnDisk() ? megabytes : Math.min(megabytes, MEGABYTES_IN_MEMORY_MAX)));
+    var options =
+        new Memory.Options(
+            selfId,
+            config.cluster().view() != ViewStoreKind.EMBEDDED,
+            Runtime.getRuntime().maxMemory() / 4,
+            new SecureRandom().nextLong());
+    memory = new Memory(options, this, disk, this);
+    Gauge.builder("phial.facts.memory.used", memory, Memory::shareUsed).register(meters);
+    FunctionCounter.builder("phial.events.dropped", memory, Memory::droppedRows).register(meters);
+  }
+
+  /** Opens the database, reads it and answers other nodes. Call it before the store starts. */
+  Future<Void> load() {
+    return database.open().compose(opened -> onCaller(memory.load())).andThen(loaded -> serve());
+  }
+
+  /** The parts that start next must not inherit this loop. */
+  private <T> Future<T> onCaller(Future<T> result) {
+    return Future.fromCompletionStage(result.toCompletionStage(), vertx.getOrCreateContext());
+  }
+
+  private void serve() {
+    cluster
+        .bus()
+        .listen(
+            ROWS, body -> later(0, () -> memory.onRows(Json.decode(body.getBytes(), Batch.class))));
+    serve(STORE, Batch.class, batch -> memory.onStore(batch).map(true));
+    serve(ASK, Question.class, question -> Future.succeededFuture(memory.onQuestion(question)));
+    serve(FETCH, Span.class, memory::onFetch);
+  }
+
+  private <T> void serve(String operation, Class<T> type, Function<T, Future<?>> handler) {
+    cluster
+        .bus()
+        .serve(
+            operation,
+            body ->
+                call(
+                    () ->
+                        handler.apply(Json.decode(body.getBytes(), type)).map(NodeMemory::encode)));
+  }
+
+  /** Begins to share. Call it once the store has started. */
+  void start() {
+    SavedMemory.LastProcess previous = disk.previous();
+    memory.start(previous == null ? selfId : previous.node());
+    later(PRUNE_MILLIS, this::prune);
+  }
+
+  private void prune() {
+    disk.prune(pruner, memory.runningMillis())
+        .otherwise(false)
+        .onSuccess(hasMore -> later(hasMore ? 0 : PRUNE_MILLIS, this::prune));
+  }
+
+  /** Returns what is wrong with the disk. Who runs without one has not asked for a long history. */
+  List<String> diskProblems() {
+    List<String> problems = new ArrayList<>(database.problems());
+    problems.addAll(database.isOnDisk() ? pruner.problems() : List.of());
+    return problems;
+  }
+
+  /** Hands this node's rows over. Never fails. */
+  Future<?> leave() {
+    return onCaller(memory.leave());
+  }
+
+  @Override
+  public long nowNanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public long epochMillis() {
+    return System.currentTimeMillis();
+  }
+
+  @Override
+  public void later(long millis, Runnable task) {
+    try {
+      context.runOnContext(
+          onLoop -> {
+            if (millis == 0) {
+              task.run();
+            } else {
+              vertx.setTimer(millis, timer -> task.run());
+            }
+          });
+    } catch (RejectedExecutionException stopped) {
+      // The node has stopped.
+    }
+  }
+
+  /** A node that starts shares the store before gossip lists it, or the others. */
+  @Override
+  public List<String> ids() {
+    GossipLoop.Snapshot now = gossip.sharing();
+    Set<String> ids = new TreeSet<>(cluster.store().memberIds());
+    now.members().forEach(member -> ids.remove(member.node().id()));
+    ids.addAll(now.ids(MemberState.ALIVE, MemberState.SUSPECT));
+    ids.remove(selfId);
+    return List.copyOf(ids);
+  }
+
+  @Override
+  public void publish(Batch batch) {
+    cluster.bus().publishToOthers(ROWS, encode(batch));
+  }
+
+  @Override
+  public Future<?> store(String node, Batch batch) {
+    return request(node, STORE, batch, Boolean.class);
+  }
+
+  @Override
+  public Future<Inventory> ask(String node, Question question) {
+    return request(node, ASK, question, Inventory.class);
+  }
+
+  @Override
+  public Future<Batch> fetch(String node, Span span) {
+    return request(node, FETCH, span, Batch.class);
+  }
+
+  /** The bus completes a request on its caller's context, which is this loop. */
+  private <T> Future<T> request(String node, String operation, Object body, Class<T> type) {
+    return cluster
+        .bus()
+        .request(node, operation, encode(body), Duration.ofMillis(TIMEOUT_MILLIS))
+        .map(reply -> Json.decode(reply.getBytes(), type));
+  }
+
+  private static Buffer encode(Object value) {
+    return Buffer.buffer(Json.encode(value));
+  }
+}

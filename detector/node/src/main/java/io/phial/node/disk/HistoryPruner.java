@@ -1,0 +1,187 @@
+package io.phial.node.disk;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the history within its age and its size, a few thousand rows at a time. Ages are in running
+ * time, so no step of a wall clock deletes anything. {@link #problems} is thread-safe; the rest
+ * runs on the database's thread.
+ *
+ * <p>An eighth of the size is set aside for verdicts. They may also use what the other rows leave,
+ * and give that back first, so a flood of them displaces nothing else.
+ */
+public final class HistoryPruner {
+  private static final int ROWS_PER_CUT = 2_000;
+
+  /** What a verdict needs in the table and its indexes. */
+  private static final long VERDICT_BYTES = 350;
+
+  private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+  /** The row that says what is still the case: a job's latest run, or that something is ALIVE. */
+  private static final String IS_CURRENT =
+      """
+      (h.state = 'ALIVE' OR h.kind = 'run' AND EXISTS (SELECT 1 FROM facts
+        WHERE kind = 'job' AND subject = h.subject AND state <> 'removed'))
+      AND NOT EXISTS (SELECT 1 FROM history
+        WHERE subject = h.subject AND kind = h.kind AND clock > h.clock)\
+      """;
+
+  /** A place in the order of age. */
+  private record Place(long bornMillis, long rowid) {
+    static final Place START = new Place(Long.MIN_VALUE, 0);
+  }
+
+  /** The verdicts, or the other rows. */
+  private static final class Part {
+    final int isVerdict;
+
+    /** The rows up to here were current when they were last looked at. */
+    Place done = Place.START;
+
+    Part(int isVerdict) {
+      this.isVerdict = isVerdict;
+    }
+  }
+
+  private final long retentionMillis;
+  private final long bytesMax;
+  private final Part verdicts = new Part(1);
+  private final Part others = new Part(0);
+  private long rewoundMillis;
+  private @Nullable Long fullMillis;
+  private volatile boolean isLimitedBySize;
+
+  /** Takes the age at which a row goes, and the size of the database at which the oldest go. */
+  public HistoryPruner(Duration retention, long bytesMax) {
+    this.retentionMillis = retention.toMillis();
+    this.bytesMax = bytesMax;
+  }
+
+  /** Says so for a day after the size has cut the history short. */
+  public List<String> problems() {
+    return isLimitedBySize
+        ? List.of(
+            "this node drops its oldest history early; raise history.megabytes-max, or lower"
+                + " history.retention")
+        : List.of();
+  }
+
+  /** Returns the next deletion, which gives {@link #keptSinceMillis}, or null if none is due. */
+  Database.@Nullable Work<Long> plan(Connection connection, long runningMillis)
+      throws SQLException {
+    isLimitedBySize = fullMillis != null && runningMillis - fullMillis < DAY_MILLIS;
+    if (runningMillis - rewoundMillis >= DAY_MILLIS) {
+      rewoundMillis = runningMillis;
+      verdicts.done = Place.START;
+      others.done = Place.START;
+    }
+    for (Part part : List.of(verdicts, others)) {
+      Database.Work<Long> cut = oldest(connection, part, runningMillis - retentionMillis, true);
+      if (cut != null) {
+        return cut;
+      }
+    }
+    Part part = tooLarge(connection);
+    if (part == null) {
+      return null;
+    }
+    fullMillis = runningMillis;
+    isLimitedBySize = true;
+    Database.Work<Long> cut = oldest(connection, part, Long.MAX_VALUE, true);
+    if (cut != null) {
+      return cut;
+    }
+    // Only current rows are left. The limit holds for them too; a job's fact has its last result.
+    part.done = Place.START;
+    return oldest(connection, part, Long.MAX_VALUE, false);
+  }
+
+  private @Nullable Part tooLarge(Connection connection) throws SQLException {
+    long pages =
+        number(connection, "PRAGMA page_count") - number(connection, "PRAGMA freelist_count");
+    long bytes = pages * number(connection, "PRAGMA page_size");
+    if (bytes <= bytesMax - bytesMax / 8) {
+      return null;
+    }
+    long reserved = bytesMax / 8 / VERDICT_BYTES;
+    String some = "SELECT 1 FROM history WHERE is_verdict = 1 LIMIT " + reserved;
+    long unused = reserved - number(connection, "SELECT count(*) FROM (" + some + ")");
+    if (bytes + unused * VERDICT_BYTES <= bytesMax) {
+      return null;
+    }
+    return unused == 0 ? verdicts : others;
+  }
+
+  private static Database.@Nullable Work<Long> oldest(
+      Connection connection, Part part, long bornBeforeMillis, boolean keepsCurrent)
+      throws SQLException {
+    String query =
+        """
+        SELECT rowid, born_ms, happened_at, %s FROM history h
+        WHERE is_verdict = %s AND (born_ms, rowid) > (%s, %s) AND born_ms < %s
+        ORDER BY born_ms, rowid LIMIT %s\
+        """
+            .formatted(
+                IS_CURRENT,
+                part.isVerdict,
+                part.done.bornMillis,
+                part.done.rowid,
+                bornBeforeMillis,
+                ROWS_PER_CUT);
+    List<String> rowids = new ArrayList<>();
+    long untilMillis = 0;
+    Place last = part.done;
+    try (Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      while (rows.next()) {
+        last = new Place(rows.getLong(2), rows.getLong(1));
+        if (!keepsCurrent || !rows.getBoolean(4)) {
+          rowids.add(Long.toString(last.rowid));
+          untilMillis = Math.max(untilMillis, rows.getLong(3));
+        }
+      }
+    }
+    // A row from a node whose clock was far ahead must not make the future look pruned.
+    String deletion =
+        """
+        DELETE FROM history WHERE rowid IN (%s);
+        INSERT INTO pruned VALUES (%s, %s)
+          ON CONFLICT DO UPDATE SET until_at = max(until_at, excluded.until_at);
+        """
+            .formatted(
+                String.join(",", rowids),
+                part.isVerdict,
+                Math.min(untilMillis, System.currentTimeMillis()));
+    Place end = last;
+    return end.equals(part.done)
+        ? null
+        : writable -> {
+          try (Statement statement = writable.createStatement()) {
+            statement.executeUpdate(deletion);
+          }
+          part.done = end;
+          return keptSinceMillis(writable);
+        };
+  }
+
+  /** Returns the Unix time before which verdicts may have been pruned, or 0. */
+  static long keptSinceMillis(Connection connection) throws SQLException {
+    return number(connection, "SELECT max(until_at) FROM pruned WHERE is_verdict = 1");
+  }
+
+  private static long number(Connection connection, String query) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      return rows.next() ? rows.getLong(1) : 0;
+    }
+  }
+}

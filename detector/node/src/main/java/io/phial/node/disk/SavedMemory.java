@@ -1,0 +1,225 @@
+package io.phial.node.disk;
+
+import io.phial.core.memory.Batch;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
+import io.phial.node.memory.Disk;
+import io.vertx.core.Future;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tables {@code facts}, {@code history}, {@code spans} and {@code process}. Thread-safe; no
+ * method blocks. Results complete on the caller's context.
+ */
+public final class SavedMemory implements Disk {
+  /** The process that used the disk before this one. Times are Unix milliseconds. */
+  public record LastProcess(String node, long startedAtMillis, long seenAtMillis) {}
+
+  private final Database database;
+  private final String node;
+  private final long startNanos = System.nanoTime();
+  private volatile @Nullable LastProcess previous;
+  private volatile long keptSinceMillis;
+
+  /** Takes the id of this node. */
+  public SavedMemory(Database database, String node) {
+    this.database = database;
+    this.node = node;
+  }
+
+  /** Returns the process before this one once the disk is loaded, or null if there was none. */
+  public @Nullable LastProcess previous() {
+    return previous;
+  }
+
+  /** Returns the Unix time before which verdicts may have been pruned, or 0. */
+  public long keptSinceMillis() {
+    return keptSinceMillis;
+  }
+
+  /** Deletes some of the history that is too old or too much. Returns whether more may be due. */
+  public Future<Boolean> prune(HistoryPruner pruner, long runningMillis) {
+    return database
+        .read(connection -> pruner.plan(connection, runningMillis), null)
+        .compose(
+            cut ->
+                cut == null
+                    ? Future.succeededFuture(false)
+                    : database
+                        .write("history", connection -> keptSinceMillis = cut.run(connection))
+                        .map(true));
+  }
+
+  @Override
+  public Future<DiskState> load() {
+    return database.read(this::load, DiskState.EMPTY);
+  }
+
+  private DiskState load(Connection connection) throws SQLException {
+    List<Row> facts = rows(connection, "SELECT * FROM facts");
+    keptSinceMillis = HistoryPruner.keptSinceMillis(connection);
+    long clock = facts.stream().mapToLong(Row::clock).max().orElse(0);
+    long runningMillis = facts.stream().mapToLong(Row::bornMillis).max().orElse(0);
+    try (Statement query = connection.createStatement();
+        ResultSet last =
+            query.executeQuery(
+                "SELECT node, started_at, seen_at, clock, running_ms FROM process")) {
+      if (last.next()) {
+        previous = new LastProcess(last.getString(1), last.getLong(2), last.getLong(3));
+        clock = Math.max(clock, last.getLong(4));
+        runningMillis = last.getLong(5);
+      }
+    }
+    return new DiskState(
+        clock, runningMillis, List.of(), facts, spans(connection, 0), spans(connection, 1));
+  }
+
+  private static List<Span> spans(Connection connection, int isExpired) throws SQLException {
+    List<Span> spans = new ArrayList<>();
+    try (Statement query = connection.createStatement();
+        ResultSet rows =
+            query.executeQuery(
+                "SELECT stream, first, last FROM spans WHERE first BETWEEN 1 AND last"
+                    + (" AND is_expired = " + isExpired))) {
+      while (rows.next()) {
+        spans.add(new Span(rows.getLong(1), rows.getLong(2), rows.getLong(3)));
+      }
+    }
+    return spans;
+  }
+
+  /** Runs a query for all columns of the facts or of the history. */
+  static List<Row> rows(Connection connection, String query, Object... values) throws SQLException {
+    List<Row> found = new ArrayList<>();
+    try (PreparedStatement statement = connection.prepareStatement(query)) {
+      for (int i = 0; i < values.length; i++) {
+        statement.setObject(i + 1, values[i]);
+      }
+      try (ResultSet rows = statement.executeQuery()) {
+        while (rows.next()) {
+          found.add(row(rows));
+        }
+      }
+    }
+    return found;
+  }
+
+  private static Row row(ResultSet at) throws SQLException {
+    long stream = at.getLong(1);
+    return new Row(
+        stream,
+        at.getLong(2),
+        Lane.of(stream) == Lane.FACTS ? at.getLong(3) : 0,
+        at.getLong(4),
+        at.getLong(5),
+        at.getLong(6),
+        at.getString(7),
+        new Row.Text(
+            at.getString(8),
+            at.getString(9),
+            at.getString(10),
+            at.getString(11),
+            at.getString(12)));
+  }
+
+  @Override
+  public Future<Void> write(DiskState changes) {
+    return database.write("facts and history", connection -> write(connection, changes));
+  }
+
+  private int write(Connection connection, DiskState changes) throws SQLException {
+    try (PreparedStatement delete =
+        connection.prepareStatement("DELETE FROM facts WHERE kind = ? AND subject = ?")) {
+      for (Row fact : changes.deleted()) {
+        delete.setString(1, fact.text().kind());
+        delete.setString(2, fact.text().subject());
+        delete.executeUpdate();
+      }
+    }
+    insert(connection, changes.rows());
+    replace(connection, 0, changes.held());
+    replace(connection, 1, changes.expired());
+    try (PreparedStatement process =
+        connection.prepareStatement("REPLACE INTO process VALUES (1, ?, ?, ?, ?, ?)")) {
+      long nowMillis = System.currentTimeMillis();
+      process.setString(1, node);
+      process.setLong(2, nowMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+      process.setLong(3, nowMillis);
+      process.setLong(4, changes.clock());
+      process.setLong(5, changes.runningMillis());
+      return process.executeUpdate();
+    }
+  }
+
+  private static void insert(Connection connection, List<Row> rows) throws SQLException {
+    String values = " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    try (PreparedStatement facts = connection.prepareStatement("REPLACE INTO facts" + values);
+        PreparedStatement history =
+            connection.prepareStatement("INSERT OR IGNORE INTO history" + values)) {
+      for (Row row : rows) {
+        boolean isFact = row.lane() == Lane.FACTS;
+        PreparedStatement insert = isFact ? facts : history;
+        insert.setLong(1, row.stream());
+        insert.setLong(2, row.number());
+        insert.setLong(3, isFact ? row.generation() : row.lane() == Lane.VERDICTS ? 1 : 0);
+        insert.setLong(4, row.clock());
+        insert.setLong(5, row.bornMillis());
+        insert.setLong(6, row.atMillis());
+        insert.setString(7, row.node());
+        insert.setString(8, row.text().kind());
+        insert.setString(9, row.text().subject());
+        insert.setString(10, row.text().state());
+        insert.setString(11, row.text().details());
+        insert.setString(12, row.text().author());
+        insert.executeUpdate();
+      }
+    }
+  }
+
+  private static void replace(Connection connection, int isExpired, List<Span> spans)
+      throws SQLException {
+    try (PreparedStatement clear =
+            connection.prepareStatement("DELETE FROM spans WHERE is_expired = ? AND stream = ?");
+        PreparedStatement insert =
+            connection.prepareStatement("INSERT INTO spans VALUES (?, ?, ?, ?)")) {
+      clear.setInt(1, isExpired);
+      for (long stream : spans.stream().map(Span::stream).distinct().toList()) {
+        clear.setLong(2, stream);
+        clear.executeUpdate();
+      }
+      insert.setInt(1, isExpired);
+      for (Span span : spans) {
+        insert.setLong(2, span.stream());
+        insert.setLong(3, span.first());
+        insert.setLong(4, span.last());
+        insert.executeUpdate();
+      }
+    }
+  }
+
+  @Override
+  public Future<List<Row>> read(Span span) {
+    String query =
+        "SELECT * FROM history WHERE stream = ? AND number BETWEEN ? AND ? ORDER BY number LIMIT ?";
+    return database.read(
+        connection ->
+            rows(connection, query, span.stream(), span.first(), span.last(), Batch.ROWS_MAX + 1),
+        List.of());
+  }
+
+  @Override
+  public Future<List<Row>> latestVerdicts(int countMax) {
+    String query = "SELECT * FROM history WHERE is_verdict = 1 ORDER BY born_ms DESC LIMIT ?";
+    return database.read(connection -> rows(connection, query, countMax), List.of());
+  }
+}

@@ -1,0 +1,345 @@
+package io.phial.node.events;
+
+import static io.phial.core.Nanos.MILLI;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Verdict;
+import io.phial.core.health.ClientHealth;
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.phial.core.owner.Owner;
+import io.phial.core.owner.Takeover;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
+import io.phial.node.config.DerivedLimits;
+import io.phial.node.events.EventJournal.Stamped;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.memory.Memory;
+import io.phial.node.view.SlotOwners;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Writes this node's verdicts to the history, and passes those of all nodes to the {@link
+ * EventJournal}. The simulator runs it too. Thread-safe.
+ *
+ * <p>A client's owner has the last word. After a partition or a pause, the newest event about a
+ * client may be that of a node that no longer judged it. The owner then publishes its verdict
+ * again.
+ */
+public final class EventService {
+  private static final long TICK_MILLIS = 1_000;
+  private static final long LOAD_RETRY_MILLIS = 20;
+
+  /** Readers wait this long for the other nodes' history, and as long again for the disk. */
+  private static final long LOAD_MILLIS_MAX = 3_000;
+
+  /** A row from longer before this process is no news, however late it comes. */
+  private static final long NEWS_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
+
+  /** A row that has taken longer may have been overtaken by a change of owner. */
+  private static final long LATE_CLOCK_MICROS = 500_000;
+
+  /** Slots, records and events need a few seconds to reach their owners. */
+  private static final int SETTLE_TICKS = 5;
+
+  /** The shards of this node. */
+  public interface Owners {
+    /** Work for a shard's thread. */
+    interface Task {
+      /** Does it. */
+      void run(Owner owner, ClientHealth health, long nowNanos);
+    }
+
+    /** Runs a task on the thread of a client's shard, or returns false if that is overloaded. */
+    boolean offer(String id, Task task);
+  }
+
+  private final Memory memory;
+  private final Supplier<GossipLoop.Snapshot> gossip;
+  private final SlotOwners slots;
+  private final EventJournal journal;
+  private final FloodLimit floods;
+  private final AtomicLong sightings = new AtomicLong();
+  private final long life;
+
+  private volatile boolean isCheckDue;
+
+  // Only the memory's loop uses these.
+  private int wholeTicks;
+  private long checkedEpoch;
+  private long wholeSinceClock;
+
+  /**
+   * Creates the service. Do so before the memory loads.
+   *
+   * @param gossip the nodes that share clients with this one
+   * @param capacity of the journal
+   */
+  public EventService(
+      Memory memory,
+      Supplier<GossipLoop.Snapshot> gossip,
+      SlotOwners slots,
+      int capacity,
+      MeterRegistry meters) {
+    this.memory = memory;
+    this.gossip = gossip;
+    this.slots = slots;
+    life = memory.loop().epochMillis();
+    journal = new EventJournal(capacity);
+    int heldMax = Math.max(DerivedLimits.tableSize(65_536), capacity);
+    floods = new FloodLimit(capacity, heldMax, this::append, meters);
+    memory.listen(this::onRows);
+  }
+
+  /** Returns the latest events of the cluster. */
+  public EventJournal journal() {
+    return journal;
+  }
+
+  /** Loads the journal and starts its timers. Call it once the memory has started. */
+  public void start(Owners owners) {
+    long startClock = memory.clock();
+    long endNanos = memory.loop().nowNanos() + LOAD_MILLIS_MAX * MILLI;
+    memory.loop().later(0, () -> loadOnceComplete(startClock, endNanos));
+    memory.loop().every(TICK_MILLIS, () -> tick(owners));
+  }
+
+  private void loadOnceComplete(long startClock, long endNanos) {
+    if (memory.completeClock() < startClock && memory.loop().nowNanos() - endNanos < 0) {
+      memory.loop().later(LOAD_RETRY_MILLIS, () -> loadOnceComplete(startClock, endNanos));
+      return;
+    }
+    long completeClock = memory.completeClock();
+    var read = memory.whenSaved().transform(saved -> memory.latestVerdicts(journal.capacity()));
+    memory
+        .loop()
+        .within(LOAD_MILLIS_MAX, read)
+        .otherwise(List.of())
+        .onSuccess(
+            rows -> {
+              List<Row> past =
+                  rows.stream().filter(row -> memory.millisBeforeStart(row) > 0).toList();
+              long nowClock = memory.clock();
+              journal.load(
+                  stamped(past), past.isEmpty() ? Math.min(nowClock, startClock) : nowClock);
+              journal.onComplete(memory.hasMajority() ? completeClock : 0);
+            });
+  }
+
+  private void onRows(List<Row> rows) {
+    long ageMillisMax = journal.isLoaded() ? NEWS_MILLIS_MAX : 0;
+    // Each node tells its readers what it sees of the other nodes itself.
+    List<Row> news =
+        rows.stream()
+            .filter(row -> row.lane() == Lane.VERDICTS)
+            .filter(row -> row.text().kind().equals(VerdictEvent.Kind.CLIENT.word()))
+            .filter(row -> memory.millisBeforeStart(row) <= ageMillisMax)
+            .toList();
+    if (news.isEmpty()) {
+      return;
+    }
+    long nowClock = memory.clock();
+    List<Stamped> events = stamped(news);
+    for (Stamped one : events) {
+      EventOrigin origin = Objects.requireNonNull(one.event().origin());
+      if (origin.partial() || nowClock - one.clock() > LATE_CLOCK_MICROS) {
+        isCheckDue = true;
+      }
+      if (!origin.judge().equals(slots.selfId())) {
+        floods.onHeard(one.event());
+      }
+    }
+    journal.add(events, nowClock);
+  }
+
+  private static List<Stamped> stamped(List<Row> rows) {
+    List<Stamped> events = new ArrayList<>();
+    for (Row row : rows) {
+      VerdictEvent event = EventRows.event(row);
+      if (event != null) {
+        events.add(new Stamped(event, row.clock()));
+      }
+    }
+    events.sort(Comparator.comparingLong(Stamped::clock));
+    return events;
+  }
+
+  /** Returns the last event of each client that the journal has one about. */
+  public Map<String, Takeover.LastEvent> lastEvents() {
+    Map<String, Takeover.LastEvent> last = new HashMap<>();
+    for (VerdictEvent event : journal.newestOfEach()) {
+      Verdict to = Verdict.valueOf(event.to());
+      var verdict = new PastVerdict(event.atEpochMillis(), to, usualEvidence(to), event.reason());
+      String judge = Objects.requireNonNull(event.origin()).judge();
+      last.put(event.id(), new Takeover.LastEvent(judge, verdict));
+    }
+    return last;
+  }
+
+  private static Evidence usualEvidence(Verdict verdict) {
+    return switch (verdict) {
+      case LEFT -> Evidence.GOODBYE;
+      case ALIVE -> Evidence.BEAT;
+      default -> Evidence.SILENCE;
+    };
+  }
+
+  /**
+   * Publishes a verdict of this node about a client.
+   *
+   * @param isOutOfSight whether other nodes may know better, regardless of which are reachable
+   */
+  public void offer(VerdictEvent event, boolean isOutOfSight) {
+    floods.offer(event, isPartial(isOutOfSight));
+  }
+
+  private Row append(VerdictEvent event, boolean isPartial) {
+    Row.Text text = EventRows.text(event, slots.epoch(), isPartial);
+    return memory.append(Lane.VERDICTS, text, event.atEpochMillis());
+  }
+
+  /** Publishes this node's verdict about a node. Only the first live node writes it down. */
+  public void onNodeVerdict(VerdictEvent event) {
+    boolean isFirst =
+        gossip.get().members().stream()
+            .filter(it -> it.state() == MemberState.ALIVE || it.state() == MemberState.SUSPECT)
+            .map(Member::node)
+            .filter(node -> !node.id().equals(event.id()))
+            .findFirst()
+            .map(node -> node.id().equals(slots.selfId()))
+            .orElse(true);
+    long clock = memory.clock();
+    journal.add(
+        isFirst
+            ? stamped(List.of(append(event, isPartial(false))))
+            : List.of(new Stamped(unwritten(event), clock)),
+        clock);
+  }
+
+  /** Numbers an event that only this node's readers get. */
+  VerdictEvent unwritten(VerdictEvent event) {
+    long number = -sightings.incrementAndGet();
+    return event.withOrigin(
+        new EventOrigin(slots.selfId(), life, number, slots.epoch(), isPartial(false)));
+  }
+
+  /** Has the owners check their clients' last events, because some jobs' facts have changed. */
+  public void checkSoon() {
+    isCheckDue = true;
+  }
+
+  /** Discards the verdicts that a flood has delayed, because this node was declared dead. */
+  public void onOwnDeath() {
+    floods.clear();
+    journal.onCutOff(memory.clock());
+  }
+
+  /** Publishes the verdicts that a flood has delayed. Call it before this node hands over. */
+  public void drain() {
+    floods.stop();
+  }
+
+  /** Returns what is wrong with the events, one sentence each. */
+  public List<String> problems() {
+    return floods.problems();
+  }
+
+  private void tick(Owners owners) {
+    floods.tick();
+    if (!journal.isLoaded()) {
+      return;
+    }
+    GossipLoop.Snapshot now = gossip.get();
+    if (memory.hasMajority()) {
+      journal.onComplete(memory.completeClock());
+    } else {
+      journal.onCutOff(memory.clock());
+    }
+    boolean isWhole =
+        !now.impaired()
+            && !isPartial(false)
+            && memory.nodes().isCaughtUp()
+            && slots.epoch() == checkedEpoch;
+    if (!isWhole) {
+      isCheckDue = true;
+      checkedEpoch = slots.epoch();
+    }
+    if (!isWhole || !isCheckDue) {
+      wholeTicks = 0;
+      wholeSinceClock = memory.clock();
+    } else if (++wholeTicks >= SETTLE_TICKS && memory.completeClock() >= wholeSinceClock) {
+      wholeTicks = 0;
+      isCheckDue = false;
+      journal.newestOfEach().stream()
+          .map(VerdictEvent::id)
+          .filter(id -> slots.isMine(Slots.slotOf(id)))
+          .sorted()
+          .forEach(id -> checkOn(owners, id));
+    } else if (wholeTicks == 1) {
+      memory.refresh();
+    }
+  }
+
+  private void checkOn(Owners owners, String id) {
+    if (!owners.offer(id, (owner, health, nowNanos) -> check(id, owner, health, nowNanos))) {
+      isCheckDue = true;
+    }
+  }
+
+  private void check(String id, Owner owner, ClientHealth health, long nowNanos) {
+    Shard shard = owner.shard();
+    int row = shard.rowOf(id);
+    VerdictEvent told = journal.newestAbout(id);
+    if (row == Shard.NONE || told == null || told.to().equals(shard.verdict(row).name())) {
+      return;
+    }
+    Verdict verdict = shard.verdict(row);
+    PastVerdict last = health.lastVerdict(id);
+    long nowMillis = memory.loop().epochMillis();
+    boolean isUnderWay = last != null && Math.abs(nowMillis - last.atEpochMillis()) < TICK_MILLIS;
+    if (verdict == Verdict.UNKNOWN && !health.isJob(row)) {
+      // It has moved and is not heard yet. Its next beat is no event.
+      if (!told.to().equals(Verdict.ALIVE.name())) {
+        isCheckDue = true;
+      }
+    } else if (isUnderWay || !owner.speaksFor(id, nowNanos)) {
+      isCheckDue = true;
+    } else {
+      ClientSnapshot client = shard.snapshot(row, nowNanos);
+      String reason =
+          health.reason(client, health.of(row, id, nowNanos))
+              + "; the previous verdict came from a node that knew less";
+      Evidence evidence =
+          last != null && last.verdict() == verdict ? last.evidence() : usualEvidence(verdict);
+      offer(
+          new VerdictEvent(
+                  nowMillis,
+                  VerdictEvent.Kind.CLIENT,
+                  id,
+                  told.to(),
+                  verdict.name(),
+                  reason,
+                  client.phi(),
+                  client.spec().incarnation())
+              .withBasis(new VerdictEvent.Basis(evidence, client.spec().terms().viaBroker())),
+          owner.isPartial(row));
+    }
+  }
+
+  private boolean isPartial(boolean isOutOfSight) {
+    return slots.footing(gossip.get()).isPartial(isOutOfSight);
+  }
+}

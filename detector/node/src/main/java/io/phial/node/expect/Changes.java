@@ -1,0 +1,89 @@
+package io.phial.node.expect;
+
+import io.phial.core.memory.Row;
+import io.phial.node.memory.Memory;
+import io.phial.node.memory.NotKeptException;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Function;
+
+/** Runs operators' changes: it reads the other nodes, writes facts, and waits for the disks. */
+public final class Changes {
+  private static final int WAITING_MAX = 256;
+  private static final int WAITING_PER_RIGHT_MAX = 8;
+
+  /** A caller whose right does not cover all ids may fill one of this many shares of a table. */
+  private static final int SHARES = 10;
+
+  /**
+   * Who makes a change.
+   *
+   * @param name for the history
+   * @param granted the prefixes of its right
+   */
+  public record Author(String name, List<String> granted) {}
+
+  /** A change that breaks a rule. The message is for the caller. */
+  public static final class RefusedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    RefusedException(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  private final Memory memory;
+  private final List<List<String>> waiting = new ArrayList<>();
+
+  Changes(Memory memory) {
+    this.memory = memory;
+  }
+
+  /** Adds an operator's change to the history. The subject is empty if it concerns the cluster. */
+  public static Row record(Memory memory, String subject, String text, String author) {
+    String details = JsonObject.of("text", text).encode();
+    return memory.append(new Row.Text("change", subject, "", details, author));
+  }
+
+  /**
+   * Runs a change on the memory's loop. Thread-safe.
+   *
+   * @param edit adds the rows that must be kept to a list. If the facts are as wanted already, it
+   *     adds those, because the caller may be repeating a change that got 503.
+   */
+  <T> Future<T> run(Author author, Memory.Quorum quorum, Function<List<Row>, T> edit) {
+    if (!enter(author.granted)) {
+      return Future.failedFuture(new NotKeptException("too many changes are waiting"));
+    }
+    Future<?> read = memory.readMajority();
+    List<Row> rows = new ArrayList<>();
+    return (quorum == Memory.Quorum.MAJORITY ? read : read.otherwiseEmpty())
+        .compose(current -> memory.loop().call(() -> Future.succeededFuture(edit.apply(rows))))
+        .compose(result -> memory.keep(rows, quorum).map(result))
+        .andThen(done -> leave(author.granted));
+  }
+
+  /** One tenant cannot take all places. */
+  private synchronized boolean enter(List<String> granted) {
+    return waiting.size() < WAITING_MAX
+        && (granted.contains("*")
+            || Collections.frequency(waiting, granted) < WAITING_PER_RIGHT_MAX)
+        && waiting.add(granted);
+  }
+
+  private synchronized void leave(List<String> granted) {
+    waiting.remove(granted);
+  }
+
+  /** Throws {@link RefusedException} unless a table has room for another row of a tenant. */
+  void checkRoom(String name, long all, long ofTenant, int rowsMax, Author author) {
+    if (all >= rowsMax) {
+      throw new RefusedException("the cluster stores at most " + rowsMax + " " + name);
+    } else if (!author.granted.contains("*") && ofTenant >= rowsMax / SHARES) {
+      throw new RefusedException("a tenant may have at most " + rowsMax / SHARES + " " + name);
+    }
+  }
+}

@@ -1,0 +1,315 @@
+package io.phial.node.memory;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.memory.Batch;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Replica;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
+import io.phial.core.memory.SpanSet;
+import io.phial.node.memory.Peers.Inventory;
+import io.phial.node.memory.Peers.Question;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches the rows that this node lacks. That one step repairs a lost message, a restart, a
+ * partition and an empty disk. The facts come at once, and the history follows as fast as the disk
+ * takes it. Use it only on the loop.
+ */
+final class AntiEntropy {
+  /** An idle node asks one peer this often. */
+  private static final long IDLE_NANOS = 10 * SECOND;
+
+  /** A busy node asks each peer once a second, or less often if there are many. */
+  private static final long BUSY_NANOS_PER_PEER = 250 * MILLI;
+
+  /** Strangers cause questions too, with a ping URL that does not exist. */
+  private static final long GAP_MILLIS = 5;
+
+  private static final long RECENT_NANOS = 600 * SECOND;
+
+  /** What the rest of the memory does with the results. */
+  interface Host {
+    /** Takes a page. */
+    void onRows(Batch batch);
+
+    /** These facts were removed so long ago that no node has the removal any more. */
+    void onSwept(List<Row> facts);
+
+    /** This node now has all facts that a peer had when it answered. */
+    void onFactsOf(String peer, Inventory inventory);
+
+    /** Returns false once this node has begun to stop. */
+    boolean isStaying();
+  }
+
+  private static final class Peer {
+    @Nullable Promise<Void> next;
+    boolean isAsking;
+    boolean isDue = true;
+    long askedNanos;
+
+    /** The history that it had at its last answer, and this node may still lack. */
+    List<Span> history = List.of();
+
+    /** When the last question that it answered was asked. */
+    long askedClock;
+
+    /** This node has all that the peer had at this time. */
+    long completeClock;
+
+    /** Whether it stays, and had all rows of this node at its last answer. */
+    boolean isHeir;
+
+    boolean isStaying;
+  }
+
+  private final String selfId;
+  private final Replica replica;
+  private final Peers network;
+  private final Loop loop;
+  private final Host host;
+  private final Map<String, Peer> peers = new TreeMap<>();
+
+  /** When each stream last grew, if that was lately. */
+  private final Map<Long, Long> recent = new TreeMap<>();
+
+  private long askedNanos;
+  private boolean isFetchingHistory;
+
+  AntiEntropy(String selfId, Replica replica, Peers network, Loop loop, Host host) {
+    this.selfId = selfId;
+    this.replica = replica;
+    this.network = network;
+    this.loop = loop;
+    this.host = host;
+    this.askedNanos = loop.nowNanos();
+  }
+
+  /** Notes rows that were written or have arrived. Other messages of that time may be lost. */
+  void onGrown(List<Span> spans) {
+    spans.forEach(span -> recent.put(span.stream(), loop.nowNanos()));
+    askAllSoon();
+  }
+
+  void askAllSoon() {
+    peers.values().forEach(peer -> peer.isDue = true);
+  }
+
+  /** Call once a second. */
+  void onTick() {
+    long nowNanos = loop.nowNanos();
+    List<String> ids = network.ids();
+    peers.keySet().retainAll(ids);
+    recent.values().removeIf(grownNanos -> nowNanos - grownNanos > RECENT_NANOS);
+    for (String id : ids) {
+      Peer peer = peer(id);
+      boolean hasRested = nowNanos - peer.askedNanos >= ids.size() * BUSY_NANOS_PER_PEER;
+      if (peer.isDue && !peer.isAsking && hasRested) {
+        sync(id);
+      }
+    }
+    if (nowNanos - askedNanos >= IDLE_NANOS) {
+      ids.stream()
+          .min(Comparator.comparing(id -> peer(id).askedNanos - nowNanos))
+          .ifPresent(this::sync);
+    }
+    fetchHistory();
+  }
+
+  private Peer peer(String id) {
+    return peers.computeIfAbsent(
+        id,
+        first -> {
+          Peer peer = new Peer();
+          peer.askedNanos = loop.nowNanos() - RECENT_NANOS;
+          return peer;
+        });
+  }
+
+  /** Completes when this node has all facts that a peer has now. Callers share a question. */
+  Future<Void> sync(String id) {
+    Peer peer = peer(id);
+    Promise<Void> done = peer.next == null ? Promise.promise() : peer.next;
+    peer.next = done;
+    askNext(id, peer);
+    return done.future();
+  }
+
+  private void askNext(String id, Peer peer) {
+    Promise<Void> done = peer.next;
+    if (done == null || peer.isAsking) {
+      return;
+    }
+    peer.next = null;
+    peer.isAsking = true;
+    peer.isDue = false;
+    peer.askedNanos = loop.nowNanos();
+    askedNanos = peer.askedNanos;
+    Question question =
+        new Question(
+            selfId,
+            replica.clock(askedNanos),
+            replica.held(recent.keySet()),
+            replica.digestWithout(recent.keySet()),
+            host.isStaying());
+    network
+        .ask(id, question)
+        .compose(inventory -> fetchFacts(id, inventory).map(inventory))
+        .onComplete(
+            result -> {
+              peer.isHeir = false;
+              peer.isStaying = result.succeeded() && result.result().isStaying();
+              if (result.succeeded()) {
+                onFacts(id, peer, question, result.result());
+              }
+              peer.isDue |= result.failed();
+              loop.later(
+                  GAP_MILLIS,
+                  () -> {
+                    peer.isAsking = false;
+                    askNext(id, peer);
+                  });
+              done.complete(null, result.cause());
+            });
+  }
+
+  private Future<Void> fetchFacts(String id, Inventory inventory) {
+    replica.observe(inventory.clock(), loop.nowNanos());
+    List<Span> facts = inventory.held().stream().filter(it -> it.lane() == Lane.FACTS).toList();
+    boolean mustSweep = replica.mustSweep(inventory.expired());
+    SpanSet found = new SpanSet();
+    Promise<Void> fetched = Promise.promise();
+    fetchAll(id, new ArrayDeque<>(mustSweep ? facts : replica.lacking(facts)), found, fetched);
+    return fetched
+        .future()
+        .andThen(
+            done -> {
+              if (done.succeeded()) {
+                host.onSwept(mustSweep ? replica.sweep(SpanSet.of(facts), found) : List.of());
+                replica.adoptExpired(inventory.expired());
+              }
+            });
+  }
+
+  private void fetchAll(String id, Deque<Span> wanted, SpanSet found, Promise<Void> fetched) {
+    Span span = wanted.poll();
+    if (span == null) {
+      fetched.complete();
+      return;
+    }
+    fetch(id, span)
+        .onFailure(fetched::fail)
+        .onSuccess(
+            page -> {
+              page.rows().forEach(row -> found.add(Span.of(row)));
+              SpanSet.of(page.spans()).lacking(span).forEach(wanted::push);
+              fetchAll(id, wanted, found, fetched);
+            });
+  }
+
+  private Future<Batch> fetch(String id, Span span) {
+    return network
+        .fetch(id, span)
+        // The node has restarted with another disk.
+        .expecting(page -> !SpanSet.of(page.spans()).within(span).isEmpty())
+        .andThen(
+            page -> {
+              if (page.succeeded()) {
+                host.onRows(page.result());
+              }
+            });
+  }
+
+  private void onFacts(String id, Peer peer, Question question, Inventory inventory) {
+    peer.history = replica.lacking(inventory.held());
+    peer.askedClock = question.clock();
+    List<Span> own = inventory.isComplete() ? replica.held() : question.recent();
+    peer.isHeir =
+        inventory.isStaying()
+            && inventory.isSaving()
+            && SpanSet.of(inventory.held()).lacking(own).stream()
+                .allMatch(span -> span.lane() == Lane.VERDICTS);
+    host.onFactsOf(id, inventory);
+    fetchHistory();
+  }
+
+  /** Fetches one page at a time from any peer, so that no row comes twice. */
+  void fetchHistory() {
+    for (Map.Entry<String, Peer> entry : peers.entrySet()) {
+      Peer peer = entry.getValue();
+      peer.history = replica.lacking(peer.history);
+      if (peer.history.isEmpty()) {
+        peer.completeClock = peer.askedClock;
+      } else if (!isFetchingHistory && replica.hasRoom()) {
+        isFetchingHistory = true;
+        fetch(entry.getKey(), peer.history.get(0))
+            .onComplete(
+                done -> {
+                  if (done.failed()) {
+                    peer.history = List.of();
+                    peer.askedClock = peer.completeClock;
+                    peer.isDue = true;
+                  }
+                  loop.later(
+                      0,
+                      () -> {
+                        isFetchingHistory = false;
+                        fetchHistory();
+                      });
+                });
+      }
+    }
+  }
+
+  /** Returns a clock at which no node in reach had a row that this one still lacks. */
+  long completeClock() {
+    long clock = replica.clock(loop.nowNanos());
+    for (String id : network.ids()) {
+      clock = Math.min(clock, peer(id).completeClock);
+    }
+    return clock;
+  }
+
+  /** Returns whether some node stays, and had all facts and runs of this one at its last answer. */
+  boolean hasHeir() {
+    return peers.values().stream().anyMatch(peer -> peer.isHeir);
+  }
+
+  boolean doesAnyStay() {
+    return peers.values().stream().anyMatch(peer -> peer.isStaying);
+  }
+
+  Inventory onQuestion(Question question, boolean isSaving) {
+    replica.observe(question.clock(), loop.nowNanos());
+    Set<Long> streams = new HashSet<>();
+    question.recent().forEach(span -> streams.add(span.stream()));
+    boolean isComplete = replica.digestWithout(streams) != question.digest();
+    boolean mayLack = isComplete || !replica.lacking(question.recent()).isEmpty();
+    if (mayLack && network.ids().contains(question.node())) {
+      peer(question.node()).isDue = true;
+      if (!question.isStaying() && host.isStaying()) {
+        loop.later(0, () -> sync(question.node()));
+      }
+    }
+    return new Inventory(
+        replica.clock(loop.nowNanos()),
+        isComplete ? replica.held() : replica.held(streams),
+        isComplete,
+        isComplete ? replica.expired() : List.of(),
+        isSaving,
+        host.isStaying());
+  }
+}

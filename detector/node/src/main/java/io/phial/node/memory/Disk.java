@@ -1,0 +1,23 @@
+package io.phial.node.memory;
+
+import io.phial.core.memory.Batch;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
+import io.vertx.core.Future;
+import java.util.List;
+
+/** Where a {@link Memory} saves its rows. Results complete on its loop, or never on a bad disk. */
+public interface Disk {
+  /** Reads the facts, and the names of all rows. */
+  Future<DiskState> load();
+
+  /** Runs one transaction, and completes when it would survive a power cut. */
+  Future<Void> write(DiskState changes);
+
+  /** Reads the history in a span, in order. It may stop after {@link Batch#ROWS_MAX} + 1 rows. */
+  Future<List<Row>> read(Span span);
+
+  /** Reads the verdicts that were written last, in any order. */
+  Future<List<Row>> latestVerdicts(int countMax);
+}

@@ -1,0 +1,216 @@
+package io.phial.node.memory;
+
+import static io.phial.core.Nanos.MILLI;
+
+import io.phial.Verdict;
+import io.phial.core.PayloadText;
+import io.phial.core.memory.Row;
+import io.phial.core.owner.JobReport;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.registry.MalformedRecordException;
+import io.phial.core.report.Report.Run.Step;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps each job as two facts, and its runs as history. Thread-safe, but one thread at a time must
+ * save and take any one job.
+ *
+ * <ul>
+ *   <li>The fact {@code job} is its record. Only a report moves its clock to the present. So the
+ *       latest run beats any verdict that another node has drawn from an earlier one, and "has not
+ *       run yet" beats nothing. Its generation counts how often it was retired.
+ *   <li>The fact {@code failure} lasts until a node that knows of it gets a success. So if the
+ *       order of two runs is unknown, the failure wins.
+ * </ul>
+ */
+public final class JobFacts {
+  /** The kind of the history's rows about runs. */
+  public static final String RUN = "run";
+
+  private static final String JOB = "job";
+  private static final String FAILURE = "failure";
+
+  /** Two records of the same report differ by rounding. */
+  private static final long ROUNDING_MILLIS = 1_000;
+
+  /** What the facts say about a job whose owner is up to date with them. */
+  @SuppressWarnings("ArrayRecordComponent") // It is compared only by isLike.
+  private record Known(byte[] withoutTimes, long lastSeenMillis) {
+    static Known of(ClientRecord record) {
+      var bare = new ClientRecord(record.spec(), "", record.verdict(), 0, new byte[0]);
+      return new Known(
+          ClientRecordCodec.encode(bare.withLast(record.last())), record.lastSeenEpochMillis());
+    }
+
+    boolean isLike(Known other) {
+      return Arrays.equals(withoutTimes, other.withoutTimes)
+          && Math.abs(lastSeenMillis - other.lastSeenMillis) < ROUNDING_MILLIS;
+    }
+  }
+
+  private final Memory memory;
+  private final Map<String, Known> known = new ConcurrentHashMap<>();
+  private final long retentionMillis;
+
+  /**
+   * Creates the facts.
+   *
+   * @param retentionNanos for how long a retired job stays listed
+   * @param onChange gets the jobs that other nodes have changed; their owner must take them again
+   */
+  public JobFacts(Memory memory, long retentionNanos, Consumer<List<String>> onChange) {
+    this.memory = memory;
+    this.retentionMillis = retentionNanos / MILLI;
+    memory.listen(
+        rows -> {
+          List<String> ids =
+              rows.stream()
+                  .filter(row -> row.text().kind().equals(JOB) || row.text().kind().equals(FAILURE))
+                  .filter(row -> !memory.isOwn(row))
+                  .map(row -> row.text().subject())
+                  .distinct()
+                  .toList();
+          if (!ids.isEmpty()) {
+            ids.forEach(known::remove);
+            onChange.accept(ids);
+          }
+        });
+  }
+
+  /** Returns the jobs in some slots, unless they were retired longer ago than they stay listed. */
+  public List<String> idsIn(BitSet slots) {
+    long bornMillisMin = memory.runningMillis() - retentionMillis;
+    return memory.facts(JOB).stream()
+        .filter(job -> !job.isRemoval() || job.bornMillis() > bornMillisMin)
+        .map(job -> job.text().subject())
+        .filter(id -> slots.get(Slots.slotOf(id)))
+        .sorted()
+        .toList();
+  }
+
+  /** Returns whether an id is that of a job that is not retired. */
+  public boolean contains(String id) {
+    return memory.present(JOB, id) != null;
+  }
+
+  /** Returns whether there is no room for this job. */
+  public boolean isFullFor(String id) {
+    return memory.isFull() && !contains(id);
+  }
+
+  /** Returns a job's record for its owner, or null if it has none or was retired long ago. */
+  public @Nullable ClientRecord take(String id) {
+    Row job = memory.fact(JOB, id);
+    Row failure = memory.present(FAILURE, id);
+    if (job == null
+        || (job.isRemoval() && memory.runningMillis() - job.bornMillis() > retentionMillis)) {
+      return null;
+    }
+    ClientRecord record = decode(job);
+    ClientRecord failed = failure == null ? null : decode(failure);
+    if (record != null && failed != null && !record.isOver()) {
+      record =
+          record
+              .with(Verdict.DEAD, failed.last(), record.statedEpochMillis())
+              .withLog(failed.log());
+    }
+    if (record != null && !job.isRemoval()) {
+      known.put(id, Known.of(record));
+    }
+    return record;
+  }
+
+  /**
+   * Saves a job, and returns the rows that must be kept before its reports are acknowledged.
+   *
+   * @param reports those since its last save
+   */
+  public List<Row> save(ClientRecord whole, List<JobReport> reports) {
+    String id = whole.spec().id();
+    // The history has the log too. The fact has it only for the alert of the next owner.
+    ClientRecord record = memory.shareUsed() < 0.5 ? whole : whole.withLog(ClientRecord.NO_LOG);
+    Row before = memory.fact(JOB, id);
+    boolean isListed = before != null && !before.isRemoval();
+    boolean isRetired = record.verdict() == Verdict.LEFT;
+    Known now = Known.of(record);
+    Known last = known.get(id);
+    // An owner that has yet to take a change of another node has only its reports to add.
+    boolean isNews =
+        isRetired ? isListed || before == null : !isListed || (last != null && !now.isLike(last));
+    if (reports.isEmpty() && !isNews) {
+      return Stream.of(memory.fact(FAILURE, id), before).flatMap(Stream::ofNullable).toList();
+    }
+    String details = JsonObject.of("record", ClientRecordCodec.encode(record)).encode();
+    List<Row> rows = new ArrayList<>();
+    JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
+    if (end != null && end.step() == Step.FAILURE && !isRetired) {
+      rows.add(memory.declare(new Row.Text(FAILURE, id, "", details)));
+    } else if (end != null || isRetired || !isListed) {
+      rows.addAll(memory.remove(FAILURE, id, ""));
+    }
+    long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
+    long clock =
+        !reports.isEmpty() ? memory.clock() : before == null || !isListed ? 0 : before.clock() + 1;
+    String state = isRetired ? Row.REMOVED : record.verdict().name();
+    rows.add(memory.write(new Row.Text(JOB, id, state, details), generation, clock));
+    // After a start, the owner may still lack a failure that another node has.
+    if (isRetired) {
+      known.remove(id);
+    } else if (last != null || !isListed || end != null) {
+      known.put(id, now);
+    }
+    reports.stream().filter(JobReport::isEnd).forEach(run -> rows.add(append(id, run)));
+    return rows;
+  }
+
+  /** Forgets a job that a full node has dropped. */
+  public void remove(String id) {
+    known.remove(id);
+    memory.remove(FAILURE, id, "");
+    memory.remove(JOB, id, "");
+  }
+
+  private Row append(String id, JobReport run) {
+    JsonObject details = new JsonObject();
+    if (run.durationNanos() >= 0) {
+      details.put("durationMs", run.durationNanos() / MILLI);
+    }
+    if (run.exitCode() != 0 || run.step() == Step.SUCCESS) {
+      details.put("exitCode", run.exitCode());
+    }
+    if (!run.reason().isEmpty()) {
+      details.put("reason", run.reason());
+    }
+    if (run.log().length > 0) {
+      details.put("log", PayloadText.readable(run.log()));
+    }
+    String state = run.step() == Step.SUCCESS ? "succeeded" : "failed";
+    return memory.append(new Row.Text(RUN, id, state, details.encode(), run.caller()));
+  }
+
+  private static @Nullable ClientRecord decode(Row row) {
+    if (row.isRemoval() && row.text().details().equals("{}")) {
+      return null;
+    }
+    return Details.read(
+        row,
+        details -> {
+          try {
+            return ClientRecordCodec.decode(details.getBinary("record"));
+          } catch (MalformedRecordException e) {
+            throw new IllegalArgumentException(e);
+          }
+        });
+  }
+}

@@ -1,0 +1,562 @@
+package io.phial.node.memory;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.alert.Problem;
+import io.phial.core.memory.Batch;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Replica;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
+import io.phial.node.memory.Acknowledgements.Request;
+import io.phial.node.memory.Peers.Inventory;
+import io.phial.node.memory.Peers.Question;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The facts and the history of the cluster, as one node has them. A write takes effect here at
+ * once, and then goes to this node's disk and to all other nodes. Whoever acknowledges it waits for
+ * {@link #keep} first. See {@code docs/how-it-works/memory.md}.
+ *
+ * <p>Thread-safe, and no method blocks. Results and listeners run on the {@link Loop}. The methods
+ * that begin with {@code on} must be called there.
+ */
+public final class Memory {
+  /** For this long, a node that has not caught up alerts only about itself. */
+  public static final long CATCH_UP_NANOS_MAX = 300 * SECOND;
+
+  private static final Logger LOG = LoggerFactory.getLogger(Memory.class);
+  private static final long TICK_MILLIS = 1_000;
+
+  /** The first row after a quiet time goes at once, and the following ones gather for this long. */
+  private static final long GATHER_NANOS = 10 * MILLI;
+
+  private static final int BATCHES_PER_TURN = 8;
+  private static final long REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(90);
+  private static final long EXPIRE_TICKS = 3_600;
+  private static final long LEAVE_NANOS_MAX = 2 * SECOND;
+  private static final long LEAVE_RETRY_MILLIS = 50;
+
+  /** How many disks must have a row before it is acknowledged. */
+  public enum Quorum {
+    /** Two disks, or one if no other has stored it within 2 s. A monitor must always take these. */
+    TWO_OR_ONE,
+    /** The disks of more than half of the {@linkplain RememberedNodes remembered nodes}. */
+    MAJORITY
+  }
+
+  /**
+   * The settings.
+   *
+   * @param isShared false if this node never shares its state, whatever its disk remembers
+   * @param bytesMax limits the memory of the facts, and again that of the history that waits for
+   *     the disk
+   * @param random names the streams of this process
+   */
+  public record Options(String node, boolean isShared, long bytesMax, long random) {}
+
+  private final Options options;
+  private final Loop loop;
+  private final Disk disk;
+  private final Peers peers;
+  private final Replica replica;
+  private final DiskWriter writer;
+  private final AntiEntropy antiEntropy;
+  private final RememberedNodes nodes;
+  private final Acknowledgements acknowledgements;
+  private final List<Consumer<List<Row>>> listeners = new CopyOnWriteArrayList<>();
+
+  // This object's lock guards these four.
+  private final ArrayDeque<Row> unsent = new ArrayDeque<>();
+  private final List<Request> requests = new ArrayList<>();
+  private boolean isFlushPlanned;
+  private long flushedNanos;
+
+  private volatile @Nullable Long startNanos;
+  private volatile boolean isStaying = true;
+  private volatile long loadedMillis;
+  private volatile long droppedSinceMillis;
+  private volatile long droppedUntilMillis;
+  private long droppedRows;
+  private long ticks;
+
+  /** Creates an empty memory. */
+  public Memory(Options options, Loop loop, Disk disk, Peers peers) {
+    this.options = options;
+    this.loop = loop;
+    this.disk = disk;
+    this.peers = peers;
+    String id = options.node;
+    long nowNanos = loop.nowNanos();
+    flushedNanos = nowNanos - GATHER_NANOS;
+    replica = new Replica(id, options.random, options.bytesMax, loop.epochMillis(), nowNanos);
+    antiEntropy = new AntiEntropy(id, replica, peers, loop, new Results());
+    writer = new DiskWriter(replica, disk, loop, antiEntropy::fetchHistory);
+    nodes = new RememberedNodes(id, this, options.isShared);
+    acknowledgements = new Acknowledgements(id, replica, writer, peers, nodes, loop);
+  }
+
+  /** Reads the disk, and passes its facts to the listeners. Call it before the first write. */
+  public Future<Void> load() {
+    return loop.call(disk::load)
+        .map(
+            saved -> {
+              replica.load(saved, loop.nowNanos());
+              loadedMillis = saved.runningMillis();
+              tell(saved.rows());
+              loop.every(TICK_MILLIS, writer::onTick);
+              return null;
+            });
+  }
+
+  /**
+   * Joins the remembered nodes, and begins to compare with them. Call it once the bus works.
+   *
+   * @param previousId of the node that last used this disk
+   */
+  public void start(String previousId) {
+    startNanos = loop.nowNanos();
+    loop.later(
+        0,
+        () -> {
+          nodes.join(previousId);
+          loop.every(TICK_MILLIS, this::tick);
+          tick();
+        });
+  }
+
+  private void tick() {
+    if (isStaying) {
+      nodes.onTick(peers.ids(), loop.nowNanos());
+    }
+    acknowledgements.onTick();
+    if (acknowledgements.hasUncopied()) {
+      // Otherwise the answers would not name the rows of an earlier process.
+      antiEntropy.onGrown(acknowledgements.uncopied());
+    }
+    antiEntropy.onTick();
+    ticks++;
+    // Dropping a removal early costs a node that has missed it only a comparison of all facts.
+    if (isFull() && ticks % 10 == 0) {
+      replica.expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
+    } else if (ticks % EXPIRE_TICKS == 1) {
+      replica.expire(runningMillis() - REMOVAL_MILLIS);
+    }
+  }
+
+  /** Tells other nodes that they must not count on this one. Call it first when the node stops. */
+  public void beginToStop() {
+    isStaying = false;
+  }
+
+  /**
+   * Hands this node's rows to a node that stays, and then stops counting for the majority. The last
+   * node to stop stays remembered, because only its disk is sure to have everything. Never fails.
+   */
+  public Future<?> leave() {
+    beginToStop();
+    long endNanos = loop.nowNanos() + LEAVE_NANOS_MAX;
+    return startNanos == null
+        ? Future.succeededFuture()
+        : loop.within(LEAVE_NANOS_MAX / MILLI + Peers.TIMEOUT_MILLIS, findHeir(endNanos))
+            .otherwiseEmpty();
+  }
+
+  private Future<Void> findHeir(long endNanos) {
+    return loop.call(() -> Future.any(peers.ids().stream().map(this::askToInherit).toList()))
+        .otherwiseEmpty()
+        .compose(
+            asked -> {
+              if (antiEntropy.hasHeir()) {
+                return keep(remove(RememberedNodes.KIND, options.node, ""), Quorum.TWO_OR_ONE);
+              }
+              return loop.nowNanos() - endNanos >= 0 || !antiEntropy.doesAnyStay()
+                  ? Future.succeededFuture()
+                  : loop.timer(LEAVE_RETRY_MILLIS).compose(waited -> findHeir(endNanos));
+            });
+  }
+
+  private Future<Void> askToInherit(String peer) {
+    return antiEntropy.sync(peer).expecting(done -> antiEntropy.hasHeir());
+  }
+
+  /** Returns the thread and the clocks. */
+  public Loop loop() {
+    return loop;
+  }
+
+  /** Returns the nodes whose disks count. */
+  public RememberedNodes nodes() {
+    return nodes;
+  }
+
+  /**
+   * Adds a listener for the facts that have changed and for new history, also of this node. A fact
+   * may have changed again by then, or be gone, so look it up. Call it before {@link #load}.
+   */
+  public void listen(Consumer<List<Row>> listener) {
+    listeners.add(listener);
+  }
+
+  private void tell(List<Row> rows) {
+    for (Consumer<List<Row>> listener :
+        rows.isEmpty() ? List.<Consumer<List<Row>>>of() : listeners) {
+      try {
+        listener.accept(rows);
+      } catch (RuntimeException e) {
+        LOG.error("a listener of the memory failed; the others go on", e);
+      }
+    }
+  }
+
+  /** Returns a fact, which may be a removal, or null. */
+  public @Nullable Row fact(String kind, String subject) {
+    return replica.fact(kind, subject);
+  }
+
+  /** Returns a fact, or null if there is none or it was removed. */
+  public @Nullable Row present(String kind, String subject) {
+    Row fact = fact(kind, subject);
+    return fact == null || fact.isRemoval() ? null : fact;
+  }
+
+  /** Returns all facts of a kind, with the removals, in no order. */
+  public List<Row> facts(String kind) {
+    return replica.facts(kind);
+  }
+
+  /** Writes a fact in a new generation, so that it beats all that this node has seen of it. */
+  public synchronized Row declare(Row.Text text) {
+    long clock = clock();
+    return write(text, clock, clock);
+  }
+
+  /** Edits a fact, or declares it. An edit loses to a removal that this node has not seen. */
+  public synchronized Row put(Row.Text text) {
+    Row before = present(text.kind(), text.subject());
+    return before == null ? declare(text) : write(text, before.generation(), clock());
+  }
+
+  /**
+   * Removes a fact if there is one. Returns its removal, which may be an earlier one, or nothing.
+   */
+  public synchronized List<Row> remove(String kind, String subject, String author) {
+    Row before = fact(kind, subject);
+    if (before == null || before.isRemoval()) {
+      return before == null ? List.of() : List.of(before);
+    }
+    var text = new Row.Text(kind, subject, Row.REMOVED, "{}", author);
+    return List.of(write(text, before.generation(), clock()));
+  }
+
+  /** Writes a fact with a precedence of the caller's choice; see {@link Row#merge}. */
+  public synchronized Row write(Row.Text text, long generation, long clock) {
+    return send(
+        replica.write(Lane.FACTS, generation, clock, text, loop.epochMillis(), loop.nowNanos()));
+  }
+
+  /** Adds a row to the history that is about the present. */
+  public Row append(Row.Text text) {
+    return append(Lane.HISTORY, text, loop.epochMillis());
+  }
+
+  /** Adds a row to the history. If too many wait for the disk, only the other nodes get it. */
+  public synchronized Row append(Lane lane, Row.Text text, long atMillis) {
+    Row row = replica.write(lane, 0, clock(), text, atMillis, loop.nowNanos());
+    if (!replica.isHeld(row)) {
+      droppedRows++;
+      droppedUntilMillis = loop.epochMillis();
+      droppedSinceMillis = droppedSinceMillis == 0 ? droppedUntilMillis : droppedSinceMillis;
+    }
+    return send(row);
+  }
+
+  /** Returns how many rows of its own history this process has dropped. */
+  public synchronized long droppedRows() {
+    return droppedRows;
+  }
+
+  /** The Unix times between which this node has dropped some of its own history. */
+  public record Loss(long sinceMillis, long untilMillis) {}
+
+  /** Returns, once, the last time in which history was dropped, when there is room to say so. */
+  public synchronized @Nullable Loss takeLoss() {
+    if (droppedSinceMillis == 0 || !replica.hasRoom()) {
+      return null;
+    }
+    Loss loss = new Loss(droppedSinceMillis, droppedUntilMillis);
+    droppedSinceMillis = 0;
+    return loss;
+  }
+
+  private Row send(Row row) {
+    unsent.add(row);
+    planFlush();
+    return row;
+  }
+
+  /**
+   * Completes when enough disks have some rows, or newer ones in their place. Fails with {@link
+   * NotKeptException} within 5 s otherwise.
+   */
+  public synchronized Future<Void> keep(List<Row> rows, Quorum quorum) {
+    if (rows.isEmpty()) {
+      return Future.succeededFuture();
+    }
+    Request request = new Request(rows, quorum, Promise.promise());
+    requests.add(request);
+    planFlush();
+    return request.kept().future();
+  }
+
+  private void planFlush() {
+    if (!isFlushPlanned) {
+      isFlushPlanned = true;
+      loop.later(Math.max(0, flushedNanos + GATHER_NANOS - loop.nowNanos()) / MILLI, this::flush);
+    }
+  }
+
+  private void flush() {
+    List<Request> waiting;
+    synchronized (this) {
+      isFlushPlanned = false;
+      flushedNanos = loop.nowNanos();
+      waiting = List.copyOf(requests);
+      requests.clear();
+    }
+    for (int i = 0; i < BATCHES_PER_TURN; i++) {
+      List<Row> rows = takeUnsent();
+      if (rows.isEmpty()) {
+        break;
+      }
+      Batch batch = replica.batchOf(rows, loop.nowNanos());
+      // Other nodes first. If this one failed in between, its readers would get an event again
+      // from the client's next owner.
+      if (!peers.ids().isEmpty()) {
+        peers.publish(batch);
+      }
+      onGrown(batch, rows);
+    }
+    acknowledgements.keep(waiting);
+  }
+
+  private synchronized List<Row> takeUnsent() {
+    List<Row> rows = new ArrayList<>();
+    long bytes = 0;
+    while (!unsent.isEmpty() && rows.size() < Batch.ROWS_MAX && bytes < Batch.BYTES_MAX) {
+      bytes += unsent.element().bytes();
+      rows.add(unsent.remove());
+    }
+    if (!unsent.isEmpty()) {
+      planFlush();
+    }
+    return rows;
+  }
+
+  private void onGrown(Batch batch, List<Row> news) {
+    antiEntropy.onGrown(batch.spans());
+    writer.onRows();
+    tell(news);
+  }
+
+  /** Takes the rows of another node. */
+  public void onRows(Batch batch) {
+    if (!replica.lacking(batch.spans()).isEmpty()) {
+      onGrown(batch, replica.receive(batch, loop.nowNanos()));
+    }
+  }
+
+  /** Takes the rows of another node, and completes when this node's disk has them. */
+  public Future<Void> onStore(Batch batch) {
+    onRows(batch);
+    return writer.whenSaved(batch.spans());
+  }
+
+  /** Says which rows this node has. */
+  public Inventory onQuestion(Question question) {
+    return antiEntropy.onQuestion(question, writer.isSaving());
+  }
+
+  /** Returns the first page of what this node has of a span. It has no spans if that is nothing. */
+  public Future<Batch> onFetch(Span wanted) {
+    Span span = replica.firstHeld(wanted);
+    if (span == null) {
+      return Future.succeededFuture(replica.batchOf(List.of(), loop.nowNanos()));
+    }
+    Batch page = replica.page(span, loop.nowNanos());
+    return page != null
+        ? Future.succeededFuture(page)
+        : disk.read(span).map(rows -> replica.page(span, rows, loop.nowNanos()));
+  }
+
+  /** Returns the names of all rows that this node has had, the facts first. */
+  public List<Span> held() {
+    return replica.held();
+  }
+
+  /** Reads the verdicts that were written last, in any order. */
+  public Future<List<Row>> latestVerdicts(int countMax) {
+    return loop.call(() -> disk.latestVerdicts(countMax));
+  }
+
+  /** Completes when the disk has all rows that this node has now. Fails within 5 s otherwise. */
+  public Future<Void> whenSaved() {
+    return loop.call(() -> writer.whenSaved(replica.unsaved()));
+  }
+
+  /** Fetches the facts of all nodes that answer. Never fails. */
+  public Future<?> refresh() {
+    return loop.call(() -> Future.join(peers.ids().stream().map(antiEntropy::sync).toList()))
+        .otherwiseEmpty();
+  }
+
+  /**
+   * Completes when this node has the facts of a majority, and so every change that a majority has
+   * acknowledged. Fails with {@link NotKeptException} otherwise.
+   */
+  public Future<Void> readMajority() {
+    return startNanos == null
+        ? Future.failedFuture(new NotKeptException("this node is starting"))
+        : loop.call(this::askUntilMajority);
+  }
+
+  private Future<Void> askUntilMajority() {
+    Promise<Void> read = Promise.promise();
+    Set<String> answered = new HashSet<>();
+    List<Future<Void>> answers = new ArrayList<>();
+    for (String peer : peers.ids()) {
+      answers.add(
+          antiEntropy
+              .sync(peer)
+              .andThen(
+                  done -> {
+                    if (done.succeeded() && answered.add(peer) && nodes.isMajorityWith(answered)) {
+                      read.tryComplete();
+                    }
+                  }));
+    }
+    Future.join(answers)
+        .onComplete(
+            all -> {
+              if (nodes.isMajorityWith(answered)) {
+                read.tryComplete();
+              } else {
+                read.tryFail(new NotKeptException(nodes.describeMissing(answered)));
+              }
+            });
+    return read.future();
+  }
+
+  /** Returns whether this node and those that it reaches are a majority of the remembered ones. */
+  public boolean hasMajority() {
+    return nodes.isMajorityWith(peers.ids());
+  }
+
+  /** Returns whether other nodes may have later facts, and are still worth waiting for. */
+  public boolean isCatchingUp() {
+    return !nodes.isCaughtUp() && isYoung();
+  }
+
+  /** Returns whether this node may be the first of a cluster that has no disk to tell it so. */
+  public boolean mayLackCluster() {
+    return options.isShared && loadedMillis == 0 && isYoung() && nodes.hasMetNobody();
+  }
+
+  private boolean isYoung() {
+    Long since = startNanos;
+    return since == null || loop.nowNanos() - since < CATCH_UP_NANOS_MAX;
+  }
+
+  /**
+   * Returns a {@link #clock} at which no node in reach had a row that this one lacks. On the loop.
+   */
+  public long completeClock() {
+    return antiEntropy.completeClock();
+  }
+
+  /** Reads the clock that orders the rows. */
+  public long clock() {
+    return replica.clock(loop.nowNanos());
+  }
+
+  /** Returns for how long nodes have run with this disk. */
+  public long runningMillis() {
+    return replica.runningMillis(loop.nowNanos());
+  }
+
+  /** Returns for how long before the start of this process a row existed; negative if after. */
+  public long millisBeforeStart(Row row) {
+    return loadedMillis - row.bornMillis();
+  }
+
+  /** Returns whether this process has written a row. */
+  public boolean isOwn(Row row) {
+    return row.stream() == row.lane().stream(options.random);
+  }
+
+  /** Returns the share of their memory that the facts use. It may exceed 1. */
+  public double shareUsed() {
+    return (double) replica.factBytes() / options.bytesMax;
+  }
+
+  /** Returns whether nothing new may be declared. */
+  public boolean isFull() {
+    return shareUsed() >= 1;
+  }
+
+  /** Returns what is wrong. */
+  public List<Problem> problems() {
+    List<String> texts = new ArrayList<>();
+    if (startNanos != null && !hasMajority()) {
+      texts.add("changes to expectations get 503, because " + nodes.describeMissing(peers.ids()));
+    }
+    if (acknowledgements.hasUncopied()) {
+      texts.add(
+          "some runs or mutes are only on this node's disk, because no other has stored them");
+    }
+    if (isFull()) {
+      texts.add(
+          "this node refuses new jobs and expectations, because they fill a quarter of its heap");
+    }
+    if (droppedSinceMillis != 0) {
+      texts.add("this node drops history, because its disk does not keep up");
+    }
+    return Problem.Cause.MEMORY.of(texts);
+  }
+
+  private final class Results implements AntiEntropy.Host {
+    @Override
+    public void onRows(Batch batch) {
+      Memory.this.onRows(batch);
+    }
+
+    @Override
+    public void onSwept(List<Row> facts) {
+      tell(facts);
+    }
+
+    @Override
+    public void onFactsOf(String peer, Inventory inventory) {
+      nodes.onCompared(peer);
+      acknowledgements.onCopied(inventory.isSaving() ? inventory.held() : List.of());
+    }
+
+    @Override
+    public boolean isStaying() {
+      return isStaying;
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.phial.node.memory;
+
+import io.phial.core.memory.Batch;
+import io.phial.core.memory.Span;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Objects;
+
+/** The other nodes of a {@link Memory}. Results complete on its loop, or fail after 2 s. */
+public interface Peers {
+  /** The time after which a request fails. */
+  long TIMEOUT_MILLIS = 2_000;
+
+  /**
+   * Asks which rows a node has. To stay small, it names only the streams that have grown lately.
+   *
+   * @param recent what the asking node has of those
+   * @param digest of its other streams
+   * @param isStaying false if it is about to stop
+   */
+  record Question(String node, long clock, List<Span> recent, long digest, boolean isStaying) {
+    /** Rejects missing values. */
+    public Question {
+      Objects.requireNonNull(node, "node");
+      recent = List.copyOf(recent);
+    }
+  }
+
+  /**
+   * Answers a {@link Question}.
+   *
+   * @param held the rows that the node has had, of the question's streams or of all
+   * @param isComplete true if it covers all streams, because the digests differ
+   * @param expired if it is complete, the spans that no longer have their removals
+   * @param isSaving whether the node's disk takes what it gets
+   */
+  record Inventory(
+      long clock,
+      List<Span> held,
+      boolean isComplete,
+      List<Span> expired,
+      boolean isSaving,
+      boolean isStaying) {
+    /** Rejects missing values. */
+    public Inventory {
+      held = List.copyOf(held);
+      expired = List.copyOf(expired);
+    }
+  }
+
+  /** Returns the other nodes that are likely to answer, in order. Thread-safe. */
+  List<String> ids();
+
+  /** Calls {@link Memory#onRows} on the other nodes. The calls may be lost. */
+  void publish(Batch batch);
+
+  /** Calls {@link Memory#onStore}. */
+  Future<?> store(String node, Batch batch);
+
+  /** Calls {@link Memory#onQuestion}. */
+  Future<Inventory> ask(String node, Question question);
+
+  /** Calls {@link Memory#onFetch}. */
+  Future<Batch> fetch(String node, Span span);
+}

@@ -1,0 +1,129 @@
+package io.phial.node.memory;
+
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.memory.Row;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes whose disks count for a majority. Each is a fact. A node adds itself when it starts,
+ * and removes itself when it stops while another one stays. Unlike gossip's list, this one survives
+ * a restart of all nodes. Thread-safe unless a method says otherwise.
+ */
+public final class RememberedNodes {
+  /** The kind of these facts. */
+  public static final String KIND = "member";
+
+  /** Otherwise nodes that crash and come back under new ids would use up the majority. */
+  private static final long ABSENT_NANOS_MAX = 86_400 * SECOND;
+
+  private final String selfId;
+  private final Memory memory;
+  private final boolean isShared;
+  private final Set<String> compared = new HashSet<>();
+  private final Map<String, Long> absentSinceNanos = new HashMap<>();
+  private volatile boolean isCaughtUp;
+
+  RememberedNodes(String selfId, Memory memory, boolean isShared) {
+    this.selfId = selfId;
+    this.memory = memory;
+    this.isShared = isShared;
+  }
+
+  /** Returns their ids, always with that of this node. */
+  public SortedSet<String> ids() {
+    SortedSet<String> ids = new TreeSet<>(Set.of(selfId));
+    for (Row fact : isShared ? memory.facts(KIND) : List.<Row>of()) {
+      if (!fact.isRemoval()) {
+        ids.add(fact.text().subject());
+      }
+    }
+    return ids;
+  }
+
+  /** Returns whether more than half of them are among these nodes. */
+  boolean isMajority(Collection<String> nodes) {
+    Set<String> all = ids();
+    return 2 * all.stream().filter(nodes::contains).count() > all.size();
+  }
+
+  /** Returns whether this node and these others are more than half. */
+  boolean isMajorityWith(Collection<String> others) {
+    Set<String> nodes = new HashSet<>(others);
+    nodes.add(selfId);
+    return isMajority(nodes);
+  }
+
+  /** Returns whether this node has compared its facts with a majority since it started. */
+  public boolean isCaughtUp() {
+    return isCaughtUp;
+  }
+
+  /** Returns whether this node knows of no other, not even of one that has left. */
+  boolean hasMetNobody() {
+    return memory.facts(KIND).size() <= 1;
+  }
+
+  /** Returns the operator who has declared a node gone, or null. */
+  public @Nullable String whoDeclaredGone(String id) {
+    Row fact = memory.fact(KIND, id);
+    return fact != null && fact.isRemoval() && !fact.text().author().isEmpty()
+        ? fact.text().author()
+        : null;
+  }
+
+  /** Adds this node. A disk counts once, so the node that had it before no longer does. */
+  void join(String previousId) {
+    if (!previousId.equals(selfId)) {
+      memory.remove(KIND, previousId, "");
+    }
+    memory.declare(new Row.Text(KIND, selfId, "", "{}"));
+    onCompared(selfId);
+  }
+
+  /** Notes that this node has all facts of another one. Use it only on the loop. */
+  void onCompared(String id) {
+    if (!isCaughtUp) {
+      compared.add(id);
+      isCaughtUp = isMajority(compared);
+    }
+  }
+
+  /** Call once a second on the loop, while this node stays. */
+  void onTick(List<String> peers, long nowNanos) {
+    Row own = memory.fact(KIND, selfId);
+    if (own == null || own.isRemoval()) {
+      // It was declared gone, and is a newcomer now.
+      join(selfId);
+    }
+    onCompared(selfId);
+    Set<String> absent = ids();
+    absent.remove(selfId);
+    peers.forEach(absent::remove);
+    // The time counts only while a majority can tell that the node is away.
+    absentSinceNanos.keySet().retainAll(isMajorityWith(peers) ? absent : Set.of());
+    for (String id : absent) {
+      if (nowNanos - absentSinceNanos.computeIfAbsent(id, first -> nowNanos) > ABSENT_NANOS_MAX) {
+        memory.remove(KIND, id, "");
+      }
+    }
+  }
+
+  /** Says which nodes are missing, given those that answer. */
+  String describeMissing(Collection<String> answering) {
+    SortedSet<String> missing = ids();
+    int all = missing.size();
+    missing.remove(selfId);
+    missing.removeAll(answering);
+    return "this node reaches only %s of %s nodes; if %s will not return, run 'phial forget NODE'"
+        .formatted(all - missing.size(), all, String.join(" or ", missing));
+  }
+}

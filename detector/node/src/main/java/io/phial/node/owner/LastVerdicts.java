@@ -1,0 +1,111 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.Verdict;
+import io.phial.core.FairShares;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.wire.ClientIds;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last published verdict of each of a shard's clients. They are kept apart from the fixed-size
+ * rows, so that a large healthy fleet needs no memory for them. Shard thread only.
+ *
+ * <p>A full table evicts and counts the oldest verdict of the tenant with the most bytes.
+ */
+public final class LastVerdicts {
+  /** A registration is kept only while the table is smaller than this. */
+  static final int REGISTRATIONS_MAX = 2048;
+
+  /** The tables of all shards together may use the heap's size divided by this. */
+  static final int HEAP_DIVISOR = 32;
+
+  private static final long RECENT_MILLIS = 3_600_000;
+  private static final int SWEPT_AT_ONCE = 512;
+
+  /** Heap use apart from the text. */
+  private static final int ENTRY_BYTES = 280;
+
+  private final Map<String, PastVerdict> verdicts = new HashMap<>();
+  private final FairShares<String> bytes = new FairShares<>();
+  private final ArrayDeque<String> toSweep = new ArrayDeque<>();
+  private final long bytesMax;
+  private final Counter forgotten;
+
+  LastVerdicts(long bytesMax, MeterRegistry meters) {
+    this.bytesMax = bytesMax;
+    this.forgotten = meters.counter("phial.histories.forgotten");
+  }
+
+  /** Returns a client's last verdict, or null. */
+  public @Nullable PastVerdict of(String id) {
+    return verdicts.get(id);
+  }
+
+  /** Returns only what a takeover needs: the verdict and its evidence. Counts the loss. */
+  @Nullable PastVerdict shortened(String id) {
+    PastVerdict last = of(id);
+    if (last == null) {
+      return null;
+    }
+    forgotten.increment();
+    return new PastVerdict(
+        last.atEpochMillis(), last.verdict(), last.evidence(), "no room to save the reason");
+  }
+
+  /** Replaces a client's verdict. */
+  void put(String id, @Nullable PastVerdict last) {
+    boolean known = remove(id);
+    if (last == null
+        || (!known
+            && last.evidence() == Evidence.REGISTERED
+            && verdicts.size() >= REGISTRATIONS_MAX)) {
+      return;
+    }
+    long needed = (long) ENTRY_BYTES + id.length() + last.reason().length();
+    String tenant = ClientIds.tenant(id);
+    while (bytes.places() + needed > bytesMax && !verdicts.isEmpty()) {
+      forgotten.increment();
+      String oldest = Objects.requireNonNull(bytes.oldestOfLargest(0));
+      boolean isModest = bytes.oldestOfLargest(2 * (bytes.placesOf(tenant) + needed)) != null;
+      if (!known && !isModest && !displaces(last, Objects.requireNonNull(of(oldest)))) {
+        return;
+      }
+      remove(oldest);
+    }
+    verdicts.put(id, last);
+    bytes.add(id, tenant, needed);
+  }
+
+  // A verdict outlives its eviction in the stored record. If every suspicion were admitted, one
+  // network fault would enlarge the records of a whole fleet.
+  private static boolean displaces(PastVerdict next, PastVerdict oldest) {
+    return next.verdict() == Verdict.DEAD
+        || next.atEpochMillis() - oldest.atEpochMillis() > RECENT_MILLIS;
+  }
+
+  private boolean remove(String id) {
+    bytes.remove(id);
+    return verdicts.remove(id) != null;
+  }
+
+  /** Checks a batch of verdicts and removes those whose client is gone. */
+  void sweep(Predicate<String> isHere) {
+    if (toSweep.isEmpty()) {
+      toSweep.addAll(verdicts.keySet());
+    }
+    for (int i = 0; i < SWEPT_AT_ONCE && !toSweep.isEmpty(); i++) {
+      String id = toSweep.remove();
+      if (!isHere.test(id)) {
+        remove(id);
+      }
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.phial.node.disk;
+
+import static io.phial.node.NodeFixture.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Prunes a real database in memory. A row is born one millisecond after the one before it. */
+@Timeout(60)
+class HistoryPrunerTest {
+  private static final Duration RETENTION = Duration.ofDays(90);
+  private static final long BYTES_MAX = 8_000_000;
+
+  private final Vertx vertx = Vertx.vertx();
+  private final Database database = new Database(vertx, "", new SimpleMeterRegistry());
+  private final SavedMemory disk = new SavedMemory(database, "n1");
+  private final HistoryPruner pruner = new HistoryPruner(RETENTION, BYTES_MAX);
+  private final List<Row> unwritten = new ArrayList<>();
+  private long now;
+
+  @BeforeEach
+  void open() throws Exception {
+    await(database.open());
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    await(database.close());
+    await(vertx.close());
+  }
+
+  private void add(Lane lane, String kind, String subject, String state) {
+    now++;
+    var text = new Row.Text(kind, subject, state, " ".repeat(200));
+    unwritten.add(new Row(lane.stream(1), now, 0, now, now, now, "n1", text));
+  }
+
+  private void addMany(Lane lane, String kind, String state, int count) {
+    for (int i = 0; i < count; i++) {
+      add(lane, kind, "id-" + now, state);
+    }
+  }
+
+  private void write() throws Exception {
+    await(disk.write(new DiskState(now, now, List.of(), unwritten, List.of(), List.of())));
+    unwritten.clear();
+  }
+
+  private void prune() throws Exception {
+    write();
+    while (await(disk.prune(pruner, now))) {}
+  }
+
+  private long number(String query) throws Exception {
+    return Long.parseLong(Disks.ask(database, query));
+  }
+
+  private long bytes() throws Exception {
+    return (number("PRAGMA page_count") - number("PRAGMA freelist_count")) * 4_096;
+  }
+
+  private String rows() throws Exception {
+    return Disks.ask(database, "SELECT group_concat(subject || ' ' || state, ', ' ORDER BY clock) FROM history");
+  }
+
+  @Test
+  void shouldKeepOnlyWhatIsStillTheCaseOfAnOldHistory() throws Exception {
+    add(Lane.FACTS, "job", "daily", "ALIVE");
+    add(Lane.FACTS, "job", "retired", Row.REMOVED);
+    add(Lane.HISTORY, "run", "daily", "failed");
+    add(Lane.HISTORY, "run", "daily", "succeeded");
+    add(Lane.HISTORY, "run", "retired", "succeeded");
+    add(Lane.VERDICTS, "client", "up", "ALIVE");
+    add(Lane.VERDICTS, "client", "down", "ALIVE");
+    add(Lane.VERDICTS, "client", "down", "DEAD");
+    long lastOld = now;
+    prune();
+    assertThat(disk.keptSinceMillis()).isZero();
+
+    now += RETENTION.toMillis();
+    add(Lane.VERDICTS, "client", "new", "DEAD");
+    prune();
+    assertThat(rows()).isEqualTo("daily succeeded, up ALIVE, new DEAD");
+    assertThat(disk.keptSinceMillis()).isEqualTo(lastOld);
+    assertThat(pruner.problems()).isEmpty();
+
+    add(Lane.HISTORY, "run", "daily", "failed");
+    now += Duration.ofDays(1).toMillis();
+    prune();
+    assertThat(rows()).isEqualTo("up ALIVE, new DEAD, daily failed");
+  }
+
+  @Test
+  void shouldLetAFloodOfVerdictsDisplaceNoRun() throws Exception {
+    addMany(Lane.HISTORY, "run", "failed", 30_000);
+    prune();
+    long runs = number("SELECT count(*) FROM history");
+    assertThat(runs).isBetween(15_000L, 29_000L);
+
+    addMany(Lane.VERDICTS, "client", "DEAD", 30_000);
+    prune();
+    assertThat(number("SELECT count(*) FROM history WHERE kind = 'run'")).isEqualTo(runs);
+    assertThat(number("SELECT max(born_ms) FROM history")).isEqualTo(now);
+    assertThat(bytes()).isLessThanOrEqualTo(BYTES_MAX);
+    assertThat(pruner.problems()).singleElement().asString().contains("history.megabytes-max");
+  }
+
+  @Test
+  void shouldKeepTheSizeEvenIfAllRowsAreCurrent() throws Exception {
+    addMany(Lane.VERDICTS, "client", "ALIVE", 30_000);
+    prune();
+    assertThat(bytes()).isBetween(BYTES_MAX * 3 / 4, BYTES_MAX);
+
+    now += Duration.ofDays(1).toMillis();
+    prune();
+    assertThat(pruner.problems()).isEmpty();
+  }
+
+  @Test
+  void shouldSkipNoRowWhileTheDiskFails() throws Exception {
+    add(Lane.VERDICTS, "client", "old", "DEAD");
+    write();
+    now += RETENTION.toMillis() + 1;
+    Disks.fail(database, true);
+    assertThatThrownBy(() -> await(disk.prune(pruner, now))).hasMessageContaining("READONLY");
+    Disks.fail(database, false);
+    prune();
+    assertThat(number("SELECT count(*) FROM history")).isZero();
+  }
+}

@@ -1,0 +1,231 @@
+package io.phial.node.events;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.phial.core.placement.View;
+import io.phial.node.events.EventJournal.Start;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.memory.MemoriesFixture;
+import io.phial.node.owner.ShardsFixture;
+import io.phial.node.store.RecordingStore;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Follows events from the node that decides them to the readers of three nodes. */
+class EventServiceTest {
+  private final MemoriesFixture memories = new MemoriesFixture();
+  private final View view = ShardsFixture.view("n1", "n2", "n3");
+  private final Map<String, Node> nodes = new TreeMap<>();
+  private Node n1 = new Node("n1");
+  private Node n2 = new Node("n2");
+  private Node n3 = new Node("n3");
+
+  private final class Node {
+    final MemoriesFixture.Node process;
+    final ShardsFixture shards;
+    final EventService events;
+    final EventJournal journal;
+
+    Node(String id) {
+      process = memories.node(id);
+      shards = new ShardsFixture(id, new RecordingStore());
+      shards.adopt(view);
+      events = new EventService(process.memory, this::gossip, shards.slotOwners, 100, shards.meters);
+      journal = events.journal();
+      process.start();
+      events.start(
+          (client, task) ->
+              shards.shards.ofId(client).offer((on, now) -> task.run(on.owner(), on.health(), now)));
+      nodes.put(id, this);
+    }
+
+    private GossipLoop.Snapshot gossip() {
+      List<Member> members = Stream.of("n1", "n2", "n3").map(this::member).toList();
+      return new GossipLoop.Snapshot(members, false, !process.ids().isEmpty(), 1);
+    }
+
+    private Member member(String id) {
+      boolean isHeard = id.equals(process.id) || process.ids().contains(id);
+      MemberState state = isHeard ? MemberState.ALIVE : MemberState.UNREACHABLE;
+      return new Member(ShardsFixture.node(id), 1, state, 0, 0, 0, true, isHeard, false, "");
+    }
+
+    void say(String client, String to) {
+      events.offer(event(VerdictEvent.Kind.CLIENT, client, to), false);
+      memories.pass(20);
+    }
+
+    void see(String node, String to) {
+      events.onNodeVerdict(event(VerdictEvent.Kind.NODE, node, to));
+    }
+
+    private VerdictEvent event(VerdictEvent.Kind kind, String id, String to) {
+      return new VerdictEvent(process.epochMillis(), kind, id, "SUSPECT", to, "why", 8, 0);
+    }
+
+    List<String> read() {
+      return resume("0");
+    }
+
+    List<String> resume(String id) {
+      Start start = journal.after(id);
+      assertThat(start.missed()).isZero();
+      return journal.read(start.position(), 100).items().stream()
+          .map(item -> item.event().id() + " " + item.event().to())
+          .toList();
+    }
+
+    String lastId() {
+      return journal.idAtEnd(journal.end());
+    }
+  }
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      memories.pass(1_000);
+      nodes.values().forEach(node -> node.shards.turn());
+    }
+  }
+
+  @BeforeEach
+  void settle() {
+    pass(30);
+  }
+
+  @Test
+  void shouldBringEachEventToEachNodeAtOnceAndOnlyOnce() {
+    n1.say("a", "DEAD");
+    n2.say("b", "DEAD");
+    n1.say("a", "ALIVE");
+    for (int seconds : new int[] {0, 60}) {
+      pass(seconds);
+      nodes.forEach(
+          (id, node) -> assertThat(node.read()).containsExactly("a DEAD", "b DEAD", "a ALIVE"));
+    }
+  }
+
+  @Test
+  void shouldNotWaitForADisk() {
+    nodes.values().forEach(node -> node.process.disk.hangs = true);
+    pass(15);
+    n1.say("a", "DEAD");
+    assertThat(n3.read()).containsExactly("a DEAD");
+  }
+
+  @Test
+  void shouldFetchWhatItDidNotHearAndEndWithTheNewest() {
+    n1.process.losesPublications = true;
+    n1.say("lost", "DEAD");
+    n1.say("a", "DEAD");
+    n1.process.losesPublications = false;
+    n1.say("a", "ALIVE");
+    pass(30);
+    assertThat(n2.read()).containsOnlyOnce("lost DEAD", "a DEAD").endsWith("a ALIVE");
+  }
+
+  @Test
+  void shouldSpreadWhatADeadNodeHasToldOnlyOneOther() {
+    n3.process.isOnBus = false;
+    n1.say("a", "DEAD");
+    n1.process.kill();
+    n3.process.isOnBus = true;
+    pass(30);
+    assertThat(n3.read()).containsExactly("a DEAD");
+  }
+
+  @Test
+  void shouldLetAReaderGoOnAtAnotherNodeWithoutLoss() {
+    n1.say("a", "DEAD");
+    pass(30);
+    n1.process.isOnBus = false;
+    n2.say("unheard", "DEAD");
+    n1.say("b", "DEAD");
+    assertThat(n1.read()).containsExactly("a DEAD", "b DEAD");
+    assertThat(n2.resume(n1.lastId())).containsExactly("unheard DEAD");
+  }
+
+  @Test
+  void shouldGiveANodeThatWasAwayThePastInOrder() {
+    n3.process.kill();
+    n1.say("a", "DEAD");
+    n2.say("b", "DEAD");
+    n1.say("a", "ALIVE");
+    pass(5);
+    n3 = new Node("n3");
+    pass(5);
+    assertThat(n3.read()).containsExactly("a DEAD", "b DEAD", "a ALIVE");
+    assertThat(n3.journal.read(EventJournal.FIRST, 9).items()).as("none is news").isEmpty();
+  }
+
+  @Test
+  void shouldLetAReaderGoOnAfterAllNodesRestarted() {
+    n1.say("a", "DEAD");
+    pass(30);
+    String last = n2.lastId();
+    n1.say("b", "DEAD");
+    pass(1);
+    nodes.values().forEach(node -> node.process.kill());
+    n1 = new Node("n1");
+    n2 = new Node("n2");
+    pass(5);
+    assertThat(n2.resume(last)).containsExactly("b DEAD");
+  }
+
+  @Test
+  void shouldTellOfANodeOnceAndWriteItDownOnce() {
+    n1.process.kill();
+    n2.see("n1", "DEAD");
+    n3.see("n1", "DEAD");
+    pass(5);
+    assertThat(n2.read()).containsExactly("n1 DEAD");
+    assertThat(n3.read()).containsExactly("n1 DEAD");
+    assertThat(memories.await(n3.process.memory.latestVerdicts(9)))
+        .extracting(Row::node)
+        .containsExactly("n2");
+  }
+
+  @Test
+  void shouldLetTheOwnerCorrectAPartialVerdictOnceTheClusterIsWhole() {
+    String client = ShardsFixture.idOf(view, "n1", 0);
+    n1.shards.register(ShardsFixture.udp(client));
+    n1.say(client, "ALIVE");
+    n3.process.isCutOff = true;
+    n3.say(client, "DEAD");
+    pass(30);
+    assertThat(n3.read()).containsExactly(client + " ALIVE", client + " DEAD");
+
+    n3.process.isCutOff = false;
+    pass(60);
+    nodes.forEach(
+        (id, node) ->
+            assertThat(node.read())
+                .containsExactly(client + " ALIVE", client + " DEAD", client + " ALIVE"));
+  }
+
+  @Test
+  void shouldNotRepeatAPartialVerdictThatTheOwnerShares() {
+    String client = ShardsFixture.idOf(view, "n1", 0);
+    n1.shards.register(ShardsFixture.udp(client));
+    n3.process.isCutOff = true;
+    n3.say(client, "ALIVE");
+    n3.process.isCutOff = false;
+    pass(60);
+    assertThat(n2.read()).containsExactly(client + " ALIVE");
+  }
+
+  @Test
+  void shouldPassOverARowThatIsNoEvent() {
+    n1.process.memory.append(Lane.VERDICTS, new Row.Text("client", "x", "DEAD", "{}"), 1);
+    n1.process.memory.append(Lane.VERDICTS, new Row.Text("client", "x", "DEAD", "no JSON"), 1);
+    n1.say("a", "DEAD");
+    assertThat(n2.read()).containsExactly("a DEAD");
+  }
+}

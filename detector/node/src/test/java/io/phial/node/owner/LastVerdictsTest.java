@@ -1,0 +1,150 @@
+package io.phial.node.owner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Transport;
+import io.phial.Verdict;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
+import io.phial.core.report.Report;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.store.RecordingStore;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class LastVerdictsTest {
+  private static final String ID = "pump";
+  private final RecordingStore store = new RecordingStore();
+  private final ShardsFixture first = new ShardsFixture("n1", store);
+  private final ShardsFixture second = new ShardsFixture("n2", store);
+  private final View view = ShardsFixture.view("n1");
+
+  @BeforeEach
+  void start() {
+    first.adopt(view);
+  }
+
+  private static PastVerdict last(ShardsFixture node) {
+    return node.shards.ofId(ID).lastVerdicts().of(ID);
+  }
+
+  private void takeOver() {
+    second.adopt(ShardsFixture.after(view, "n2"));
+  }
+
+  private static PastVerdict past(long at, Verdict verdict) {
+    return new PastVerdict(
+        at, verdict, verdict == Verdict.ALIVE ? Evidence.REGISTERED : Evidence.SILENCE, "why");
+  }
+
+  @Test
+  void shouldKeepTheTimeAndCauseOfADeathAcrossATakeover() {
+    first.report(new Report.Failure(first.connect(ShardsFixture.tcp(ID), "").from(), "signal 9"));
+    first.pass(Duration.ofSeconds(3));
+    takeOver();
+    VerdictEvent death = first.events.get(1);
+    assertThat(death.reason()).endsWith("signal 9");
+    assertThat(last(second))
+        .isEqualTo(last(first))
+        .isEqualTo(new PastVerdict(death.atEpochMillis(), Verdict.DEAD, Evidence.REPORTED, death.reason(), first.events.get(0).atEpochMillis()));
+  }
+
+  @Test
+  void shouldNotPreferWhatANodeRemembersFromItsLastTimeAsOwner() {
+    first.register(ShardsFixture.udp(ID));
+    View away = ShardsFixture.after(view, "n2");
+    first.adopt(away);
+    second.adopt(away);
+    second.pass(Duration.ofSeconds(30));
+    first.adopt(ShardsFixture.after(away, "n1"));
+    assertThat(last(first)).isEqualTo(last(second)).returns(Verdict.DEAD, PastVerdict::verdict);
+  }
+
+  @Test
+  void shouldNotCountAHandover() {
+    int session = first.register(ShardsFixture.udp(ID));
+    for (int beat = 1; beat <= 2; beat++) {
+      first.pass(Duration.ofSeconds(90));
+      first.datagramBeat(session, beat);
+      first.turn();
+    }
+    new RecordCheckpointer(first.shards, store).writeAll();
+    first.turn();
+    takeOver();
+    second.datagramBeat(session, 3);
+    second.turn();
+    assertThat(last(second))
+        .isEqualTo(last(first))
+        .returns(Verdict.ALIVE, PastVerdict::verdict);
+  }
+
+  @Test
+  void shouldFollowAClientToAnotherNode() {
+    first.report(new Report.Goodbye(first.connect(ShardsFixture.tcp(ID), "").from(), ""));
+    takeOver();
+    second.connect(new ClientSpec(ID, 0, 2, Transport.TCP, 0, false), "");
+    assertThat(last(second))
+        .returns(Verdict.ALIVE, PastVerdict::verdict)
+        .returns(first.events.get(0).atEpochMillis(), PastVerdict::firstEpochMillis);
+    assertThat(second.events(ID)).containsExactly("LEFT ALIVE");
+  }
+
+  @Test
+  void shouldAcceptAReportedDeathRightAfterATakeover() {
+    first.connect(ShardsFixture.tcp(ID), "");
+    takeOver();
+    Shard shard = second.shards.ofId(ID).shard();
+    shard.onGone(shard.rowOf(ID), "", second.nowNanos);
+    assertThat(shard.snapshot(shard.rowOf(ID), second.nowNanos).reason())
+        .isEqualTo("reported a failure");
+    assertThat(shard.isOutOfSight(shard.rowOf(ID))).isFalse();
+  }
+
+  @Test
+  void shouldKeepNothingForMostOfALargeHealthyFleet() {
+    LastVerdicts table = new LastVerdicts(Long.MAX_VALUE, first.meters);
+    for (int i = 0; i < LastVerdicts.REGISTRATIONS_MAX; i++) {
+      table.put("c" + i, past(i, Verdict.ALIVE));
+    }
+    table.put(ID, past(1, Verdict.ALIVE));
+    assertThat(table.of(ID)).isNull();
+    table.put(ID, past(2, Verdict.DEAD));
+    table.put(ID, past(3, Verdict.ALIVE));
+    assertThat(table.of(ID)).isEqualTo(past(3, Verdict.ALIVE));
+  }
+
+  @Test
+  void shouldPreferDeathsWhenFullAndFreeTheRoomOfForgottenClients() {
+    LastVerdicts table = new LastVerdicts(300, first.meters);
+    table.put("a", past(1, Verdict.SUSPECT));
+    table.put("b", past(2, Verdict.SUSPECT));
+    assertThat(table.of("b")).isNull();
+    table.put("b", past(3, Verdict.DEAD));
+    assertThat(table.of("a")).isNull();
+    assertThat(table.of("b")).isNotNull();
+    table.sweep(id -> false);
+    table.put("c", past(4, Verdict.SUSPECT));
+    assertThat(table.of("c")).isNotNull();
+    assertThat(first.count("phial.histories.forgotten")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldNotLetOneTenantDisplaceOrLockOutAnother() {
+    var table = new LastVerdicts(20_000, new SimpleMeterRegistry());
+    table.put("bank/old", past(1, Verdict.DEAD));
+    for (int i = 0; i < 1_000; i++) {
+      table.put("shop/" + i, past(2, Verdict.DEAD));
+    }
+    table.put("bank/new", past(3, Verdict.SUSPECT));
+
+    assertThat(table.of("bank/old")).isNotNull();
+    assertThat(table.of("bank/new")).isNotNull();
+    assertThat(table.of("shop/0")).isNull();
+  }
+}
