@@ -24,6 +24,7 @@ import io.phial.node.disk.Database;
 import io.phial.node.disk.SavedNodeState;
 import io.phial.node.events.EventService;
 import io.phial.node.events.StatusFeed;
+import io.phial.node.events.UptimeRecorder;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.ExpectedClients;
@@ -96,6 +97,7 @@ final class ClientMonitor {
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
   private final AlertService alerts;
+  private final UptimeRecorder uptime;
   private final DarkMachineService machines;
   private volatile boolean isInMinority;
   private volatile boolean isNodeAway;
@@ -135,6 +137,7 @@ final class ClientMonitor {
     delivery = new Delivery(vertx, config, ownPage, meters);
     secrets = new ClientSecrets(config.clients());
     shards = new Shards(config, new ShardOutputs(), meters);
+    uptime = new UptimeRecorder(memory, config.node().id(), shards::takeBlindTimes);
     routing =
         new Routing(
             vertx,
@@ -186,6 +189,10 @@ final class ClientMonitor {
 
   AlertService alerts() {
     return alerts;
+  }
+
+  UptimeRecorder uptime() {
+    return uptime;
   }
 
   DarkMachineService machines() {
@@ -301,6 +308,7 @@ final class ClientMonitor {
     followMemory();
     return nodeMemory
         .load()
+        .compose(opened -> nodeMemory.recordPrevious(uptime))
         .compose(opened -> warm.load())
         .onSuccess(
             loaded -> {

@@ -12,7 +12,9 @@ import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.disk.Database;
 import io.phial.node.disk.HistoryPruner;
+import io.phial.node.disk.SavedHistory;
 import io.phial.node.disk.SavedMemory;
+import io.phial.node.events.UptimeRecorder;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.memory.Loop;
@@ -42,8 +44,12 @@ final class NodeMemory implements Loop, Peers {
   private static final long PRUNE_MILLIS = 2_000;
   private static final int MEGABYTES_IN_MEMORY_MAX = 16;
 
+  /** Enough to find a node's last proof that it ran among the blind times after it. */
+  private static final int OWN_ROWS_READ = 1_000;
+
   final Database database;
   final SavedMemory disk;
+  final SavedHistory history;
   final Memory memory;
 
   private final HistoryPruner pruner;
@@ -72,6 +78,7 @@ final class NodeMemory implements Loop, Peers {
             config.get(Settings.HISTORY_RETENTION),
             1_000_000L
                 * (database.isOnDisk() ? megabytes : Math.min(megabytes, MEGABYTES_IN_MEMORY_MAX)));
+    history = new SavedHistory(database);
     var options =
         new Memory.Options(
             selfId,
@@ -86,6 +93,20 @@ final class NodeMemory implements Loop, Peers {
   /** Opens the database, reads it and answers other nodes. Call it before the store starts. */
   Future<Void> load() {
     return database.open().compose(opened -> onCaller(memory.load())).andThen(loaded -> serve());
+  }
+
+  /** Has the end of the previous process written, before this one replaces it. Never fails. */
+  Future<?> recordPrevious(UptimeRecorder uptime) {
+    SavedMemory.LastProcess previous = disk.previous();
+    return previous == null
+        ? Future.succeededFuture()
+        : history
+            .latest(UptimeRecorder.KIND, previous.node(), OWN_ROWS_READ)
+            .andThen(
+                read ->
+                    uptime.onPrevious(
+                        read.succeeded() ? read.result() : List.of(), previous.seenAtMillis()))
+            .otherwiseEmpty();
   }
 
   /** The parts that start next must not inherit this loop. */

@@ -6,6 +6,7 @@ import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.AdminApi;
 import io.phial.node.api.HealthApi;
+import io.phial.node.api.HistoryApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
@@ -138,6 +139,9 @@ public final class PhialNode implements NodeHandle {
     api.admin(admin);
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
+    api.history(
+        new HistoryApi(
+            vertx, memory.memory, memory.history, clients.uptime(), memory.disk::keptSinceMillis));
   }
 
   @Override
@@ -180,6 +184,7 @@ public final class PhialNode implements NodeHandle {
 
   private void startMemory() {
     memory.start();
+    clients.uptime().start();
     events.start(clients::offerToOwner);
     new Webhooks(events, memory.memory, view.slots(), gossip)
         .start(vertx, config.webhooks(), clients.status(), metrics.registry());
@@ -205,6 +210,7 @@ public final class PhialNode implements NodeHandle {
         .eventually(clients.routing()::stop)
         // The goodbye makes the others read the store, without asking for a handover.
         .eventually(clients::whenStored)
+        .andThen(stored -> clients.uptime().stop())
         .eventually(memory::leave)
         .eventually(gossip::leave)
         .eventually(clients::stopRecording)
@@ -302,6 +308,10 @@ public final class PhialNode implements NodeHandle {
 
   boolean isOwnerOf(int slot) {
     return view.slots().isMine(slot);
+  }
+
+  void pauseJudging(boolean isPaused) {
+    clients.pauseJudging(isPaused);
   }
 
   void forgetClients() {

@@ -49,8 +49,7 @@ class FromBeatToChatTest {
   private final List<Notice> heard = new ArrayList<>();
   private final Shard shard = new Shard(ShardOptions.defaults(), (row, to) -> onVerdict(to), 0);
   private final ClientHealth health =
-      new ClientHealth(
-          shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
+      new ClientHealth(shard, lastVerdicts::get, id -> new byte[0], dropped -> {});
   private final FailureScan scan = new FailureScan(shard, health, 1);
   private final AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
   private final Notifier chat = new Notifier(false, 0, false, Notifier.State.EMPTY);

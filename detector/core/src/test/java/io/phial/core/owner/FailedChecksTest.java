@@ -21,7 +21,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.wire.FailedCheck;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests what an agent's failed checks do to a client. */

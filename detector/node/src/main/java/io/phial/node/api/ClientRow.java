@@ -184,6 +184,40 @@ public record ClientRow(
         newDuplicateAddresses);
   }
 
+  /** Returns a copy with these last verdicts. */
+  ClientRow withHistory(List<HistoryRow> verdicts) {
+    return new ClientRow(
+        id,
+        kind,
+        verdict,
+        health,
+        failing,
+        phi,
+        transport,
+        intervalMs,
+        graceMs,
+        silenceMs,
+        beats,
+        lossRate,
+        home,
+        slot,
+        machine,
+        zone,
+        reason,
+        suspectInMs,
+        deadInMs,
+        deadlineMs,
+        blind,
+        partial,
+        protocol,
+        profile,
+        intervalReason,
+        payload,
+        payloadAgeMs,
+        verdicts,
+        duplicateAddresses);
+  }
+
   /** Returns a copy without the details that lists omit. */
   public ClientRow inList() {
     return new ClientRow(

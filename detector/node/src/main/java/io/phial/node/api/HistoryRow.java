@@ -1,6 +1,10 @@
 package io.phial.node.api;
 
+import io.phial.core.memory.Row;
 import io.phial.core.registry.PastVerdict;
+import io.phial.node.memory.Details;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One of a client's last verdicts as the API reports it.
@@ -14,5 +18,17 @@ public record HistoryRow(long at, String verdict, String evidence, String reason
   static HistoryRow of(PastVerdict past) {
     return new HistoryRow(
         past.atEpochMillis(), past.verdict().name(), past.evidence().name(), past.reason());
+  }
+
+  /** Returns null if the row is unreadable. */
+  static @Nullable HistoryRow of(Row row) {
+    return Details.read(
+        row,
+        details ->
+            new HistoryRow(
+                row.atMillis(),
+                row.text().state(),
+                Objects.requireNonNull(details.getString("evidence")),
+                details.getString("reason", "")));
   }
 }

@@ -62,6 +62,7 @@ public final class HttpApi {
   private final FairShares<HttpServerRequest> lists = new FairShares<>();
   private Function<Rights, Future<ExpectationsAnswer>> expected =
       rights -> Future.succeededFuture(new ExpectationsAnswer(false, List.of()));
+  private Function<ClientRow, Future<ClientRow>> withPast = Future::succeededFuture;
   private volatile int tlsPort;
   private @Nullable Context context;
   private @Nullable Future<Buffer> document;
@@ -146,6 +147,18 @@ public final class HttpApi {
   public void alerts(Function<Rights, AlertsAnswer> alerts) {
     routes.add(
         "listAlerts", (request, none, rights) -> answers.json(request, 200, alerts.apply(rights)));
+  }
+
+  /** Answers questions about the past too. Call before starting. */
+  public void history(HistoryApi past) {
+    routes.add(
+        "listHistory",
+        (request, parameters, rights) -> list(request, rights, past.list(parameters, rights)));
+    routes.add(
+        "getAvailability",
+        (request, parameters, rights) ->
+            list(request, rights, past.availability(parameters, rights)));
+    withPast = past::withLastVerdicts;
   }
 
   /** Registers datagram clients too. Call before starting. */
@@ -273,7 +286,16 @@ public final class HttpApi {
 
   private void client(HttpServerRequest request, Map<String, String> parameters) {
     String id = parameters.get("id");
-    ofClient(request, id, queries.client(id, Boolean.parseBoolean(parameters.get("local"))));
+    ofClient(
+        request,
+        id,
+        queries
+            .client(id, Boolean.parseBoolean(parameters.get("local")))
+            .compose(
+                found ->
+                    found.isEmpty()
+                        ? Future.succeededFuture(found)
+                        : withPast.apply(found.get()).map(Optional::of)));
   }
 
   private void summary(HttpServerRequest request, Rights rights) {

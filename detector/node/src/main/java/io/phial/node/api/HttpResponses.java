@@ -1,6 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.core.DurationText;
+import io.phial.node.disk.SavedHistory;
 import io.phial.node.ingress.Problem;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -96,8 +97,12 @@ final class HttpResponses {
     send(request, status, Problem.CONTENT_TYPE, Problem.of(status, message).toBuffer());
   }
 
-  /** Sends a 503. The cause appears only in the log. */
+  /** Sends a 503, unless the request has asked for too much. The cause appears only in the log. */
   void failed(HttpServerRequest request, Throwable cause) {
+    if (cause instanceof SavedHistory.TooLargeException) {
+      error(request, 400, String.valueOf(cause.getMessage()));
+      return;
+    }
     LOG.debug("request failed path={}", request.path(), cause);
     error(request, 503, sentence(cause));
   }

@@ -114,6 +114,7 @@ public final class Main {
     commands.put("expect", ExpectCommand::new);
     commands.put("forget", ForgetCommand::new);
     commands.put("mute", MuteCommand::new);
+    commands.put("history", HistoryCommand::new);
     commands.put("watch", WatchCommand::new);
     commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
     commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));

@@ -32,7 +32,8 @@ public final class HistoryPruner {
       (h.state = 'ALIVE' OR h.kind = 'run' AND EXISTS (SELECT 1 FROM facts
         WHERE kind = 'job' AND subject = h.subject AND state <> 'removed'))
       AND NOT EXISTS (SELECT 1 FROM history
-        WHERE subject = h.subject AND kind = h.kind AND clock > h.clock)\
+        WHERE subject = h.subject AND kind = h.kind AND happened_at >= h.happened_at
+        AND clock > h.clock)\
       """;
 
   /** A place in the order of age. */
@@ -173,9 +174,9 @@ public final class HistoryPruner {
         };
   }
 
-  /** Returns the Unix time before which verdicts may have been pruned, or 0. */
+  /** Returns the Unix time before which rows may have been pruned, or 0. */
   static long keptSinceMillis(Connection connection) throws SQLException {
-    return number(connection, "SELECT max(until_at) FROM pruned WHERE is_verdict = 1");
+    return number(connection, "SELECT max(until_at) FROM pruned");
   }
 
   private static long number(Connection connection, String query) throws SQLException {

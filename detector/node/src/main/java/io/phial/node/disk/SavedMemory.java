@@ -42,7 +42,7 @@ public final class SavedMemory implements Disk {
     return previous;
   }
 
-  /** Returns the Unix time before which verdicts may have been pruned, or 0. */
+  /** Returns the Unix time before which rows may have been pruned, or 0. */
   public long keptSinceMillis() {
     return keptSinceMillis;
   }
@@ -114,7 +114,7 @@ public final class SavedMemory implements Disk {
     return found;
   }
 
-  private static Row row(ResultSet at) throws SQLException {
+  static Row row(ResultSet at) throws SQLException {
     long stream = at.getLong(1);
     return new Row(
         stream,

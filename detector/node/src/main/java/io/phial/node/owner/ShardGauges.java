@@ -3,13 +3,16 @@ package io.phial.node.owner;
 import io.phial.Verdict;
 import io.phial.core.owner.Owner;
 import io.phial.core.registry.BeatStatistics;
+import io.phial.core.registry.BlindCause;
 import io.phial.core.registry.Blindness;
 import io.phial.core.registry.Shard;
+import io.phial.node.events.UptimeRecorder.Blind;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
@@ -30,6 +33,10 @@ final class ShardGauges {
 
   // These are updated every second.
   volatile List<Blindness> blindnessSeen = List.of();
+
+  /** The blind times that nobody has taken yet. */
+  final Map<BlindCause, Blind> blindTimes = new ConcurrentHashMap<>();
+
   volatile int loadStepsSeen;
   volatile double busySeen;
   volatile BeatStatistics statisticsSeen = BeatStatistics.NONE;
@@ -88,6 +95,14 @@ final class ShardGauges {
 
   void onSecond(Shard shard, long nowNanos) {
     blindnessSeen = shard.blindness(nowNanos);
+    Map<BlindCause, Long> sinceNanos = shard.blind().causesAfter(secondNanos);
+    // Reports that are still missing have no lasting period.
+    if (blindnessSeen.stream()
+        .anyMatch(it -> it.isOngoing() && it.cause() == BlindCause.LATE_REPORTS)) {
+      sinceNanos.putIfAbsent(BlindCause.LATE_REPORTS, nowNanos - Shard.PATIENCE_NANOS);
+    }
+    sinceNanos.forEach(
+        (cause, since) -> blindTimes.merge(cause, new Blind(cause, since, nowNanos), Blind::with));
     EventLoopLoad own = load;
     if (own != null) {
       int steps = own.onSecond(nowNanos, shard.pacing().reachNanos());

@@ -25,12 +25,14 @@ import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
+import io.phial.node.events.UptimeRecorder.Blind;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.memory.JobFacts;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
@@ -152,6 +154,15 @@ public final class Shards {
   /** Returns the blind time that the shards reported at most a second ago. */
   public List<Blindness> blindness() {
     return shards.stream().flatMap(shard -> shard.gauges().blindnessSeen.stream()).toList();
+  }
+
+  /** Returns the times in which shards were blind since the last call. Thread-safe. */
+  public List<Blind> takeBlindTimes() {
+    return shards.stream()
+        .map(shard -> shard.gauges().blindTimes)
+        .flatMap(times -> times.keySet().stream().map(times::remove))
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   /** Returns some of the clients that keep restarting, up to a second old. Thread-safe. */

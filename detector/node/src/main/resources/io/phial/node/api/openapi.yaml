@@ -579,6 +579,91 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/history:
+    get:
+      operationId: listHistory
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: List what has happened, newest first
+      description: >-
+        The caller gets the entries whose subject it may read. Any read right shows the kinds `node`
+        and `phial`.
+      parameters:
+        - &subject
+          name: subject
+          in: query
+          description: Only this id. Use it instead of `prefix`.
+          schema: *idText
+        - *prefix
+        - name: kind
+          in: query
+          description: Only entries of these kinds. Repeat the parameter for each.
+          schema:
+            type: array
+            maxItems: 6
+            items: {type: string, enum: [client, run, alert, change, node, phial]}
+        - name: from
+          in: query
+          description: Only entries at or after this Unix time in milliseconds.
+          schema: *count
+        - name: to
+          in: query
+          description: Only entries before this Unix time in milliseconds.
+          schema: *count
+        - name: limit
+          in: query
+          description: The most entries on a page.
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+        - name: after
+          in: query
+          description: The `next` of the previous page, which may come from another node.
+          schema:
+            type: string
+            pattern: '^[0-9]{1,19}_[0-9]{1,19}_[0-9]{1,19}$'
+            examples: [1795417442333_1795417442333000_5]
+            x-must-be: the next of the previous page
+      responses:
+        '200':
+          description: One page of the history.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/History'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/availability:
+    get:
+      operationId: getAvailability
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: Add up for how long a client or group was up
+      description: >-
+        It counts the clients that the caller may read. More than 10,000 clients or 200,000 verdicts
+        get 400.
+      parameters:
+        - *subject
+        - *prefix
+        - name: from
+          in: query
+          description: The start, as Unix time in milliseconds. The default is a day before `to`.
+          schema: *count
+        - name: to
+          in: query
+          description: The end. The default and the latest is the present.
+          schema: *count
+        - name: min
+          in: query
+          description: The group is up while at least this many of its clients are.
+          schema: {type: integer, minimum: 1, maximum: 10000, default: 1}
+      responses:
+        '200':
+          description: The time that was up, down and unknown.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Availability'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/whoami:
     get:
       operationId: whoAmI

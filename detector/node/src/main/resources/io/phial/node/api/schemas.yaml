@@ -170,6 +170,97 @@ PastVerdict:
       description: What decided it.
     reason: {type: string, description: Its explanation at that time.}
 
+History:
+  description: One page of the history.
+  type: object
+  required: [partial, keptSince, entries]
+  properties:
+    partial: &lacksHistory
+      type: boolean
+      description: True if this node has not caught up, reaches no majority, or its disk is behind.
+    keptSince: {type: integer, format: int64, description: Entries from before this Unix time may have been pruned. 0 if none were.}
+    next:
+      type: string
+      description: Pass it as `after` to go on. Only the last page lacks it, and any page may be short or empty.
+    entries: {type: array, items: {$ref: '#/HistoryEntry'}, description: Newest first.}
+
+HistoryEntry:
+  description: Something that has happened.
+  type: object
+  required: [at, kind, subject, state, node]
+  properties:
+    at: {$ref: '#/Time', description: 'When it happened. With `since`, when it ended.'}
+    kind:
+      type: string
+      enum: [client, run, alert, change, node, phial]
+      description: >-
+        A verdict about a client, a job's run, an alert, an operator's change, a verdict about a
+        node, or what a node says about itself.
+    subject: {type: string, description: The id or prefix that it is about. Empty for the whole cluster.}
+    state:
+      type: string
+      description: >-
+        The new verdict. For a run `succeeded` or `failed`, for an alert `open` or `closed`, and
+        for `phial` one of `started`, `stopped`, `crashed`, `blind` and `lost`. Empty for a change.
+    node: {type: string, description: The node that wrote it.}
+    reason: {type: string, description: The explanation at that time.}
+    from: {type: string, description: The previous verdict.}
+    evidence: {type: string, description: 'What decided the verdict, as in `PastVerdict`.'}
+    partial: {type: boolean, description: True if a node out of reach may have known better.}
+    durationMs: {type: integer, format: int64, description: 'How long the run took, if it reported its start.'}
+    exitCode: {type: integer, description: The exit code of the run.}
+    log: {type: string, description: What the run sent. Binary data is Base64 with the prefix `base64:`.}
+    caller: {type: string, description: The address that reported the run.}
+    author: {type: string, description: The operator who made the change.}
+    since: {$ref: '#/Time', description: 'When the alert, the process, the blind time or the loss began.'}
+    ending: {type: string, description: Why the alert was closed.}
+    cause: {type: string, description: 'Why the node was blind, as in `BlindTime`.'}
+
+Availability:
+  description: For how long a client or group was up. The four lengths add up to the whole time.
+  type: object
+  required: [partial, from, to, upMs, downMs, leftMs, unknownMs, outages, availability, clientCount, clients, gaps]
+  properties:
+    partial: *lacksHistory
+    from: {$ref: '#/Time', description: The start.}
+    to: {$ref: '#/Time', description: The end.}
+    upMs: &upMs {type: integer, format: int64, description: 'ALIVE, or SUSPECT and then heard again.'}
+    downMs: &downMs {type: integer, format: int64, description: 'DEAD, or SUSPECT and then DEAD.'}
+    leftMs: &leftMs {type: integer, format: int64, description: After a goodbye.}
+    unknownMs: &unknownMs {type: integer, format: int64, description: 'Without a verdict, or in a gap.'}
+    outages: &outages {type: integer, description: 'How often it went down, or was down at the start.'}
+    availability: &availability
+      type: [number, 'null']
+      description: upMs / (upMs + downMs). Null if both are 0.
+    clientCount: {type: integer, description: How many clients were counted.}
+    clients:
+      type: array
+      description: The 100 that were down longest, in that order.
+      items:
+        type: object
+        required: [id, upMs, downMs, leftMs, unknownMs, outages, availability]
+        properties:
+          id: {type: string, description: The client's id.}
+          upMs: *upMs
+          downMs: *downMs
+          leftMs: *leftMs
+          unknownMs: *unknownMs
+          outages: *outages
+          availability: *availability
+    gaps:
+      type: array
+      description: The 100 longest times in which Phial could not tell, oldest first.
+      items:
+        type: object
+        required: [from, to, cause]
+        properties:
+          from: {$ref: '#/Time', description: The start.}
+          to: {$ref: '#/Time', description: The end.}
+          cause:
+            type: string
+            enum: [DOWN, BLIND, LOST, PRUNED]
+            description: No node ran, the nodes could not hear, a node dropped history, or it was pruned.
+
 Trace:
   description: A client's recent beats and suspicion.
   type: object

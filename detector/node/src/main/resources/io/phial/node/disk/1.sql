@@ -67,7 +67,7 @@ CREATE TABLE history (
   author      TEXT NOT NULL,
   PRIMARY KEY (stream, number)
 ) STRICT;
-CREATE INDEX history_by_subject ON history (subject, kind, clock, happened_at, state);
+CREATE INDEX history_by_subject ON history (kind, subject, happened_at, clock, state);
 CREATE INDEX history_by_time ON history (kind, happened_at, subject);
 CREATE INDEX history_by_age ON history (is_verdict, born_ms);
 

@@ -1,13 +1,9 @@
 package io.phial.node.alerts;
 
-import io.phial.node.memory.MemoriesFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.Nanos;
 import io.phial.core.alert.Alert;
-import io.phial.core.alert.AlertCopy;
-import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.Findings;
 import io.phial.core.alert.Survey;
@@ -18,17 +14,16 @@ import io.phial.core.registry.BlindCause;
 import io.phial.core.registry.Blindness;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
+import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.sockets.HttpReceiver;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -98,7 +93,9 @@ class AlertEvaluatorTest {
     @Override
     public Future<Survey> ask(Survey.Question question) {
       List<String> silent =
-          peers().stream().filter(peer -> !process.isOnBus || !nodes.get(peer).process.isOnBus).toList();
+          peers().stream()
+              .filter(peer -> !process.isOnBus || !nodes.get(peer).process.isOnBus)
+              .toList();
       List<Survey.Answer> answers =
           nodes.values().stream()
               .filter(node -> !node.process.isFrozen && !silent.contains(node.id))

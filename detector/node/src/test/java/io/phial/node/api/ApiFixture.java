@@ -1,10 +1,10 @@
 package io.phial.node.api;
 
-import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.metrics.Metrics;

@@ -171,15 +171,8 @@ class ApiRightsTest {
     for (int i = 0; i < 200; i++) {
       String id = (i == 80 || i == 90 || i == 199 ? "shop/" : "bank/") + i;
       api.append(
-          new VerdictEvent(
-              i,
-              VerdictEvent.Kind.CLIENT,
-              id,
-              "ALIVE",
-              "DEAD",
-              "",
-              0,
-              0).withOrigin(EventJournalTest.event(i).origin()));
+          new VerdictEvent(i, VerdictEvent.Kind.CLIENT, id, "ALIVE", "DEAD", "", 0, 0)
+              .withOrigin(EventJournalTest.event(i).origin()));
     }
     assertThat(untilLast("?tail=2"))
         .contains("shop/90")

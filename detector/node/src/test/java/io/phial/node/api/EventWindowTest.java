@@ -1,12 +1,12 @@
 package io.phial.node.api;
 
-import io.phial.node.events.EventJournal.Stamped;
 import static io.phial.node.events.EventJournal.FIRST;
 import static io.phial.node.events.EventJournalTest.event;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventJournal.Start;
 import java.util.List;
 import org.junit.jupiter.api.Test;

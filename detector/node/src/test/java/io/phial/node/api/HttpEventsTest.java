@@ -1,9 +1,9 @@
 package io.phial.node.api;
 
-import io.phial.node.events.EventJournal.Stamped;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.NodeConfig;
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventJournalTest;
 import io.phial.node.events.EventLine;
 import io.phial.node.events.EventOrigin;
@@ -151,7 +151,8 @@ class HttpEventsTest {
         assertThat(freshLines.readLine()).isEqualTo(": the history is still being read");
         starting.journal.load(
             List.of(
-                new Stamped(EventJournalTest.event(1), -2), new Stamped(EventJournalTest.event(2), -1)),
+                new Stamped(EventJournalTest.event(1), -2),
+                new Stamped(EventJournalTest.event(2), -1)),
             0);
         next(freshLines, "retry: ");
         starting.append(EventJournalTest.event(3));

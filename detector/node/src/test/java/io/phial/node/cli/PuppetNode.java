@@ -1,15 +1,15 @@
 package io.phial.node.cli;
 
-import java.util.List;
-import io.phial.node.events.EventJournal.Stamped;
 import io.phial.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.List;
 
 /** A fake node that the test controls. */
 final class PuppetNode implements NodeHandle {

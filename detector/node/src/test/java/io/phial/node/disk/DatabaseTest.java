@@ -1,10 +1,5 @@
 package io.phial.node.disk;
 
-import io.phial.core.memory.SpanSet;
-import io.phial.core.memory.Span;
-import io.phial.core.memory.DiskState;
-import io.phial.core.memory.Lane;
-import io.phial.core.memory.Row;
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -13,6 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Verdict;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
+import io.phial.core.memory.SpanSet;
 import io.phial.core.registry.ClientRecord;
 import io.phial.node.config.StartException;
 import io.phial.node.owner.ShardsFixture;
@@ -22,9 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -147,8 +145,7 @@ class DatabaseTest {
   void shouldConfirmNothingWhileWritesFailAndCatchUpAfterwards() throws Exception {
     Disks.fail(database, true);
     Future<Void> statement = clients.putNow(record("a", Verdict.LEFT));
-    assertThatThrownBy(() -> await(writeFact("1")))
-        .hasMessageContaining("READONLY");
+    assertThatThrownBy(() -> await(writeFact("1"))).hasMessageContaining("READONLY");
     until("two problems", () -> database.problems().size() == 2);
     assertThat(statement.isComplete()).isFalse();
     clients.put(record("a", Verdict.ALIVE));
@@ -217,7 +214,9 @@ class DatabaseTest {
     long runs = Lane.HISTORY.stream(1);
     var text = new Row.Text("run", "job", "failed", "needle" + " ".repeat(1_000));
     List<Row> rows =
-        IntStream.rangeClosed(1, 100).mapToObj(i -> new Row(runs, i, 0, i, 1, 1, "n1", text)).toList();
+        IntStream.rangeClosed(1, 100)
+            .mapToObj(i -> new Row(runs, i, 0, i, 1, 1, "n1", text))
+            .toList();
     var held = List.of(new Span(runs, 1, 100), new Span(Lane.FACTS.stream(1), 1, 50));
     await(facts.write(new DiskState(1, 1, List.of(), rows, held, List.of())));
     await(writeFact("1"));
@@ -243,7 +242,9 @@ class DatabaseTest {
     long runs = Lane.HISTORY.stream(1);
     var text = new Row.Text("run", "job", "failed", "needle" + " ".repeat(3_000));
     List<Row> rows =
-        IntStream.rangeClosed(1, 9_000).mapToObj(i -> new Row(runs, i, 0, i, 1, 1, "n1", text)).toList();
+        IntStream.rangeClosed(1, 9_000)
+            .mapToObj(i -> new Row(runs, i, 0, i, 1, 1, "n1", text))
+            .toList();
     await(write(List.of(), rows.toArray(Row[]::new)));
     await(database.close());
     byte[] bytes = Files.readAllBytes(directory.resolve("phial.db"));
@@ -307,8 +308,7 @@ class DatabaseTest {
   @Test
   void shouldNotWriteToADatabaseThatWasDeleted() throws Exception {
     Files.delete(directory.resolve("phial.db"));
-    assertThatThrownBy(() -> await(writeFact("1")))
-        .hasMessageContaining("deleted");
+    assertThatThrownBy(() -> await(writeFact("1"))).hasMessageContaining("deleted");
   }
 
   @Test

@@ -72,7 +72,8 @@ class HistoryPrunerTest {
   }
 
   private String rows() throws Exception {
-    return Disks.ask(database, "SELECT group_concat(subject || ' ' || state, ', ' ORDER BY clock) FROM history");
+    return Disks.ask(
+        database, "SELECT group_concat(subject || ' ' || state, ', ' ORDER BY clock) FROM history");
   }
 
   @Test

@@ -1,13 +1,12 @@
 package io.phial.node.events;
 
-import io.phial.node.events.EventJournal.Stamped;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.events.EventJournal.Page;
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventJournal.Start;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -44,7 +43,9 @@ public class EventJournalTest {
   }
 
   private static List<Long> times(EventJournal journal, long from) {
-    return journal.read(from, 100).items().stream().map(item -> item.event().atEpochMillis()).toList();
+    return journal.read(from, 100).items().stream()
+        .map(item -> item.event().atEpochMillis())
+        .toList();
   }
 
   private static String lastId(EventJournal journal) {

@@ -38,12 +38,16 @@ class EventServiceTest {
       process = memories.node(id);
       shards = new ShardsFixture(id, new RecordingStore());
       shards.adopt(view);
-      events = new EventService(process.memory, this::gossip, shards.slotOwners, 100, shards.meters);
+      events =
+          new EventService(process.memory, this::gossip, shards.slotOwners, 100, shards.meters);
       journal = events.journal();
       process.start();
       events.start(
           (client, task) ->
-              shards.shards.ofId(client).offer((on, now) -> task.run(on.owner(), on.health(), now)));
+              shards
+                  .shards
+                  .ofId(client)
+                  .offer((on, now) -> task.run(on.owner(), on.health(), now)));
       nodes.put(id, this);
     }
 

@@ -1,11 +1,11 @@
 package io.phial.node.events;
 
-import java.util.List;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.Url;
 import io.phial.testkit.Frozen;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Events as 0.1.0 sends and signs them. */
@@ -16,7 +16,8 @@ class FrozenEventsTest {
   @Test
   void shouldKeepEveryKindOfEventAndSkipUnknownFields() {
     for (VerdictEvent.Kind kind : VerdictEvent.Kind.values()) {
-      var event = new VerdictEvent(1, kind, "a", "ALIVE", "DEAD", "silent", 8.5, 2).withOrigin(ORIGIN);
+      var event =
+          new VerdictEvent(1, kind, "a", "ALIVE", "DEAD", "silent", 8.5, 2).withOrigin(ORIGIN);
       String line = EventLine.encode(event);
       FROZEN.check(kind.word(), line);
       assertThat(EventLine.decode(line.replace("}", ",\"later\":[{}]}"))).isEqualTo(event);

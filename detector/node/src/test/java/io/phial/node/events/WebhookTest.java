@@ -1,25 +1,24 @@
 package io.phial.node.events;
 
-import io.vertx.core.json.JsonObject;
-import io.phial.core.memory.Row;
-import io.phial.node.memory.Memory;
-import io.phial.node.memory.MemoriesFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.memory.Row;
 import io.phial.node.api.ApiFixture;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.store.SingleNodeCluster;
+import io.phial.node.memory.MemoriesFixture;
+import io.phial.node.memory.Memory;
 import io.phial.testkit.Frozen;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -46,10 +46,8 @@ class WebhooksTest {
     GossipLoop.Snapshot all = sees(MemberState.ALIVE, false, true);
     assertThat(Webhooks.speaks(slotOwners("n1"), all)).isTrue();
     assertThat(Webhooks.speaks(slotOwners("n2"), all)).isFalse();
-    assertThat(Webhooks.speaks(slotOwners("n2"), sees(MemberState.DEAD, false, true)))
-        .isTrue();
-    assertThat(Webhooks.speaks(slotOwners("n2"), sees(MemberState.DEAD, true, true)))
-        .isFalse();
+    assertThat(Webhooks.speaks(slotOwners("n2"), sees(MemberState.DEAD, false, true))).isTrue();
+    assertThat(Webhooks.speaks(slotOwners("n2"), sees(MemberState.DEAD, true, true))).isFalse();
   }
 
   /** One of two nodes loses power. Only the survivor can report that its clients are gone. */

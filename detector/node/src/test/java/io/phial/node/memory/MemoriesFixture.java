@@ -103,7 +103,8 @@ public final class MemoriesFixture {
     private Node(String id, MapDisk disk) {
       this.id = id;
       this.disk = disk;
-      memory = new Memory(new Memory.Options(id, true, 1L << 30, random.nextLong()), this, disk, this);
+      memory =
+          new Memory(new Memory.Options(id, true, 1L << 30, random.nextLong()), this, disk, this);
     }
 
     /** Loads the disk and joins the others. Add the listeners first. */
@@ -183,7 +184,8 @@ public final class MemoriesFixture {
         Node other = nodes.get(node);
         other.later(
             1,
-            () -> handler.apply(other.memory).onComplete(done -> later(1, () -> reply.handle(done))));
+            () ->
+                handler.apply(other.memory).onComplete(done -> later(1, () -> reply.handle(done))));
       }
       return within(TIMEOUT_MILLIS, reply.future());
     }

@@ -14,7 +14,6 @@ import io.phial.core.report.Report;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.store.RecordingStore;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -52,7 +51,13 @@ class LastVerdictsTest {
     assertThat(death.reason()).endsWith("signal 9");
     assertThat(last(second))
         .isEqualTo(last(first))
-        .isEqualTo(new PastVerdict(death.atEpochMillis(), Verdict.DEAD, Evidence.REPORTED, death.reason(), first.events.get(0).atEpochMillis()));
+        .isEqualTo(
+            new PastVerdict(
+                death.atEpochMillis(),
+                Verdict.DEAD,
+                Evidence.REPORTED,
+                death.reason(),
+                first.events.get(0).atEpochMillis()));
   }
 
   @Test
@@ -79,9 +84,7 @@ class LastVerdictsTest {
     takeOver();
     second.datagramBeat(session, 3);
     second.turn();
-    assertThat(last(second))
-        .isEqualTo(last(first))
-        .returns(Verdict.ALIVE, PastVerdict::verdict);
+    assertThat(last(second)).isEqualTo(last(first)).returns(Verdict.ALIVE, PastVerdict::verdict);
   }
 
   @Test

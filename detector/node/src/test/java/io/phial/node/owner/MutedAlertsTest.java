@@ -1,20 +1,15 @@
 package io.phial.node.owner;
 
-import io.phial.node.expect.Changes.Author;
-import io.phial.node.memory.MemoriesFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Row;
-import io.phial.node.disk.Database;
+import io.phial.node.expect.Changes.Author;
 import io.phial.node.expect.Mutes;
 import io.phial.node.expect.Mutes.Mute;
-import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.RecordingStore;
-import io.vertx.core.Vertx;
+import io.phial.node.memory.MemoriesFixture;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

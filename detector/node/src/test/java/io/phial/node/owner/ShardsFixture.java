@@ -1,8 +1,5 @@
 package io.phial.node.owner;
 
-import io.phial.core.owner.JobReport;
-import io.phial.node.memory.JobFacts;
-import io.phial.node.memory.MemoriesFixture;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Endpoint;
 import io.phial.Transport;
@@ -10,6 +7,7 @@ import io.phial.Verdict;
 import io.phial.core.Nanos;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
+import io.phial.core.owner.JobReport;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Placement;
@@ -37,6 +35,8 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.store.RecordingBus;
 import io.phial.node.store.RecordingStore;
 import io.phial.node.view.SlotOwners;

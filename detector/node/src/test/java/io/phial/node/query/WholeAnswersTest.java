@@ -1,6 +1,5 @@
 package io.phial.node.query;
 
-import io.phial.node.events.EventJournal.Stamped;
 import static io.phial.node.owner.ShardsFixture.idOf;
 import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +13,7 @@ import io.phial.node.api.NodeQueries.UndecidedException;
 import io.phial.node.auth.Rights;
 import io.phial.node.disk.SavedNodeState;
 import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.StatusFeed.Present;

@@ -1,7 +1,5 @@
 package io.phial.node.routing;
 
-import io.phial.core.owner.JobReport;
-import io.phial.node.memory.JobFacts;
 import static io.phial.core.Nanos.SECOND;
 import static io.phial.core.report.Reply.APPLIED;
 import static io.phial.node.NodeFixture.await;
@@ -10,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Verdict;
+import io.phial.core.owner.JobReport;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
@@ -24,6 +23,7 @@ import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.memory.JobFacts;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.sockets.AdmissionBacklog;

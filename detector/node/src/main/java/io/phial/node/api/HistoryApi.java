@@ -1,0 +1,193 @@
+package io.phial.node.api;
+
+import io.phial.core.memory.Row;
+import io.phial.node.auth.Rights;
+import io.phial.node.disk.SavedHistory;
+import io.phial.node.disk.SavedHistory.Page;
+import io.phial.node.disk.SavedHistory.Position;
+import io.phial.node.disk.SavedHistory.Search;
+import io.phial.node.disk.SavedHistory.Step;
+import io.phial.node.disk.Subjects;
+import io.phial.node.events.Availability;
+import io.phial.node.events.UnknownTimes;
+import io.phial.node.events.UptimeRecorder;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.memory.Memory;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Answers questions about the past from this node's database. Thread-safe; no method blocks. */
+public final class HistoryApi {
+  private static final List<String> KINDS_OF_CLIENTS = List.of("client", "run", "alert", "change");
+
+  /** Any read right shows these, as it shows the events about nodes. */
+  private static final List<String> KINDS_OF_NODES = List.of("node", UptimeRecorder.KIND);
+
+  private static final int OWN_ROWS_MAX = 20_000;
+  private static final int LAST_VERDICTS = 5;
+  private static final int LOOK_UPS_MAX = 64;
+
+  /** No answer waits longer for the newest rows to be written, nor a client's for its verdicts. */
+  private static final long DISK_MILLIS_MAX = 250;
+
+  private final Vertx vertx;
+  private final Memory memory;
+  private final SavedHistory saved;
+  private final UptimeRecorder uptime;
+  private final LongSupplier keptSinceMillis;
+  private final Semaphore lookUps = new Semaphore(LOOK_UPS_MAX);
+
+  /** Takes the Unix time before which rows may have been pruned, which is 0 if none were. */
+  public HistoryApi(
+      Vertx vertx,
+      Memory memory,
+      SavedHistory saved,
+      UptimeRecorder uptime,
+      LongSupplier keptSinceMillis) {
+    this.vertx = vertx;
+    this.memory = memory;
+    this.saved = saved;
+    this.uptime = uptime;
+    this.keptSinceMillis = keptSinceMillis;
+  }
+
+  /** Checks a request for {@code /v1/history}, and returns the work that answers it. */
+  Supplier<Future<Buffer>> list(Map<String, String> parameters, Rights rights) throws Unreadable {
+    Subjects wanted = subjects(parameters);
+    Subjects readable = wanted.and(Subjects.ofPrefixes(rights.read()));
+    Map<String, Subjects> kinds = new LinkedHashMap<>();
+    KINDS_OF_CLIENTS.forEach(kind -> kinds.put(kind, readable));
+    KINDS_OF_NODES.forEach(kind -> kinds.put(kind, wanted));
+    if (parameters.containsKey("kind")) {
+      kinds.keySet().retainAll(parameters.get("kind").lines().toList());
+    }
+    long fromMillis = time(parameters, "from", 0);
+    long toMillis = time(parameters, "to", Long.MAX_VALUE);
+    checkOrder(fromMillis, toMillis);
+    Position before = Position.startOf(toMillis);
+    if (parameters.containsKey("after")) {
+      before = Collections.min(List.of(before, HistoryAnswers.position(parameters.get("after"))));
+    }
+    var search = new Search(kinds, fromMillis, before, Integer.parseInt(parameters.get("limit")));
+    return () ->
+        isPartial()
+            .compose(isPartial -> saved.search(search).compose(page -> encode(page, isPartial)));
+  }
+
+  private Future<Buffer> encode(Page page, boolean isPartial) {
+    return encode(() -> HistoryAnswers.history(page, keptSinceMillis.getAsLong(), isPartial));
+  }
+
+  private Future<Buffer> encode(Callable<Object> answer) {
+    return vertx.executeBlocking(() -> Buffer.buffer(Json.encode(answer.call())), false);
+  }
+
+  /** Checks a request for {@code /v1/availability}, and returns the work that answers it. */
+  Supplier<Future<Buffer>> availability(Map<String, String> parameters, Rights rights)
+      throws Unreadable {
+    Subjects clients = subjects(parameters).and(Subjects.ofPrefixes(rights.read()));
+    long nowMillis = System.currentTimeMillis();
+    long toMillis = Math.min(nowMillis, time(parameters, "to", nowMillis));
+    long fromMillis = time(parameters, "from", Math.max(0, toMillis - TimeUnit.DAYS.toMillis(1)));
+    checkOrder(fromMillis, toMillis);
+    int upMin = Integer.parseInt(parameters.get("min"));
+    return () ->
+        isPartial()
+            .compose(isPartial -> availability(clients, fromMillis, toMillis, upMin, isPartial));
+  }
+
+  private Future<Buffer> availability(
+      Subjects clients, long fromMillis, long toMillis, int upMin, boolean isPartial) {
+    long keptMillis = keptSinceMillis.getAsLong();
+    List<Row> unwritten = uptime.unwritten();
+    // The proof that a node was running comes afterwards.
+    long lastMillis = toMillis + 2 * UptimeRecorder.PROOF_MILLIS;
+    Future<List<Row>> own =
+        saved.between(UptimeRecorder.KIND, fromMillis, lastMillis, OWN_ROWS_MAX);
+    Future<Map<String, List<Step>>> verdicts =
+        saved.verdicts(clients, fromMillis, toMillis, keptMillis > 0);
+    Callable<Object> answer =
+        () -> {
+          List<Row> rows = new ArrayList<>(own.result());
+          long readMillis = rows.size() < OWN_ROWS_MAX ? 0 : rows.get(OWN_ROWS_MAX - 1).atMillis();
+          rows.addAll(unwritten);
+          var unknown =
+              new UnknownTimes(rows, fromMillis, toMillis, Math.max(keptMillis, readMillis));
+          var found = Availability.of(verdicts.result(), unknown, fromMillis, toMillis, upMin);
+          return HistoryAnswers.availability(found, unknown, fromMillis, toMillis, isPartial);
+        };
+    return Future.all(own, verdicts).compose(read -> encode(answer));
+  }
+
+  /** Waits briefly for the newest rows to reach the disk, and tells whether any may be missing. */
+  private Future<Boolean> isPartial() {
+    return memory
+        .whenSaved()
+        .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
+        .map(done -> !memory.nodes().isCaughtUp() || !memory.hasMajority())
+        .otherwise(true);
+  }
+
+  /** Adds a client's earlier verdicts if the disk answers at once. Never fails. */
+  Future<ClientRow> withLastVerdicts(ClientRow client) {
+    if (!lookUps.tryAcquire()) {
+      return Future.succeededFuture(client);
+    }
+    return memory
+        .whenSaved()
+        .transform(done -> saved.latest("client", client.id(), LAST_VERDICTS))
+        .andThen(read -> lookUps.release())
+        .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
+        .map(rows -> client.withHistory(lastVerdicts(rows, client)))
+        .otherwise(client);
+  }
+
+  /** The owner's last verdict may be on its way, or be a good run, which has no such row. */
+  private static List<HistoryRow> lastVerdicts(List<Row> rows, ClientRow client) {
+    List<HistoryRow> all = new ArrayList<>();
+    rows.stream()
+        .sorted(Comparator.comparingLong(Row::clock))
+        .map(HistoryRow::of)
+        .filter(Objects::nonNull)
+        .forEach(all::add);
+    for (HistoryRow last : Objects.requireNonNullElse(client.history(), List.<HistoryRow>of())) {
+      if (all.stream().allMatch(row -> row.at() < last.at())) {
+        all.add(last);
+      }
+    }
+    return all.subList(Math.max(0, all.size() - LAST_VERDICTS), all.size());
+  }
+
+  private static Subjects subjects(Map<String, String> parameters) throws Unreadable {
+    String id = parameters.getOrDefault("subject", "");
+    String prefix = parameters.getOrDefault("prefix", "");
+    if (!id.isEmpty() && !prefix.isEmpty()) {
+      throw new Unreadable("give either subject or prefix, not both");
+    }
+    return id.isEmpty() ? Subjects.ofPrefixes(List.of(prefix)) : Subjects.of(id);
+  }
+
+  private static long time(Map<String, String> parameters, String name, long ifAbsent) {
+    return parameters.containsKey(name) ? Long.parseLong(parameters.get(name)) : ifAbsent;
+  }
+
+  /** An empty time has an empty answer, but swapped times are a mistake. */
+  private static void checkOrder(long fromMillis, long toMillis) throws Unreadable {
+    if (fromMillis > toMillis) {
+      throw new Unreadable("from must not be later than to, or than the present");
+    }
+  }
+}

@@ -1,0 +1,222 @@
+package io.phial.node.cli;
+
+import static io.phial.node.cli.ApiOptions.parameter;
+
+import io.phial.core.DurationText;
+import io.phial.core.Nanos;
+import io.phial.core.wire.BeatLine;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Asks about the past. */
+@Command(
+    name = "history",
+    description = "Show what has happened, or for how long a client or group was up.")
+final class HistoryCommand extends QueryCommand {
+  private static final int PAGE_MAX = 1_000;
+  private static final int LIMIT_MAX = 100_000;
+
+  @Parameters(arity = "0..1", paramLabel = "ID", description = "A client, job, group or node.")
+  private String prefix = "";
+
+  @Option(
+      names = "--from",
+      paramLabel = "TIME",
+      description = {
+        "How long ago to start, such as 12h, or when, such as 2026-03-01 or 2026-03-01T22:00. Times without an offset are UTC.",
+        "Default: no limit, or 1d with --availability"
+      })
+  private @Nullable String from;
+
+  @Option(names = "--to", paramLabel = "TIME", description = "The end, written in the same way.")
+  private @Nullable String to;
+
+  @Option(
+      names = "--kind",
+      paramLabel = "KIND",
+      split = ",",
+      description = "Only these entries: client, run, alert, change, node or phial.")
+  private List<String> kinds = new ArrayList<>();
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = {"Show the newest N entries.", "Default: 50"})
+  private int limit = 50;
+
+  @Option(names = "--logs", description = "Print the whole log of each run.")
+  private boolean hasLogs;
+
+  @Option(names = "--availability", description = "Add up the time that was up, down and unknown.")
+  private boolean isAvailability;
+
+  @Option(
+      names = "--min",
+      paramLabel = "N",
+      description = {"With --availability: the members that a group needs.", "Default: 1"})
+  private @Nullable Integer min;
+
+  @Override
+  public Integer call() throws IOException {
+    require(
+        limit >= 1 && limit <= LIMIT_MAX, "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
+    require(isAvailability || min == null, "--min needs --availability");
+    require(!isAvailability || kinds.isEmpty(), "give either --availability or --kind, not both");
+    String query =
+        parameter("prefix", prefix)
+            + parameter("from", millis("--from", from))
+            + parameter("to", millis("--to", to));
+    if (isAvailability) {
+      Fields answer = api.list("/v1/availability?min=" + (min == null ? 1 : min) + query, "gaps");
+      output.print(answer, terminal -> availability(answer, terminal) + warning(answer));
+    } else {
+      String each = kinds.stream().map(it -> parameter("kind", it)).collect(Collectors.joining());
+      Fields answer = pages(query + each);
+      output.print(answer, terminal -> entries(answer, terminal) + warning(answer));
+    }
+    return Main.OK;
+  }
+
+  private @Nullable Long millis(String option, @Nullable String text) {
+    if (text == null) {
+      return null;
+    }
+    long agoMillis = BeatLine.millis(text);
+    if (agoMillis > 0) {
+      return Math.max(0, System.currentTimeMillis() - agoMillis);
+    }
+    try {
+      String time = text.contains("T") ? text : text + "T00:00";
+      return time.matches(".*T.*[Z+-].*")
+          ? OffsetDateTime.parse(time).toInstant().toEpochMilli()
+          : LocalDateTime.parse(time).toInstant(ZoneOffset.UTC).toEpochMilli();
+    } catch (DateTimeParseException | ArithmeticException e) {
+      require(false, option + " must be such as 12h, 2026-03-01 or 2026-03-01T22:00, was " + text);
+      return null;
+    }
+  }
+
+  private Fields pages(String query) throws IOException {
+    List<Object> entries = new ArrayList<>();
+    boolean isPartial = false;
+    Fields page = Fields.empty();
+    do {
+      int count = Math.min(PAGE_MAX, limit - entries.size());
+      String after = parameter("after", page.text("next"));
+      page = api.list("/v1/history?limit=" + count + query + after, "entries");
+      entries.addAll(page.list("entries"));
+      isPartial |= page.is("partial");
+    } while (page.has("next") && entries.size() < limit);
+    return page.with("partial", isPartial).with("entries", entries);
+  }
+
+  private static String warning(Fields answer) {
+    return answer.is("partial") ? "This node may lack some of the history.\n" : "";
+  }
+
+  /** Oldest first, so that the newest is next to the prompt. */
+  private String entries(Fields answer, Terminal terminal) {
+    TextTable table =
+        new TextTable("TIME", "KIND", "SUBJECT", "STATE", "DURATION", "EXIT", "BY", "REASON")
+            .omitIfEmpty("DURATION", "EXIT", "BY")
+            .optional("BY", "EXIT", "KIND", "DURATION");
+    StringBuilder logs = new StringBuilder();
+    List<Fields> entries = answer.objects("entries");
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      Fields entry = entries.get(i);
+      table.row(
+          time(entry, "at"),
+          entry.text("kind"),
+          entry.text("subject"),
+          entry.text("state"),
+          entry.number("since") < entry.number("at") && entry.has("since")
+              ? length(entry.number("at") - entry.number("since"))
+              : entry.duration("durationMs"),
+          entry.text("exitCode"),
+          entry.text("caller") + entry.text("author"),
+          reason(entry));
+      if (hasLogs && entry.has("log")) {
+        logs.append('\n').append(terminal.bold(time(entry, "at") + " " + entry.text("subject")));
+        entry.text("log").lines().forEach(line -> logs.append('\n').append(Terminal.escape(line)));
+        logs.append('\n');
+      }
+    }
+    String older = "";
+    if (answer.has("next")) {
+      older = "There are older entries. Raise --limit, or set --to.\n";
+    } else if (answer.number("keptSince") > 0) {
+      older = "The history is complete only since " + time(answer, "keptSince") + ".\n";
+    }
+    return (entries.isEmpty() ? "Nothing was found.\n" : table.render(terminal)) + logs + older;
+  }
+
+  private static String reason(Fields entry) {
+    String lastLine = entry.text("log").strip().lines().reduce("", (a, b) -> b);
+    return Stream.of(entry.text("reason"), lastLine)
+        .filter(text -> !text.isEmpty())
+        .collect(Collectors.joining(": "));
+  }
+
+  private String availability(Fields answer, Terminal terminal) {
+    TextTable table =
+        new TextTable("ID", "UP", "DOWN", "LEFT", "UNKNOWN", "OUTAGES", "AVAILABILITY");
+    List<Fields> clients = answer.objects("clients");
+    clients.forEach(client -> table.row(cells(client.text("id"), client)));
+    if (clients.size() != 1 || min != null) {
+      table.row(cells("(group of " + answer.text("clientCount") + ")", answer));
+    }
+    TextTable gaps = new TextTable("UNKNOWN SINCE", "DURATION", "REASON");
+    for (Fields gap : answer.objects("gaps")) {
+      gaps.row(
+          time(gap, "from"),
+          length(gap.number("to") - gap.number("from")),
+          switch (gap.text("cause")) {
+            case "DOWN" -> "no node was running";
+            case "BLIND" -> "Phial could not hear its clients";
+            case "LOST" -> "a node dropped history, because its disk did not keep up";
+            case "PRUNED" -> "the history does not reach back this far";
+            default -> gap.text("cause");
+          });
+    }
+    return "From %s to %s:\n".formatted(time(answer, "from"), time(answer, "to"))
+        + table.render(terminal)
+        + (answer.list("gaps").isEmpty() ? "" : "\n" + gaps.render(terminal));
+  }
+
+  /** Rounds down, so that an outage never shows as 100%. */
+  private static String[] cells(String name, Fields shares) {
+    double percent = Math.floor(shares.number("availability") * 100_000) / 1_000;
+    return new String[] {
+      name,
+      length(shares.number("upMs")),
+      length(shares.number("downMs")),
+      length(shares.number("leftMs")),
+      length(shares.number("unknownMs")),
+      shares.text("outages"),
+      shares.has("availability") ? String.format(Locale.ROOT, "%.3f%%", percent) : ""
+    };
+  }
+
+  private static String length(double millis) {
+    return millis <= 0 ? "" : DurationText.rounded((long) millis * Nanos.MILLI);
+  }
+
+  private static String time(Fields fields, String name) {
+    Instant time = fields.time(name);
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+}

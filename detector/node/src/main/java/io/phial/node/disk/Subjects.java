@@ -1,0 +1,64 @@
+package io.phial.node.disk;
+
+import io.phial.core.wire.ClientIds;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A set of ids, in a form that an index can search. Immutable. */
+public record Subjects(List<Subjects.Range> ranges) {
+  /** Every id, and the empty text. */
+  public static final Subjects ALL = ofPrefixes(List.of("*"));
+
+  /** One id, or all that start with a text. */
+  public record Range(String first, boolean isOne) {
+    /** No id contains the last code point. */
+    String last() {
+      return isOne ? first : first + Character.toString(Character.MAX_CODE_POINT);
+    }
+
+    private boolean contains(Range other) {
+      return isOne ? equals(other) : other.first.startsWith(first);
+    }
+  }
+
+  /** Copies the list. */
+  public Subjects {
+    ranges = ranges.stream().distinct().toList();
+  }
+
+  /** Returns the set of one id. */
+  public static Subjects of(String id) {
+    return new Subjects(List.of(new Range(id, true)));
+  }
+
+  /** Returns the ids that any of these prefixes selects, as in {@link ClientIds#hasPrefix}. */
+  public static Subjects ofPrefixes(List<String> prefixes) {
+    List<Range> ranges = new ArrayList<>();
+    for (String prefix : prefixes) {
+      if (prefix.endsWith("*")) {
+        ranges.add(new Range(prefix.substring(0, prefix.length() - 1), false));
+      } else if (ClientIds.hasPrefix(prefix + "x", prefix)) {
+        ranges.add(new Range(prefix, false));
+      } else {
+        ranges.add(new Range(prefix, true));
+        ranges.add(new Range(prefix + "/", false));
+      }
+    }
+    return new Subjects(ranges);
+  }
+
+  /** Returns the ids that are in both sets. */
+  public Subjects and(Subjects other) {
+    List<Range> both = new ArrayList<>();
+    for (Range one : ranges) {
+      for (Range two : other.ranges) {
+        if (one.contains(two)) {
+          both.add(two);
+        } else if (two.contains(one)) {
+          both.add(one);
+        }
+      }
+    }
+    return new Subjects(both);
+  }
+}

@@ -1,0 +1,118 @@
+package io.phial.node.events;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.memory.Row;
+import io.phial.node.disk.SavedHistory.Step;
+import io.phial.node.events.Availability.Shares;
+import io.phial.node.events.UnknownTimes.Cause;
+import io.phial.node.events.UnknownTimes.Gap;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Each test is about the time from 0 to 100. */
+class AvailabilityTest {
+  private static final UnknownTimes NONE = unknown(0, row("n1", "running", 0, 100));
+
+  private static Row row(String node, String word, long since, long until) {
+    boolean isCause = Character.isUpperCase(word.charAt(0));
+    String details = JsonObject.of("since", since, "cause", word).encode();
+    var text = new Row.Text(UptimeRecorder.KIND, node, isCause ? "blind" : word, details);
+    return new Row(1, 1, 0, 0, 0, until, node, text);
+  }
+
+  private static UnknownTimes unknown(long keptMillis, Row... rows) {
+    return new UnknownTimes(List.of(rows), 0, 100, keptMillis);
+  }
+
+  /** Reads texts such as "10 ALIVE". */
+  private static List<Step> steps(String... texts) {
+    List<Step> steps = new ArrayList<>();
+    for (String text : texts) {
+      String[] parts = text.split(" ", -1);
+      steps.add(new Step(Long.parseLong(parts[0]), steps.size(), parts[1]));
+    }
+    return steps;
+  }
+
+  private static Shares of(UnknownTimes unknown, String... verdicts) {
+    return Availability.of(Map.of("web", steps(verdicts)), unknown, 0, 100, 1).group();
+  }
+
+  @Test
+  void shouldFindOnlyTheTimeInWhichNoNodeRan() {
+    var times =
+        unknown(
+            5,
+            row("n1", "crashed", -50, 20),
+            row("n2", "stopped", 10, 40),
+            row("n1", "running", 60, 90));
+
+    assertThat(times.gaps())
+        .containsExactly(
+            new Gap(0, 5, Cause.PRUNED), new Gap(40, 60, Cause.DOWN), new Gap(90, 100, Cause.DOWN));
+  }
+
+  @Test
+  void shouldLetAnotherNodeStandInForOneThatWasCutOff() {
+    var times =
+        unknown(
+            0,
+            row("n1", "running", 0, 100),
+            row("n2", "running", 0, 100),
+            row("n1", "PARTITION", 10, 40),
+            row("n1", "TAKEOVER", 10, 15),
+            row("n2", "STALL", 30, 50),
+            row("n2", "TAKEOVER", 60, 65),
+            row("n2", "BROKER_AWAY", 70, 75),
+            row("n2", "lost", 80, 85));
+
+    assertThat(times.gaps())
+        .containsExactly(
+            new Gap(30, 40, Cause.BLIND),
+            new Gap(60, 65, Cause.BLIND),
+            new Gap(80, 85, Cause.LOST));
+  }
+
+  @Test
+  void shouldCountAGapAsNeitherUpNorDown() {
+    var times = unknown(0, row("n1", "stopped", 0, 40), row("n1", "running", 60, 100));
+
+    assertThat(of(times, "10 ALIVE", "50 DEAD", "70 ALIVE", "70 LEFT"))
+        .isEqualTo(new Shares(30, 10, 30, 30, 1, 0.75));
+  }
+
+  @Test
+  void shouldCountASuspicionAsWhatCameOfIt() {
+    assertThat(
+            of(NONE, "-5 ALIVE", "10 SUSPECT", "20 ALIVE", "60 SUSPECT", "70 DEAD", "80 SUSPECT"))
+        .isEqualTo(new Shares(60, 20, 0, 20, 1, 0.75));
+  }
+
+  @Test
+  void shouldKeepTheOrderOfVerdictsWhenAWallClockIsBehind() {
+    assertThat(of(NONE, "0 ALIVE", "50 DEAD", "40 ALIVE"))
+        .isEqualTo(new Shares(100, 0, 0, 0, 0, 1.0));
+  }
+
+  @Test
+  void shouldKnowNothingWithoutVerdicts() {
+    assertThat(of(NONE)).isEqualTo(new Shares(0, 0, 0, 100, 0, null));
+  }
+
+  @Test
+  void shouldCallAGroupUpWhileEnoughMembersAre() {
+    var verdicts =
+        Map.of(
+            "web/0", steps("0 ALIVE", "40 DEAD"),
+            "web/1", steps("0 ALIVE", "60 DEAD", "70 UNKNOWN", "80 ALIVE"));
+
+    assertThat(Availability.of(verdicts, NONE, 0, 100, 1).group())
+        .isEqualTo(new Shares(80, 10, 0, 10, 1, 80.0 / 90));
+    assertThat(Availability.of(verdicts, NONE, 0, 100, 2).group())
+        .isEqualTo(new Shares(40, 60, 0, 0, 1, 0.4));
+  }
+}
