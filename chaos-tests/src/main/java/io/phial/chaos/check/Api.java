@@ -1,16 +1,17 @@
 package io.phial.chaos.check;
 
-import io.vertx.core.json.JsonObject;
-import io.phial.node.memory.JobFacts;
-import io.phial.core.memory.Row;
-import java.util.stream.Stream;
-import static java.util.stream.Collectors.toList;
-import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
+import io.phial.core.memory.Row;
+import io.phial.node.memory.JobFacts;
+import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The part of the nodes' HTTP API that the {@link Operator} uses. */
 public interface Api {

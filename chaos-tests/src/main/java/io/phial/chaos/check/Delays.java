@@ -68,7 +68,9 @@ final class Delays {
     this.history = history;
     isLossy = history.isLossy();
     // A full disk may delay no verdict.
-    history.outages(0, Long.MAX_VALUE).stream().filter(outage -> outage.fault().kind() != NodeFault.Kind.FULL_DISK).forEach(outage -> periods.add(periodOf(outage)));
+    history.outages(0, Long.MAX_VALUE).stream()
+        .filter(outage -> outage.fault().kind() != NodeFault.Kind.FULL_DISK)
+        .forEach(outage -> periods.add(periodOf(outage)));
     periods.sort(Comparator.comparingLong(Period::beginMillis));
     addCrowds(history);
   }

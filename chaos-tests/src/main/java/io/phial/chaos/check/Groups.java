@@ -59,7 +59,10 @@ final class Groups {
         String where = " on " + Backend.name(count.node()) + " at " + seconds(untilMillis);
         Optional<String> evidence =
             Optional.of("a disk was still missing")
-                .filter(it -> Boolean.FALSE.equals(isMet) && isRestarting(history, fromMillis, untilMillis));
+                .filter(
+                    it ->
+                        Boolean.FALSE.equals(isMet)
+                            && isRestarting(history, fromMillis, untilMillis));
         if (evidence.isEmpty()) {
           return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
         } else if (!hasLost) {

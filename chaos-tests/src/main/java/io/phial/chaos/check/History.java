@@ -1,6 +1,5 @@
 package io.phial.chaos.check;
 
-import java.util.stream.Collectors;
 import io.phial.chaos.check.BrokerFault.Absence;
 import io.phial.chaos.check.Link.Outcome;
 import io.phial.chaos.check.Notice.Reader;
@@ -17,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** What the clients really did, what happened to the nodes, and what those said. Thread-safe. */
 public final class History {

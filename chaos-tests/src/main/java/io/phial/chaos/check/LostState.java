@@ -85,8 +85,10 @@ final class LostState {
   /** A record has times of day, so an owner whose clock is ahead takes its deadline for passed. */
   private Optional<String> evidenceOfTakeoverByClock(long atMillis) {
     return history.outages(0, atMillis).stream()
-        .filter(it -> it.fault().kind() == NodeFault.Kind.WRONG_CLOCK && it.fault().stepMillis() > 0)
-        .filter(it -> events.stream().anyMatch(e -> isSuspicionBy(it, e) && e.atMillis() <= atMillis))
+        .filter(
+            it -> it.fault().kind() == NodeFault.Kind.WRONG_CLOCK && it.fault().stepMillis() > 0)
+        .filter(
+            it -> events.stream().anyMatch(e -> isSuspicionBy(it, e) && e.atMillis() <= atMillis))
         .findFirst()
         .map(it -> "an owner whose clock was ahead took it over");
   }

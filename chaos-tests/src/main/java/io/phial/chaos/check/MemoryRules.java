@@ -22,12 +22,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Checks that every node keeps what was acknowledged about one id, and that nothing removed has come
- * back. No {@linkplain LostState lost state} excuses a finding.
+ * Checks that every node keeps what was acknowledged about one id, and that nothing removed has
+ * come back. No {@linkplain LostState lost state} excuses a finding.
  *
- * <p>A job's schedule, its verdict and a mute are each a register. At the end it must hold the value
- * of a call that no acknowledged call has replaced. A call that was not confirmed may take effect at
- * any time, so nothing replaces it.
+ * <p>A job's schedule, its verdict and a mute are each a register. At the end it must hold the
+ * value of a call that no acknowledged call has replaced. A call that was not confirmed may take
+ * effect at any time, so nothing replaces it.
  */
 final class MemoryRules {
   private static final String ABSENT = "absent";
@@ -157,7 +157,8 @@ final class MemoryRules {
   private Set<String> possible(
       Predicate<Attempt> writes, Function<Attempt, String> value, Predicate<Attempt> mayWin) {
     Predicate<Attempt> isDone = writes.and(call -> call.is(Status.DONE));
-    Set<String> values = new TreeSet<>(attempts.stream().anyMatch(isDone) ? Set.of() : Set.of(ABSENT));
+    Set<String> values =
+        new TreeSet<>(attempts.stream().anyMatch(isDone) ? Set.of() : Set.of(ABSENT));
     for (Attempt call : attempts) {
       boolean stands =
           isDone.test(call)

@@ -1,6 +1,5 @@
 package io.phial.chaos.check;
 
-import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -8,6 +7,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * One fault of the schedule.
@@ -56,7 +56,9 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     OLD_DISK(1, 10),
     /** Its disk or that of all nodes refuses all writes. */
     FULL_DISK(10, 30),
-    /** The other nodes stop gracefully in turn. It runs alone for the time, and they start again. */
+    /**
+     * The other nodes stop gracefully in turn. It runs alone for the time, and they start again.
+     */
     SHRINK(10, 30),
     /** It stops gracefully, and starts with a wall clock that is wrong for the time. */
     WRONG_CLOCK(10, 30);
@@ -140,8 +142,8 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
   }
 
   /**
-   * Returns the step of a wall clock, forward or back. It is longer than any run, so the time
-   * of an event shows whether its judge's clock was wrong.
+   * Returns the step of a wall clock, forward or back. It is longer than any run, so the time of an
+   * event shows whether its judge's clock was wrong.
    */
   public long stepMillis() {
     RandomGenerator random = new SplittableRandom(lastsMillis);
@@ -161,7 +163,8 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
 
   @Override
   public String toString() {
-    String subject = isOfAllNodes() ? "" : (kind == Kind.SHRINK ? " to " : " ") + Backend.name(node);
+    String subject =
+        isOfAllNodes() ? "" : (kind == Kind.SHRINK ? " to " : " ") + Backend.name(node);
     subject += kind == Kind.ONE_BY_ONE ? " " + order().stream().map(Backend::name).toList() : "";
     subject += kind.isOfClock() ? " by " + stepMillis() / 1_000 + " s" : "";
     String target = kind == Kind.CUT ? " to " + Backend.name(peer) : "";

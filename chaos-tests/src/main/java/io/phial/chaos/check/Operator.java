@@ -1,12 +1,12 @@
 package io.phial.chaos.check;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.SplittableRandom;
 import io.phial.chaos.check.Api.Answer;
 import io.phial.chaos.check.Api.Call;
 import io.phial.chaos.check.Api.Status;
 import io.phial.chaos.check.Api.Verb;
 import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -66,7 +66,12 @@ public final class Operator {
   private int steps;
 
   private Operator(
-      String id, long endMillis, Backend backend, Api api, History history, RandomGenerator random) {
+      String id,
+      long endMillis,
+      Backend backend,
+      Api api,
+      History history,
+      RandomGenerator random) {
     this.id = id;
     this.endMillis = endMillis;
     this.backend = backend;

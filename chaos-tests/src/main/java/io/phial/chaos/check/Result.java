@@ -101,7 +101,9 @@ public record Result(
 
   /** Returns the traces of all clients. */
   public String traces() {
-    return Stream.concat(history.ids().stream(), history.operatedIds().stream()).map(id -> id + "\n" + trace(id)).collect(Collectors.joining());
+    return Stream.concat(history.ids().stream(), history.operatedIds().stream())
+        .map(id -> id + "\n" + trace(id))
+        .collect(Collectors.joining());
   }
 
   /** Lists all that the receivers were told, in the order of time. */

@@ -61,7 +61,8 @@ final class MemoryClaims {
       putAll(nodes, 5_000, i -> declare.apply(i % 100) + (i / 100 % 50 + 1) + "s");
       double fewMillis = medianChangeMillis(nodes.get(0));
       putAll(nodes, JOBS, declare);
-      assertTrue(Poll.until(LIMIT, () -> listed(nodes.get(0), "UNKNOWN") == JOBS), "not all are listed");
+      assertTrue(
+          Poll.until(LIMIT, () -> listed(nodes.get(0), "UNKNOWN") == JOBS), "not all are listed");
       claims.atMost(
           "time of one change with 20,000 jobs, relative to that with 100",
           2,

@@ -6,8 +6,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.chaos.check.Notice;
 import io.phial.chaos.check.Receivers;
 import io.phial.core.alert.Alert;
-import io.phial.core.alert.AlertCopy;
-import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.Findings;
 import io.phial.core.alert.Problem;
@@ -30,13 +28,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the real {@link AlertEvaluator} and {@link Delivery} of one node, as {@code AlertService}
@@ -56,7 +51,9 @@ final class SimAlerts implements AlertEvaluator.Port {
   SimAlerts(SimProcess process) {
     this.process = process;
     var delivery = new Delivery(CONFIG, this::post, () -> "http://page", new SimpleMeterRegistry());
-    evaluator = new AlertEvaluator(process.id, Notice.CLOSE_AFTER_MILLIS, false, delivery, process.memory, this);
+    evaluator =
+        new AlertEvaluator(
+            process.id, Notice.CLOSE_AFTER_MILLIS, false, delivery, process.memory, this);
   }
 
   Future<?> load() {

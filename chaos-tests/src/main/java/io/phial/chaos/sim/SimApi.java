@@ -20,7 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Answers the operator, as {@code ExpectationsApi}, {@code MutesApi} and {@code PingEndpoint} do. */
+/**
+ * Answers the operator, as {@code ExpectationsApi}, {@code MutesApi} and {@code PingEndpoint} do.
+ */
 final class SimApi implements Api {
   private final SimCheck run;
   private long secrets;
@@ -31,7 +33,8 @@ final class SimApi implements Api {
 
   @Override
   public void call(int node, Call call, Consumer<Answer> onAnswer) {
-    Consumer<Answer> back = answer -> run.cluster.time.later(WAY_NANOS, () -> onAnswer.accept(answer));
+    Consumer<Answer> back =
+        answer -> run.cluster.time.later(WAY_NANOS, () -> onAnswer.accept(answer));
     SimProcess process = run.process(Backend.name(node));
     if (process == null) {
       back.accept(new Answer(Status.NOT_SENT));
@@ -55,7 +58,10 @@ final class SimApi implements Api {
             .map(stored -> new Answer(Status.DONE, stored.hasNewSecret() ? secret : ""));
       }
       case FORGET ->
-          process.expectations.forget(call.id()).map(reply -> doneIf(!(reply instanceof Reply.Refused)));
+          process
+              .expectations
+              .forget(call.id())
+              .map(reply -> doneIf(!(reply instanceof Reply.Refused)));
       case PING ->
           table.jobOf(call.secret()) != null
               ? ping(process, call, true)

@@ -1,14 +1,11 @@
 package io.phial.chaos.sim;
 
-import java.util.stream.Stream;
-import io.phial.chaos.check.Api;
-import java.util.Comparator;
-import java.util.ArrayList;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.Transport;
 import io.phial.Verdict;
+import io.phial.chaos.check.Api;
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.History;
@@ -25,7 +22,9 @@ import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,6 +37,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Plays a run of the {@link Checker} on simulated nodes. The same plan gives the same result. */
@@ -131,7 +131,8 @@ public final class SimCheck implements Backend {
   private void takeSnapshots() {
     for (SimProcess process : processes()) {
       Map<String, String> verdicts = new HashMap<>();
-      for (String client : Stream.concat(clients.stream(), history.operatedIds().stream()).toList()) {
+      for (String client :
+          Stream.concat(clients.stream(), history.operatedIds().stream()).toList()) {
         Verdict verdict = process.lookUp(client);
         if (verdict != null) {
           verdicts.put(client, verdict.name());

@@ -1,22 +1,21 @@
 package io.phial.chaos.sim;
 
-import io.phial.node.memory.NotKeptException;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.LinkedHashMap;
-import java.util.Comparator;
-import io.vertx.core.Future;
-import io.phial.core.memory.Span;
-import io.phial.core.memory.Row;
-import io.phial.core.memory.Lane;
-import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Batch;
-import io.phial.core.alert.AlertCopy.Stamped;
+import io.phial.core.memory.DiskState;
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
 import io.phial.core.registry.ClientRecord;
+import io.phial.node.memory.NotKeptException;
+import io.vertx.core.Future;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One node's database, as {@code SavedMemory} and {@code WarmRestart} use it. */
@@ -98,21 +97,21 @@ final class SimDisk {
 
   void delete(String id) {
     if (!isFull) {
- records.remove(id);
-}
+      records.remove(id);
+    }
   }
 
   void put(ClientRecord record) {
- if (!isFull) {
-    records.put(record.spec().id(), record);
-}
+    if (!isFull) {
+      records.put(record.spec().id(), record);
+    }
   }
 
   /** Replaces all records. */
   void snapshot(SimStore.Shared store, Collection<ClientRecord> all) {
     if (isFull) {
- return;
-}
+      return;
+    }
     era = store;
     records.clear();
     all.forEach(record -> records.put(record.spec().id(), record));

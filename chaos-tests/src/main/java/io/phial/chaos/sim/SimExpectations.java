@@ -1,33 +1,28 @@
 package io.phial.chaos.sim;
 
-import io.vertx.core.Future;
-import io.phial.node.events.EventService;
-import io.phial.node.config.Expectation;
-import io.phial.node.expect.Changes;
-import io.phial.node.expect.ExpectedClients;
-import io.phial.node.expect.Expectations;
 import static io.phial.chaos.sim.Scheduler.MILLI;
-import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.Link.Kind;
 import io.phial.chaos.check.Story;
 import io.phial.core.alert.Survey;
-import io.phial.core.health.Expected;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.Shard;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.node.config.Expectation;
+import io.phial.node.events.EventService;
+import io.phial.node.expect.Changes;
+import io.phial.node.expect.Expectations;
+import io.phial.node.expect.ExpectedClients;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /**
  * Runs the real {@link Expectations} of one node, as {@code ExpectationsApi} and {@code
@@ -86,7 +81,8 @@ final class SimExpectations {
 
   /** Counts the live members of all groups on the nodes that answer. */
   Counts counts() {
-    boolean isPartial = table.mayBeOutdated() || !process.store.isUsable() || process.isPartial(false);
+    boolean isPartial =
+        table.mayBeOutdated() || !process.store.isUsable() || process.isPartial(false);
     Map<String, Integer> live = new HashMap<>();
     int slots = 0;
     for (String node : process.nodesAsked()) {

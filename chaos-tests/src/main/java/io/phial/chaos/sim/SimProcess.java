@@ -1,10 +1,5 @@
 package io.phial.chaos.sim;
 
-import io.phial.node.events.VerdictEvent;
-import io.phial.node.events.EventService;
-import io.phial.node.expect.Mutes;
-import io.phial.node.memory.JobFacts;
-import io.phial.node.memory.Memory;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
@@ -18,8 +13,13 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ServiceCounts;
 import io.phial.core.registry.Shard;
 import io.phial.core.wire.NodeInfo;
+import io.phial.node.events.EventService;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.expect.Mutes;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.SoleSurvivorCheck;
+import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.Memory;
 import io.phial.node.view.SlotOwners;
 import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Future;

@@ -1,15 +1,12 @@
 package io.phial.chaos.sim;
 
-import io.phial.node.events.VerdictEvent;
-import io.phial.node.events.EventService;
-import io.phial.node.memory.Memory;
-import io.phial.core.owner.JobReport;
-import io.phial.core.memory.Row;
-import static io.phial.chaos.sim.Scheduler.SECOND;
 import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.core.alert.FailureScan;
 import io.phial.core.health.ClientHealth;
+import io.phial.core.memory.Row;
+import io.phial.core.owner.JobReport;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
@@ -25,13 +22,14 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.events.EventService;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.memory.Memory;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ObjLongConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one real {@link Owner}, as {@code ShardLoop} and {@code ShardHost} do. */
@@ -63,12 +61,7 @@ final class SimShard implements Owner.Actions {
         new Owner(
             process.id, OPTIONS, SharedCapacity.OWN, process.random.split(), this, horizonNanos);
     owner.shard().blind().shareCounts(process.services);
-    health =
-        new ClientHealth(
-            owner.shard(),
-            lastVerdicts::get,
-            this::payloadOf,
-            dropped -> {});
+    health = new ClientHealth(owner.shard(), lastVerdicts::get, this::payloadOf, dropped -> {});
     failures = new FailureScan(owner.shard(), health, SimProcess.SHARDS);
     owner.impaired(true, horizonNanos);
     process.inbox.every(OPTIONS.tickNanos(), this::tick);

@@ -3,8 +3,6 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
-import io.phial.chaos.check.Link;
-import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
@@ -13,7 +11,6 @@ import io.phial.core.registry.MalformedRecordException;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -1,6 +1,5 @@
 package io.phial.node;
 
-import java.util.function.Consumer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Problem.Cause;
@@ -59,6 +58,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -175,6 +175,7 @@ final class ClientMonitor {
             expectations,
             expectationCounts,
             machines,
+            id -> memory.nodes().whoDeclaredGone(id) != null,
             this::problems);
     alerts =
         new AlertService(
@@ -182,7 +183,12 @@ final class ClientMonitor {
   }
 
   ExpectationsApi expectationsApi() {
-    var goneNodes = new GoneNodes(memory, id -> gossip.all().ids(MemberState.ALIVE).contains(id));
+    // A node that is cut off lists itself as UNREACHABLE.
+    var goneNodes =
+        new GoneNodes(
+            memory,
+            id -> id.equals(config.node().id()) || gossip.all().ids(MemberState.ALIVE).contains(id),
+            alerts::retireNode);
     return new ExpectationsApi(
         expectations, goneNodes, expectationCounts::get, routing, alerts::retire);
   }
@@ -312,7 +318,9 @@ final class ClientMonitor {
         .compose(opened -> warm.load())
         .onSuccess(
             loaded -> {
-              new ExpectedClients(expectations, shards.all().stream().map(ClientMonitor::offering).toList()).start(memory.loop());
+              new ExpectedClients(
+                      expectations, shards.all().stream().map(ClientMonitor::offering).toList())
+                  .start(memory.loop());
               memory.loop().every(1_000, this::followMemory);
             })
         .compose(loaded -> alerts.load())

@@ -5,6 +5,7 @@ import io.phial.Endpoint;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.AdminApi;
+import io.phial.node.api.BackupApi;
 import io.phial.node.api.HealthApi;
 import io.phial.node.api.HistoryApi;
 import io.phial.node.api.HttpApi;
@@ -137,6 +138,8 @@ public final class PhialNode implements NodeHandle {
             Changes.record(
                 memory.memory, "", action + " (at node " + config.node().id() + ")", author));
     api.admin(admin);
+    api.backups(
+        new BackupApi(vertx, config.node().id(), memory.memory, memory.disk::keptSinceMillis));
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
     api.history(

@@ -219,7 +219,8 @@ class DurableStatementsTest {
     leave("left");
     assertThat(status("PUT", "/v1/expectations/backup?interval=1h")).isEqualTo(503);
     assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(503);
-    for (String part : List.of("write its clients", "write its facts and history", "confirms goodbyes")) {
+    for (String part :
+        List.of("write its clients", "write its facts and history", "confirms goodbyes")) {
       until(part, () -> problems().contains(part));
     }
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);

@@ -93,9 +93,7 @@ class FrozenBusTest {
     types.remove("Boolean");
     FROZEN.check("operations", operations);
     FROZEN.check("marks", marks);
-    assertThat(JSON.keySet())
-        .map(name -> name.replaceAll(".*[.$]", ""))
-        .hasSameElementsAs(types);
+    assertThat(JSON.keySet()).map(name -> name.replaceAll(".*[.$]", "")).hasSameElementsAs(types);
   }
 
   private static Stream<String> constants(String method, String source) {

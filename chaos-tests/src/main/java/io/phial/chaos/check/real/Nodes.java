@@ -1,7 +1,5 @@
 package io.phial.chaos.check.real;
 
-import java.util.concurrent.CompletableFuture;
-import io.phial.harness.Tool;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.chaos.check.Backend;
@@ -13,6 +11,7 @@ import io.phial.harness.Cluster;
 import io.phial.harness.Fault;
 import io.phial.harness.Member;
 import io.phial.harness.Poll;
+import io.phial.harness.Tool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -29,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

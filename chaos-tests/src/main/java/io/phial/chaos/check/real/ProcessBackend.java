@@ -1,9 +1,9 @@
 package io.phial.chaos.check.real;
 
-import io.phial.chaos.check.Api;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.check.Api;
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.History.Event;

@@ -207,6 +207,12 @@ public final class Replica {
     return held.contains(row);
   }
 
+  /** Returns the facts and the names of all rows, as a disk that had everything would. */
+  public synchronized DiskState state(long nowNanos) {
+    return new DiskState(
+        clock(nowNanos), runningMillis(nowNanos), List.of(), allFacts(), held(), expired());
+  }
+
   /** Returns the rows that this node has, or has had. */
   public synchronized List<Span> held() {
     return held.spans();

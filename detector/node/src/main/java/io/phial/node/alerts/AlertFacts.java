@@ -1,6 +1,5 @@
 package io.phial.node.alerts;
 
-import java.util.function.Predicate;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.alert.AlertTable;
@@ -17,13 +16,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the open alerts and what the receivers were told as one fact for each evaluating process, and
- * the beginnings and ends of alerts as history. Use it from one thread at a time.
+ * Keeps the open alerts and what the receivers were told as one fact for each evaluating process,
+ * and the beginnings and ends of alerts as history. Use it from one thread at a time.
  */
 final class AlertFacts {
   private static final Logger LOG = LoggerFactory.getLogger(AlertFacts.class);

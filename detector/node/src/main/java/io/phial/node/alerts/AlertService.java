@@ -184,10 +184,23 @@ public final class AlertService {
       }
       isWatched |= row.clients().contains(client);
     }
-    if (keys.isEmpty() && !isWatched) {
-      return Future.succeededFuture(false);
-    }
-    var retirement = new Retirement(keys, client);
+    return keys.isEmpty() && !isWatched
+        ? Future.succeededFuture(false)
+        : send(new Retirement(keys, client));
+  }
+
+  /** Gives up on a node, but not on a client of that name. Returns whether it has an alert. */
+  public Future<Boolean> retireNode(String id) {
+    List<String> keys =
+        evaluator.copy().rows().stream()
+            .map(Row::alert)
+            .filter(it -> it.isOpen() && it.kind() == Alert.Kind.PHIAL && it.subject().equals(id))
+            .map(Alert::key)
+            .toList();
+    return keys.isEmpty() ? Future.succeededFuture(false) : send(new Retirement(keys, ""));
+  }
+
+  private Future<Boolean> send(Retirement retirement) {
     Buffer body = Buffer.buffer(Json.encode(retirement));
     return (evaluator.isEvaluating()
             ? queue(retirement)

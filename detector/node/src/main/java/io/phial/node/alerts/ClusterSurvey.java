@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -61,6 +62,7 @@ public final class ClusterSurvey {
   private final ExpectationCounts counts;
   private final Machines machines;
   private final Shards shards;
+  private final Predicate<String> isDeclaredGone;
   private final Supplier<List<Problem>> problems;
 
   /** Creates the survey without answering yet. */
@@ -74,8 +76,10 @@ public final class ClusterSurvey {
       Expectations expectations,
       ExpectationCounts counts,
       Machines machines,
+      Predicate<String> isDeclaredGone,
       Supplier<List<Problem>> problems) {
     this.machines = machines;
+    this.isDeclaredGone = isDeclaredGone;
     this.vertx = vertx;
     this.selfId = config.node().id();
     this.bus = bus;
@@ -214,7 +218,8 @@ public final class ClusterSurvey {
         answers,
         silent,
         groups,
-        gossip.members(),
+        // Gossip lists such a node as DEAD for a day, but nobody waits for it.
+        gossip.members().stream().filter(it -> !isDeclaredGone.test(it.node().id())).toList(),
         expectations.expectedGroups(),
         machines::isRemoved,
         gossip.majority() && !expectations.mayBeOutdated() ? seen : Coverage.MINORITY);

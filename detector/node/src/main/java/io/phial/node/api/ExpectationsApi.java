@@ -122,6 +122,9 @@ public final class ExpectationsApi {
   }
 
   private Future<Outcome> forget(HttpServerRequest request, String id, Rights rights) {
+    if (rights.expect().isEmpty()) {
+      return forbidden(id);
+    }
     return table
         .forget(id, AdminApi.author(request, rights), rights::mayExpect)
         .compose(
@@ -139,8 +142,7 @@ public final class ExpectationsApi {
   private Future<Outcome> declareGone(HttpServerRequest request, String id, Rights rights) {
     return goneNodes
         .declare(id, AdminApi.author(request, rights).name())
-        .onSuccess(done -> AdminApi.audit(request, rights, "declares node " + id + " gone"))
-        .compose(done -> retireAlerts.apply(id, rights).otherwise(false))
+        .onSuccess(alerted -> AdminApi.audit(request, rights, "declares node " + id + " gone"))
         .map(alerted -> forgotten(false, false, alerted, true));
   }
 

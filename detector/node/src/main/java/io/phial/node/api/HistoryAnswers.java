@@ -63,7 +63,7 @@ final class HistoryAnswers {
         page.rows().stream().map(HistoryAnswers::entry).toList());
   }
 
-  /** Reads the {@code next} of an earlier answer. */
+  /** Reads where an earlier answer said to go on. */
   static Position position(String text) throws Unreadable {
     String[] parts = text.split("_", -1);
     try {

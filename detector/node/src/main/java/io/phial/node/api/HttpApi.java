@@ -132,6 +132,11 @@ public final class HttpApi {
     admin.addTo(routes, answers);
   }
 
+  /** Serves backups too. Call before starting. */
+  public void backups(BackupApi backups) {
+    backups.addTo(routes, answers);
+  }
+
   /** Serves mutes too. Call before starting. */
   public void mutes(Mutes mutes) {
     new MutesApi(mutes).addTo(routes, answers);

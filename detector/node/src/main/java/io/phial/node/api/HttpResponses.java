@@ -116,15 +116,21 @@ final class HttpResponses {
     if (response.ended() || response.closed()) {
       return;
     }
-    meters.answered(status);
-    response
-        .setStatusCode(status)
-        .putHeader("content-type", contentType)
-        .putHeader("cache-control", "no-store")
-        .putHeader("x-content-type-options", "nosniff")
+    head(request, status, contentType)
         .end(body)
         .onFailure(
             failure -> LOG.debug("could not send response path={}", request.path(), failure));
+  }
+
+  /** Sets the status and the headers of a response whose body follows. */
+  HttpServerResponse head(HttpServerRequest request, int status, String contentType) {
+    meters.answered(status);
+    return request
+        .response()
+        .setStatusCode(status)
+        .putHeader("content-type", contentType)
+        .putHeader("cache-control", "no-store")
+        .putHeader("x-content-type-options", "nosniff");
   }
 
   private String sentence(Throwable cause) {

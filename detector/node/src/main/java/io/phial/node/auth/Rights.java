@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param beat prefixes of the ids that it may send beats and goodbyes for
  * @param read prefixes of the ids that it may see
  * @param expect prefixes of the ids that it may expect, forget and mute
- * @param admin whether it may drain a node, set its log level and read its configuration
+ * @param admin whether it may manage the nodes, read their configuration and take backups
  * @param expiresAtMillis the Unix time at which these rights end
  * @param pod if not empty, it may beat only for the {@linkplain PodIds ids} of this pod
  * @param isTrusted whether their key or CA is still trusted; must not block. Equality ignores it

@@ -111,6 +111,11 @@ final class ApiOptions {
     }
   }
 
+  /** Opens a file that the node makes while it sends it. */
+  InputStream download(String path, String type) throws IOException {
+    return send(request(path, type, STREAM_TIMEOUT));
+  }
+
   /** Opens the stream of events. */
   InputStream stream(String path, @Nullable String lastEventId) throws IOException {
     HttpURLConnection request = request(path, "text/event-stream", STREAM_TIMEOUT);

@@ -4,25 +4,32 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Removes an expectation and retires a job or a DEAD service. */
+/** Removes an expectation, retires a job or a DEAD service, or declares a node gone. */
 @Command(
     name = "forget",
-    description =
-        "Stop expecting a client or a group, and retire a job or a DEAD service with its alert.")
+    description = {
+      "Stop expecting a client or a group, and retire a job or a DEAD service with its alert.",
+      "With the admin right, also declare that a silent node will not return."
+    })
 final class ForgetCommand extends QueryCommand {
 
-  @Parameters(paramLabel = "ID", description = "A client's id or a group's prefix.")
+  @Parameters(paramLabel = "ID", description = "A client's id, a group's prefix or a node's id.")
   private String id = "";
 
   @Override
   public Integer call() throws IOException {
     Fields answer = api.call("DELETE", ExpectCommand.PATH + "/" + ApiOptions.encoded(id));
     String name = Terminal.escape(id);
+    if (answer.is("gone")) {
+      output.print(
+          answer, terminal -> "node " + name + " is gone, and no longer counts for the majority\n");
+      return Main.OK;
+    }
     if (!answer.is("removed") && !answer.is("retired") && !answer.is("alerted")) {
       throw new IOException(
           "nothing to forget: "
               + name
-              + " is not expected, a job or DEAD; see 'phial expect' and 'phial alerts'");
+              + " is not expected, a job, DEAD or a lost node; see 'phial expect' and 'phial alerts'");
     }
     output.print(
         answer,

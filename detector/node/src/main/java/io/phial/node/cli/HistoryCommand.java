@@ -212,7 +212,7 @@ final class HistoryCommand extends QueryCommand {
   }
 
   private static String length(double millis) {
-    return millis <= 0 ? "" : DurationText.rounded((long) millis * Nanos.MILLI);
+    return millis <= 0 ? "" : DurationText.rounded(Math.round(millis) * Nanos.MILLI);
   }
 
   private static String time(Fields fields, String name) {

@@ -118,6 +118,8 @@ public final class Main {
     commands.put("watch", WatchCommand::new);
     commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
     commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));
+    commands.put("backup", BackupCommand::new);
+    commands.put("restore", RestoreCommand::new);
     commands.put("config", () -> new ConfigCommand(environment));
     commands.put("keygen", KeygenCommand::new);
     commands.put("token", TokenCommand::new);

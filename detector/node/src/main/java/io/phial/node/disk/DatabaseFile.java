@@ -245,11 +245,16 @@ final class DatabaseFile {
     checkpointIfDue();
   }
 
+  /** Moves the changes from the log into the database's own file. */
+  void checkpoint() throws SQLException {
+    execute(connection, "PRAGMA wal_checkpoint");
+  }
+
   private void checkpointIfDue() {
     if (System.nanoTime() - checkpointNanos >= LOG_NANOS_MAX) {
       checkpointNanos = System.nanoTime();
       try {
-        execute(connection, "PRAGMA wal_checkpoint");
+        checkpoint();
       } catch (SQLException e) {
         LOG.debug("the log keeps the last changes: {}", e.getMessage());
       }

@@ -179,6 +179,13 @@ public final class HistoryPruner {
     return number(connection, "SELECT max(until_at) FROM pruned");
   }
 
+  /** Gives a restored database the {@link #keptSinceMillis} of its backup. */
+  static long setKeptSince(Connection connection, long millis) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      return statement.executeUpdate("REPLACE INTO pruned VALUES (1, " + millis + ")");
+    }
+  }
+
   private static long number(Connection connection, String query) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery(query)) {

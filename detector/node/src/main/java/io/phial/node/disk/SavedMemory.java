@@ -134,10 +134,18 @@ public final class SavedMemory implements Disk {
 
   @Override
   public Future<Void> write(DiskState changes) {
-    return database.write("facts and history", connection -> write(connection, changes));
+    return database.write("facts and history", connection -> write(connection, changes, self()));
   }
 
-  private int write(Connection connection, DiskState changes) throws SQLException {
+  private LastProcess self() {
+    long nowMillis = System.currentTimeMillis();
+    long runMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    return new LastProcess(node, nowMillis - runMillis, nowMillis);
+  }
+
+  /** Runs the statements of one transaction. */
+  static int write(Connection connection, DiskState changes, LastProcess writer)
+      throws SQLException {
     try (PreparedStatement delete =
         connection.prepareStatement("DELETE FROM facts WHERE kind = ? AND subject = ?")) {
       for (Row fact : changes.deleted()) {
@@ -151,10 +159,9 @@ public final class SavedMemory implements Disk {
     replace(connection, 1, changes.expired());
     try (PreparedStatement process =
         connection.prepareStatement("REPLACE INTO process VALUES (1, ?, ?, ?, ?, ?)")) {
-      long nowMillis = System.currentTimeMillis();
-      process.setString(1, node);
-      process.setLong(2, nowMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
-      process.setLong(3, nowMillis);
+      process.setString(1, writer.node);
+      process.setLong(2, writer.startedAtMillis);
+      process.setLong(3, writer.seenAtMillis);
       process.setLong(4, changes.clock());
       process.setLong(5, changes.runningMillis());
       return process.executeUpdate();

@@ -198,7 +198,9 @@ public final class Expectations {
     return unreadable.stream()
         .sorted()
         .limit(1)
-        .map("this node cannot read some expectations, such as %s; declare them again, or forget them"::formatted)
+        .map(
+            "this node cannot read some expectations, such as %s; declare them again, or forget them"
+                ::formatted)
         .toList();
   }
 

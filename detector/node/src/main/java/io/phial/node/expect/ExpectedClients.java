@@ -1,17 +1,17 @@
 package io.phial.node.expect;
 
-import io.phial.node.events.EventService.Owners.Task;
-import io.phial.core.placement.Slots;
-import java.util.function.Consumer;
-import java.util.List;
 import io.phial.core.health.Expected;
+import io.phial.core.placement.Slots;
 import io.phial.core.registry.Schedule;
 import io.phial.node.config.Expectation;
+import io.phial.node.events.EventService.Owners.Task;
 import io.phial.node.memory.Loop;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Tells the shards which clients must exist. Runs on the memory's loop. */
 public final class ExpectedClients {

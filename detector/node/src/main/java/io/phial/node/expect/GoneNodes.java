@@ -6,24 +6,29 @@ import io.phial.node.memory.RememberedNodes;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
  * Lets an operator declare that a node will not return. That needs no majority, because its purpose
  * is to regain one. Thread-safe.
  *
- * @param isAnswering whether gossip hears a node, which may be this one
+ * @param isAnswering whether an id is that of this node, or of one that gossip hears
+ * @param retireAlerts ends the alerts about a node, and says whether there were any
  */
-public record GoneNodes(Memory memory, Predicate<String> isAnswering) {
+public record GoneNodes(
+    Memory memory, Predicate<String> isAnswering, Function<String, Future<Boolean>> retireAlerts) {
   /** Returns whether an id is that of a silent node that still counts. */
   public boolean canDeclare(String id) {
     return !isAnswering.test(id) && memory.nodes().ids().contains(id);
   }
 
-  /** Declares such a node gone, and completes when the disks have that. */
-  public Future<Void> declare(String id, String author) {
+  /** Declares such a node gone, waits for the disks, and returns whether it had an alert. */
+  public Future<Boolean> declare(String id, String author) {
     List<Row> rows = new ArrayList<>(memory.remove(RememberedNodes.KIND, id, author));
     rows.add(Changes.record(memory, "", "declares node " + id + " gone", author));
-    return memory.keep(rows, Memory.Quorum.TWO_OR_ONE);
+    return memory
+        .keep(rows, Memory.Quorum.TWO_OR_ONE)
+        .compose(kept -> retireAlerts.apply(id).otherwise(false));
   }
 }

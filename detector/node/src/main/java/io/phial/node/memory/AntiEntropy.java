@@ -4,6 +4,7 @@ import static io.phial.core.Nanos.MILLI;
 import static io.phial.core.Nanos.SECOND;
 
 import io.phial.core.memory.Batch;
+import io.phial.core.memory.FactTransfer;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Replica;
 import io.phial.core.memory.Row;
@@ -11,16 +12,18 @@ import io.phial.core.memory.Span;
 import io.phial.core.memory.SpanSet;
 import io.phial.node.memory.Peers.Inventory;
 import io.phial.node.memory.Peers.Question;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Promise;
-import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,11 +45,11 @@ final class AntiEntropy {
 
   /** What the rest of the memory does with the results. */
   interface Host {
-    /** Takes a page. */
+    /** Takes a page of the history. */
     void onRows(Batch batch);
 
-    /** These facts were removed so long ago that no node has the removal any more. */
-    void onSwept(List<Row> facts);
+    /** The replica has taken these spans, and some facts have changed or are gone. */
+    void onFacts(List<Span> spans, List<Row> changed);
 
     /** This node now has all facts that a peer had when it answered. */
     void onFactsOf(String peer, Inventory inventory);
@@ -87,6 +90,7 @@ final class AntiEntropy {
   private final Map<Long, Long> recent = new TreeMap<>();
 
   private long askedNanos;
+  private Future<Void> largeTransfer = Future.succeededFuture();
   private boolean isFetchingHistory;
 
   AntiEntropy(String selfId, Replica replica, Peers network, Loop loop, Host host) {
@@ -158,13 +162,7 @@ final class AntiEntropy {
     peer.isDue = false;
     peer.askedNanos = loop.nowNanos();
     askedNanos = peer.askedNanos;
-    Question question =
-        new Question(
-            selfId,
-            replica.clock(askedNanos),
-            replica.held(recent.keySet()),
-            replica.digestWithout(recent.keySet()),
-            host.isStaying());
+    Question question = question();
     network
         .ask(id, question)
         .compose(inventory -> fetchFacts(id, inventory).map(inventory))
@@ -186,51 +184,66 @@ final class AntiEntropy {
             });
   }
 
+  private Question question() {
+    return new Question(
+        selfId,
+        replica.clock(loop.nowNanos()),
+        replica.held(recent.keySet()),
+        replica.digestWithout(recent.keySet()),
+        host.isStaying());
+  }
+
   private Future<Void> fetchFacts(String id, Inventory inventory) {
     replica.observe(inventory.clock(), loop.nowNanos());
-    List<Span> facts = inventory.held().stream().filter(it -> it.lane() == Lane.FACTS).toList();
-    boolean mustSweep = replica.mustSweep(inventory.expired());
-    SpanSet found = new SpanSet();
+    Supplier<FactTransfer> plan =
+        () -> new FactTransfer(replica, inventory.held(), inventory.expired());
+    FactTransfer transfer = plan.get();
+    if (!transfer.isLarge()) {
+      return run(id, transfer);
+    }
+    // One at a time, or an empty node would hold the facts of all its peers at once.
+    largeTransfer = largeTransfer.transform(before -> run(id, plan.get()));
+    return largeTransfer;
+  }
+
+  private Future<Void> run(String id, FactTransfer transfer) {
     Promise<Void> fetched = Promise.promise();
-    fetchAll(id, new ArrayDeque<>(mustSweep ? facts : replica.lacking(facts)), found, fetched);
+    fetchAll(id, transfer, fetched);
     return fetched
         .future()
-        .andThen(
-            done -> {
-              if (done.succeeded()) {
-                host.onSwept(mustSweep ? replica.sweep(SpanSet.of(facts), found) : List.of());
-                replica.adoptExpired(inventory.expired());
-              }
+        .map(
+            all -> {
+              host.onFacts(transfer.spans(), transfer.commit(loop.nowNanos()));
+              return null;
             });
   }
 
-  private void fetchAll(String id, Deque<Span> wanted, SpanSet found, Promise<Void> fetched) {
-    Span span = wanted.poll();
-    if (span == null) {
+  private void fetchAll(String id, FactTransfer transfer, Promise<Void> fetched) {
+    Span span = transfer.next();
+    if (span == null && !transfer.needsRound()) {
       fetched.complete();
       return;
     }
-    fetch(id, span)
-        .onFailure(fetched::fail)
-        .onSuccess(
-            page -> {
-              page.rows().forEach(row -> found.add(Span.of(row)));
-              SpanSet.of(page.spans()).lacking(span).forEach(wanted::push);
-              fetchAll(id, wanted, found, fetched);
-            });
+    Future<?> step =
+        span != null
+            ? fetch(id, span).andThen(ifOk(transfer::onPage))
+            : network.ask(id, question()).map(Inventory::held).andThen(ifOk(transfer::onHeld));
+    step.onComplete(done -> fetchAll(id, transfer, fetched), fetched::fail);
+  }
+
+  private static <T> Handler<AsyncResult<T>> ifOk(Consumer<T> step) {
+    return done -> {
+      if (done.succeeded()) {
+        step.accept(done.result());
+      }
+    };
   }
 
   private Future<Batch> fetch(String id, Span span) {
     return network
         .fetch(id, span)
         // The node has restarted with another disk.
-        .expecting(page -> !SpanSet.of(page.spans()).within(span).isEmpty())
-        .andThen(
-            page -> {
-              if (page.succeeded()) {
-                host.onRows(page.result());
-              }
-            });
+        .expecting(page -> !SpanSet.of(page.spans()).within(span).isEmpty());
   }
 
   private void onFacts(String id, Peer peer, Question question, Inventory inventory) {
@@ -256,6 +269,7 @@ final class AntiEntropy {
       } else if (!isFetchingHistory && replica.hasRoom()) {
         isFetchingHistory = true;
         fetch(entry.getKey(), peer.history.get(0))
+            .andThen(ifOk(host::onRows))
             .onComplete(
                 done -> {
                   if (done.failed()) {

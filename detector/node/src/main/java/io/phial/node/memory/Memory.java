@@ -5,6 +5,7 @@ import static io.phial.core.Nanos.SECOND;
 
 import io.phial.core.alert.Problem;
 import io.phial.core.memory.Batch;
+import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Replica;
 import io.phial.core.memory.Row;
@@ -348,7 +349,7 @@ public final class Memory {
       if (!peers.ids().isEmpty()) {
         peers.publish(batch);
       }
-      onGrown(batch, rows);
+      onGrown(batch.spans(), rows);
     }
     acknowledgements.keep(waiting);
   }
@@ -366,8 +367,8 @@ public final class Memory {
     return rows;
   }
 
-  private void onGrown(Batch batch, List<Row> news) {
-    antiEntropy.onGrown(batch.spans());
+  private void onGrown(List<Span> spans, List<Row> news) {
+    antiEntropy.onGrown(spans);
     writer.onRows();
     tell(news);
   }
@@ -375,7 +376,7 @@ public final class Memory {
   /** Takes the rows of another node. */
   public void onRows(Batch batch) {
     if (!replica.lacking(batch.spans()).isEmpty()) {
-      onGrown(batch, replica.receive(batch, loop.nowNanos()));
+      onGrown(batch.spans(), replica.receive(batch, loop.nowNanos()));
     }
   }
 
@@ -405,6 +406,11 @@ public final class Memory {
   /** Returns the names of all rows that this node has had, the facts first. */
   public List<Span> held() {
     return replica.held();
+  }
+
+  /** Returns the facts and the names of all rows, at one moment. */
+  DiskState state() {
+    return replica.state(loop.nowNanos());
   }
 
   /** Reads the verdicts that were written last, in any order. */
@@ -544,8 +550,10 @@ public final class Memory {
     }
 
     @Override
-    public void onSwept(List<Row> facts) {
-      tell(facts);
+    public void onFacts(List<Span> spans, List<Row> changed) {
+      if (!spans.isEmpty()) {
+        onGrown(spans, changed);
+      }
     }
 
     @Override

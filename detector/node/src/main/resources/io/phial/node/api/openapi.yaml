@@ -211,10 +211,13 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
       operationId: forget
-      security: [{token: [expect]}, {certificate: [expect]}]
+      security: [{token: [expect]}, {certificate: [expect]}, {token: [admin]}, {certificate: [admin]}]
       tags: [clients]
-      summary: Remove an expectation, and retire a job or a DEAD service
-      description: A DEAD client with this id becomes LEFT, whether or not it was expected.
+      summary: Remove an expectation, retire a job or a DEAD service, or declare a node gone
+      description: >-
+        A DEAD client with this id becomes LEFT, whether or not it was expected.
+        If the caller has the admin right and the id is that of a silent node, the node is declared gone instead.
+        That needs no majority. A client with the same id then takes a second request.
       responses:
         '200':
           description: The id is not expected any more.
@@ -770,6 +773,22 @@ paths:
         '200':
           description: All settings, with secrets and the paths of URLs masked.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/Configuration'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/admin/backup:
+    get:
+      operationId: getBackup
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Download all facts and the history, for `phial restore`
+      description: A node sends two backups at a time. If it cannot finish one, it closes the connection.
+      responses:
+        '200':
+          description: JSON lines in gzip. The last line counts the rows, so a restore refuses a file that was cut.
+          content: {application/gzip: {}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

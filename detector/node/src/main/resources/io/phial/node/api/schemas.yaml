@@ -445,11 +445,12 @@ ExpectReply:
 ForgetReply:
   description: What was forgotten.
   type: object
-  required: [removed, retired, alerted]
+  required: [removed, retired, alerted, gone]
   properties:
     removed: {type: boolean, description: The id was expected.}
     retired: {type: boolean, description: The client was DEAD and is now LEFT.}
     alerted: {type: boolean, description: An alert stood for it and no longer waits for it.}
+    gone: {type: boolean, description: The id is that of a node that no longer counts for the majority.}
 
 Mutes:
   description: What nobody wants to hear about now.

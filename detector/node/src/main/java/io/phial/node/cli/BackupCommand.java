@@ -1,0 +1,76 @@
+package io.phial.node.cli;
+
+import io.phial.node.api.BackupFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Saves the facts and the history of a running node in one file. */
+@Command(
+    name = "backup",
+    description =
+        "Save the jobs, expectations, mutes, alerts and history in one file. Needs the admin right.")
+final class BackupCommand extends QueryCommand {
+
+  @Parameters(
+      paramLabel = "FILE",
+      description = "The file to write. An earlier one is replaced only by a whole backup.")
+  private Path file = Path.of("");
+
+  @Override
+  public Integer call() throws IOException {
+    Path target = file.toAbsolutePath();
+    // A move would replace a device such as /dev/stdout.
+    require(Files.isRegularFile(target) || !Files.exists(target), "FILE must be a regular file");
+    // Only the owner can read a temporary file.
+    Path next = Files.createTempFile(target.getParent(), ".phial-backup", ".tmp");
+    next.toFile().deleteOnExit();
+    try {
+      download(next);
+      Fields result = check(next);
+      Files.move(next, target, StandardCopyOption.ATOMIC_MOVE);
+      output.print(
+          result,
+          terminal ->
+              "saved %s rows of node %s in %s\n"
+                  .formatted(result.text("rows"), Terminal.escape(result.text("node")), file));
+      return Main.OK;
+    } finally {
+      Files.deleteIfExists(next);
+    }
+  }
+
+  private void download(Path to) throws IOException {
+    try (InputStream body = api.download("/v1/admin/backup", "application/gzip");
+        FileChannel channel = FileChannel.open(to, StandardOpenOption.WRITE)) {
+      try {
+        body.transferTo(Channels.newOutputStream(channel));
+        channel.force(true);
+      } catch (IOException e) {
+        throw new IOException("the backup broke off, and nothing was saved: " + e.getMessage(), e);
+      }
+    }
+  }
+
+  /** Reads the whole file as a restore would, because a proxy may end a broken answer properly. */
+  private Fields check(Path saved) throws IOException {
+    try (BackupFile.Reader backup = BackupFile.Reader.open(saved)) {
+      while (backup.next() != null) {
+        // The reader counts and checks the rows.
+      }
+      RestoreCommand.warnIfPartial(backup.header(), spec);
+      return Fields.empty()
+          .with("node", backup.header().node())
+          .with("takenAt", backup.header().takenAt())
+          .with("partial", backup.header().partial())
+          .with("rows", backup.rows());
+    }
+  }
+}
