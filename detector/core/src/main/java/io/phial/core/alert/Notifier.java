@@ -329,7 +329,8 @@ public final class Notifier {
       return alert.isOpen() ? News.OPENED : News.MISSED;
     } else if (!alert.isOpen()) {
       return News.CLOSED;
-    } else if (before.news() == News.MUTED) {
+    } else if (before.news() == News.MUTED || (isMuted && before.news() == News.CLOSED)) {
+      // An alert that one node has closed may be open in the copy of another.
       return isMuted ? null : News.OPENED;
     } else if (isMuted) {
       if (isMirror) {

@@ -238,6 +238,20 @@ class NotifierTest {
   }
 
   @Test
+  void shouldSayNothingOfAMutedAlertThatAnotherNodeStillHasOpen() {
+    beMirror();
+    muted.add("a");
+    open("a");
+    Alert stale = alerts.get(0);
+    pass(10);
+    close("a");
+    pass(1);
+    alerts.set(0, stale);
+
+    assertThat(pass(120)).isEmpty();
+  }
+
+  @Test
   void shouldTellOfAFoldAgainOnceItHasStoppedGrowing() {
     alerts.add(alert("shop/", 12, nowMillis, 0));
     assertThat(pass(60)).containsExactly("OPENED shop/");
