@@ -46,9 +46,10 @@ public record AlertCopy(
     for (Row row : other.rows) {
       Alert alert = row.alert();
       if (alert.openedAtMillis() > Math.max(other.version, nowMillis - MERGED_MILLIS_MAX)
-          && rows.stream().noneMatch(own -> own.alert().key().equals(alert.key()))
+          && rows.stream().noneMatch(own -> standsFor(own, alert))
           && (alert.kind().isAboutClients()
               || other.told.values().stream().anyMatch(state -> state.hasHeard(alert)))) {
+        both.removeIf(own -> own.alert().key().equals(alert.key()) && isHidden(own));
         both.add(row);
       }
     }
@@ -56,8 +57,16 @@ public record AlertCopy(
     other.told.forEach((name, state) -> heard.merge(name, state, Notifier.State::with));
     boolean isBehind =
         told.keySet().stream().anyMatch(name -> told.get(name).isBehind(heard.get(name)));
-    return both.size() == rows.size() && !isBehind
-        ? this
-        : new AlertCopy(version, node, both, heard);
+    return both.equals(rows) && !isBehind ? this : new AlertCopy(version, node, both, heard);
+  }
+
+  /** A hidden alert about clients will open. Any other may vanish, and nobody would hear of it. */
+  private static boolean standsFor(Row own, Alert other) {
+    return own.alert().key().equals(other.key())
+        && (!isHidden(own) || own.isRetired() || other.kind().isAboutClients());
+  }
+
+  private static boolean isHidden(Row row) {
+    return row.alert().openedAtMillis() == 0;
   }
 }

@@ -36,6 +36,10 @@ class AlertCopyTest {
     assertThat(merged.rows()).containsExactly(both, client, told);
     assertThat(merged.told().get("chat").hasHeard(told.alert())).isTrue();
     assertThat(newer.with(cutOff, later + 86_400_000)).isEqualTo(newer);
+
+    // The receivers wait for the end of the open one. The hidden one would vanish without a word.
+    var waiting = new AlertCopy(later, "n1", List.of(both, row("told", Kind.PHIAL, 0)), Map.of());
+    assertThat(waiting.with(cutOff, later + 60_000).rows()).containsExactly(both, client, told);
   }
 
   @Test
