@@ -128,7 +128,7 @@ final class ReportHandler {
     } else if (report instanceof Report.Register register) {
       return onRegister(delivery, register, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.BrokerMessage message) {
-      return onBrokerMessage(message, row, mayBeKnown, nowNanos);
+      return onBrokerMessage(delivery, message, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.ProbeFailed probe) {
       return onProbeFailed(probe, row, mayBeKnown, nowNanos);
     } else if (row == Shard.NONE) {
@@ -902,7 +902,7 @@ final class ReportHandler {
   }
 
   private Reply onBrokerMessage(
-      Report.BrokerMessage message, int row, boolean mayBeKnown, long nowNanos) {
+      Delivery delivery, Report.BrokerMessage message, int row, boolean mayBeKnown, long nowNanos) {
     ClientSpec spec = message.spec();
     if (!isOpenToBroker(row)) {
       return Status.REPLACED;
@@ -910,6 +910,8 @@ final class ReportHandler {
       // The unread record may be another sender's. It gives a device time for its next message,
       // but a fixed timeout may not last that long.
       return spec.hasTimeout() ? Status.NOT_NOW : Status.OUTDATED;
+    } else if (isViaBroker(row) && isOutdated(delivery, Weight.BEAT, row, nowNanos)) {
+      return Status.OUTDATED;
     } else if (message.mayRegister() && (!isViaBroker(row) || needsRegistration(row, spec))) {
       Reply.Refused full = register(spec, Caller.BROKER, false, nowNanos);
       return full != null ? full : Reply.APPLIED;

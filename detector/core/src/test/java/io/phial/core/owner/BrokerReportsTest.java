@@ -98,6 +98,19 @@ class BrokerReportsTest {
   }
 
   @Test
+  void shouldNotReviveTheDeadWithAMessageFromAStall() {
+    f.n3.request(MESSAGE);
+    f.n3.request(WILL);
+    f.pass(15_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+
+    f.n2.request(MESSAGE, 14 * SECOND);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    f.n2.request(MESSAGE);
+    assertThat(f.verdict()).isEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
   void shouldNotTakeAnIdWhoseRecordIsUnread() {
     start(Watcher.TCP);
     f.pass(10_000);
