@@ -1,5 +1,7 @@
 package io.phial.core.memory;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.Comparator;
 import java.util.Objects;
 
@@ -51,11 +53,21 @@ public record Row(
     /** Rejects missing values, since a row may come from another node. */
     public Text {
       // All rows of a kind would otherwise hold their own copies of a few words.
-      kind = kind.intern();
-      state = state.intern();
-      Objects.requireNonNull(subject, "subject");
-      Objects.requireNonNull(details, "details");
-      Objects.requireNonNull(author, "author");
+      kind = wellFormed(kind).intern();
+      state = wellFormed(state).intern();
+      subject = wellFormed(Objects.requireNonNull(subject, "subject"));
+      details = wellFormed(Objects.requireNonNull(details, "details"));
+      author = wellFormed(Objects.requireNonNull(author, "author"));
+    }
+
+    /** UTF-8 cannot hold half a surrogate pair, so the disk would have another text. */
+    private static String wellFormed(String text) {
+      for (int i = 0; i < text.length(); i++) {
+        if (Character.isSurrogate(text.charAt(i))) {
+          return new String(text.getBytes(UTF_8), UTF_8);
+        }
+      }
+      return text;
     }
 
     /** Creates a text that Phial itself has caused. */
