@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -182,7 +183,14 @@ class BackupTest {
     Path file = backUp(node);
     byte[] last = Files.readAllBytes(file);
     await(node.memory().whenSaved());
-    Disks.ask(node.database(), "ALTER TABLE history RENAME TO unreadable");
+    CountDownLatch end = Disks.hang(node.database());
+    try {
+      assertThat(phial(node, "backup", file.toString())).contains("cannot read its disk");
+    } finally {
+      end.countDown();
+    }
+    // The verdicts can still be read, but no page of the history.
+    Disks.ask(node.database(), "ALTER TABLE history RENAME COLUMN number TO unreadable");
 
     assertThat(phial(node, "backup", file.toString())).startsWith("1 the backup broke off");
     assertThat(file).hasBinaryContent(last);

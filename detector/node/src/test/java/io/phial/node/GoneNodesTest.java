@@ -77,7 +77,7 @@ class GoneNodesTest {
     Program third = spawn(3);
     untilWhole(survivor, "n1", "n2", "n3");
     String nightly = declareJob(survivor, "nightly");
-    assertThat(phial(survivor, "forget", "n2")).startsWith("1 nothing to forget");
+    assertThat(phial(survivor, "forget", "n2")).startsWith("1 ").contains("n2 is ALIVE");
     second.signal("STOP");
     third.signal("STOP");
     // A node that hears nobody first doubts itself, for longer than one wait allows.

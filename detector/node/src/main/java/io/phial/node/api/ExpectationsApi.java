@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public final class ExpectationsApi {
 
   private static final String NEW_URL_HINT =
-      "; try again, with new-url=true if you still need a ping URL";
+      "; try again, with new-url=true or --new-url if you still need a ping URL";
 
   /** A response that is not ready when the request's handler returns. */
   record Outcome(int status, Object body) {}
@@ -131,11 +131,17 @@ public final class ExpectationsApi {
             removed ->
                 (rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
                     .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
-                    .compose(
-                        retired ->
-                            retireAlerts
-                                .apply(id, rights)
-                                .map(alerted -> forgotten(removed, retired, alerted, false))));
+                    .compose(retired -> endAlerts(id, rights, removed, retired)));
+  }
+
+  private Future<Outcome> endAlerts(String id, Rights rights, boolean removed, boolean retired) {
+    if (!removed && !retired && rights.admin() && goneNodes.isLive(id)) {
+      return Future.succeededFuture(
+          new Outcome(409, "node " + id + " is ALIVE; only a silent node can be declared gone"));
+    }
+    return retireAlerts
+        .apply(id, rights)
+        .map(alerted -> forgotten(removed, retired, alerted, false));
   }
 
   /** A client with the same id takes a second call. */

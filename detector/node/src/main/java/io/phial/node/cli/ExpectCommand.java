@@ -108,7 +108,7 @@ final class ExpectCommand extends QueryCommand {
             ? "Its ping URL is a secret, and is shown only now:\n"
                 + api.base()
                 + Terminal.escape(answer.text("pingPath"))
-            : "Its ping URL stays the same. --new-url replaces it.";
+            : "Its ping URL stays the same. If you do not have it, --new-url replaces it.";
     return "Expecting the job "
         + name
         + ": "

@@ -143,7 +143,10 @@ final class HistoryCommand extends QueryCommand {
           entry.text("kind"),
           entry.text("subject"),
           entry.text("state"),
-          entry.number("since") < entry.number("at") && entry.has("since")
+          // How long a node had run would read as the length of its absence.
+          entry.number("since") < entry.number("at")
+                  && entry.has("since")
+                  && !List.of("stopped", "crashed").contains(entry.text("state"))
               ? length(entry.number("at") - entry.number("since"))
               : entry.duration("durationMs"),
           entry.text("exitCode"),

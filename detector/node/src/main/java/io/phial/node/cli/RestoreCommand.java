@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -53,8 +54,11 @@ final class RestoreCommand implements Callable<Integer> {
       spec.commandLine()
           .getOut()
           .printf(
+              Locale.ROOT,
               "restored the backup of node %s from %s; now start a node with --node-data-dir %s\n",
-              Terminal.escape(from.node()), takenAt, directory);
+              Terminal.escape(from.node()),
+              takenAt,
+              directory);
     }
     return Main.OK;
   }

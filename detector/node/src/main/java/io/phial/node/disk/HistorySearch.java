@@ -58,7 +58,7 @@ final class HistorySearch {
             + " WHERE kind = ?1 AND subject %s AND subject <= ?3)";
     String query =
         "WITH RECURSIVE walk(id) AS (SELECT %s UNION ALL SELECT %s FROM walk WHERE id NOT NULL)"
-                .formatted(next.formatted(">= ?2"), next.formatted("> id"))
+                .formatted(next.replace("%s", ">= ?2"), next.replace("%s", "> id"))
             + " SELECT id FROM walk WHERE id NOT NULL LIMIT ?4";
     Set<String> all = new TreeSet<>();
     for (Subjects.Range range : wanted.ranges()) {

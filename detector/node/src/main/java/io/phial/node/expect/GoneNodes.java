@@ -23,10 +23,15 @@ public record GoneNodes(
     return !isAnswering.test(id) && memory.nodes().ids().contains(id);
   }
 
+  /** Returns whether an id is that of a node that counts and answers. */
+  public boolean isLive(String id) {
+    return isAnswering.test(id) && memory.nodes().ids().contains(id);
+  }
+
   /** Declares such a node gone, waits for the disks, and returns whether it had an alert. */
   public Future<Boolean> declare(String id, String author) {
     List<Row> rows = new ArrayList<>(memory.remove(RememberedNodes.KIND, id, author));
-    rows.add(Changes.record(memory, "", "declares node " + id + " gone", author));
+    rows.add(Changes.record(memory, id, "declares node " + id + " gone", author));
     return memory
         .keep(rows, Memory.Quorum.TWO_OR_ONE)
         .compose(kept -> retireAlerts.apply(id).otherwise(false));

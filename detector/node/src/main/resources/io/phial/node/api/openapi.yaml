@@ -226,7 +226,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
-          description: The settings declare this id.
+          description: The settings declare this id, or it is that of a node that is ALIVE.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
 
@@ -623,7 +623,7 @@ paths:
           schema:
             type: string
             pattern: '^[0-9]{1,19}_[0-9]{1,19}_[0-9]{1,19}$'
-            examples: [1795417442333_1795417442333000_5]
+            examples: ['1795417442333_1795417442333000_5']
             x-must-be: the next of the previous page
       responses:
         '200':
