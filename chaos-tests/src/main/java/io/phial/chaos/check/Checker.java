@@ -251,7 +251,12 @@ public final class Checker {
     long fromMillis = act.beginMillis() + act.step().silenceMillis() - interval;
     long limit = delays.limitMillis(fromMillis, savedMillis, deadlineMillis(act), interval);
     limit = Math.max(limit, delays.awaitedMillis(deadlines.settledMillis(act), limit));
-    return Devices.isDevice(id) ? Devices.limitMillis(history, fromMillis, limit) : limit;
+    if (!Devices.isDevice(id)) {
+      return limit;
+    }
+    // The absence of the broker may last until a restart of all nodes.
+    limit = Devices.limitMillis(history, fromMillis, limit);
+    return Math.max(limit, delays.awaitedMillis(fromMillis, limit));
   }
 
   /**
@@ -604,7 +609,10 @@ public final class Checker {
             .count();
     if (ofThisRun > 1 + failuresUnderWay(act) && !wasPartitioned(deaths)) {
       long lastMillis = deaths.get(deaths.size() - 1).atMillis();
-      find(Rule.COMPLETENESS, act, lastMillis, "reported " + deaths.size() + " times: " + act);
+      find(
+          Rule.COMPLETENESS,
+          lostState(act, lastMillis).or(() -> lostState.evidenceOfUnsaved(deaths.get(0))),
+          "reported " + deaths.size() + " times: " + act);
     }
   }
 
@@ -658,7 +666,12 @@ public final class Checker {
     }
     if (!listed.equals(last == null ? UNLISTED : last.verdict())) {
       String logged = last == null ? "no event" : last.verdict() + " as the last event";
-      find(Rule.AGREEMENT, act, endMillis, text + ", whose log has " + logged);
+      Optional<String> unsaved =
+          events.stream().reduce((a, b) -> b).flatMap(lostState::evidenceOfUnsaved);
+      find(
+          Rule.AGREEMENT,
+          lostState(act, endMillis).or(() -> unsaved),
+          text + ", whose log has " + logged);
     }
     Set<String> expected = isKnownAfter(acts.size() - 1) ? finalVerdicts(act) : Set.of();
     if (!expected.isEmpty() && !expected.contains(listed)) {

@@ -20,6 +20,9 @@ import java.util.stream.Collectors;
 
 /** What the clients really did, what happened to the nodes, and what those said. Thread-safe. */
 public final class History {
+  private static final long CLOCK_ERROR_MILLIS = 100;
+  private static final long CLOCKS_COMPARED_MILLIS = 3_000;
+
   /**
    * A step that a client has played.
    *
@@ -134,7 +137,7 @@ public final class History {
    *
    * @param atMillis when the first question was asked
    * @param verdicts by id, from the list of clients
-   * @param log the whole event log, in the order in which the node serves it
+   * @param log all events, in the order in which the node serves them
    */
   public record Snapshot(int node, long atMillis, Map<String, String> verdicts, List<Event> log) {}
 
@@ -332,7 +335,21 @@ public final class History {
 
   /** Returns a client's events in the order in which they were decided. */
   synchronized List<Event> events(String id) {
-    return events.getOrDefault(id, List.of()).stream().sorted(Event.AS_DECIDED).toList();
+    return events.getOrDefault(id, List.of()).stream()
+        .map(this::dated)
+        .sorted(Event.AS_DECIDED)
+        .toList();
+  }
+
+  /** A node whose clock is wrong reads the others' over the network, so its time may be early. */
+  private Event dated(Event e) {
+    boolean isInexact =
+        outages(e.atMillis - CLOCKS_COMPARED_MILLIS, e.atMillis).stream()
+            .anyMatch(outage -> outage.fault().kind().isOfClock());
+    long atMillis = Math.max(e.atMillis, Math.min(e.seenMillis, e.atMillis + CLOCK_ERROR_MILLIS));
+    return isInexact
+        ? new Event(e.key, e.id, e.verdict, e.isPartial, e.reason, atMillis, e.seenMillis)
+        : e;
   }
 
   /** Returns the faults that overlap a period. */

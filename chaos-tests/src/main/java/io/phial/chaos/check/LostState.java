@@ -9,7 +9,6 @@ import io.phial.chaos.check.Story.Action;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /**
  * Recognises the findings that come from a known limit of how the nodes store services. Each needs
@@ -50,7 +49,7 @@ final class LostState {
   /** Returns why the nodes no longer knew of an act at some time, if a known limit explains it. */
   Optional<String> evidence(Act act, long atMillis) {
     if (act.step().timing().isJob() || act.action() == Action.EXPECT) {
-      return evidenceOfTakeoverByClock(atMillis);
+      return Optional.empty();
     }
     for (Outage outage : history.outages(0, atMillis)) {
       NodeFault.Kind kind = outage.fault().kind();
@@ -79,30 +78,22 @@ final class LostState {
         }
       }
     }
-    return evidenceOfClock(atMillis).or(() -> evidenceOfTakeoverByClock(atMillis));
+    return evidenceOfClock(atMillis);
   }
 
-  /** A record has times of day, so an owner whose clock is ahead takes its deadline for passed. */
-  private Optional<String> evidenceOfTakeoverByClock(long atMillis) {
-    return history.outages(0, atMillis).stream()
-        .filter(
-            it -> it.fault().kind() == NodeFault.Kind.WRONG_CLOCK && it.fault().stepMillis() > 0)
-        .filter(
-            it -> events.stream().anyMatch(e -> isSuspicionBy(it, e) && e.atMillis() <= atMillis))
+  /** A verdict is published before any disk has it. */
+  Optional<String> evidenceOfUnsaved(Event event) {
+    return history.outages(event.atMillis(), event.atMillis() + JOURNAL_MILLIS).stream()
+        .filter(it -> it.fault().kind().isKillOfAll() && it.beginMillis() >= event.atMillis())
         .findFirst()
-        .map(it -> "an owner whose clock was ahead took it over");
-  }
-
-  private static boolean isSuspicionBy(Outage outage, Event event) {
-    return event.isBy(outage.fault().node())
-        && outage.overlaps(event.atMillis(), event.atMillis())
-        && (event.is("SUSPECT") || event.is("DEAD"));
+        .map(it -> "all nodes were killed just after its verdict, at " + seconds(it.beginMillis()));
   }
 
   /** Returns the only known limit that can explain a false verdict about a client that beats. */
   Optional<String> evidenceOfClock(long atMillis) {
     return history.outages(0, atMillis).stream()
-        .filter(it -> it.fault().kind().isOfClock() && isMisordered(it, atMillis))
+        .filter(it -> it.fault().kind().isOfClock() && it.fault().isOfAllNodes())
+        .filter(it -> isMisordered(it, atMillis))
         .findFirst()
         .map(it -> "its next owner ordered its verdicts by a clock that had stepped");
   }
@@ -119,15 +110,10 @@ final class LostState {
         : outage.endMillis();
   }
 
-  /** A takeover merges the stored verdicts with the event log by their times of day. */
+  /** A takeover merges the stored verdicts with the history by their times of day. */
   private boolean isMisordered(Outage step, long atMillis) {
     return !history.outages(step.endMillis() + 1, atMillis).isEmpty()
-        && events.stream()
-            .filter(e -> step.overlaps(e.atMillis(), e.atMillis()))
-            .anyMatch(
-                e ->
-                    IntStream.range(0, Backend.NODES)
-                        .anyMatch(n -> e.isBy(n) && step.fault().hits(n)));
+        && events.stream().anyMatch(e -> step.overlaps(e.atMillis(), e.atMillis()));
   }
 
   /** The minority drops its records and its unsent reports when the partition heals. */

@@ -155,7 +155,7 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     return kind == Kind.SHRINK ? any != node : any == node || isOfAllNodes();
   }
 
-  private boolean isOfAllNodes() {
+  boolean isOfAllNodes() {
     return kind == Kind.STORE_AWAY
         || kind.isRestartOfAll()
         || ((kind == Kind.CLOCK || kind == Kind.FULL_DISK) && lastsMillis % 2 == 0);

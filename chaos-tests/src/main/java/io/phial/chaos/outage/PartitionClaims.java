@@ -75,7 +75,7 @@ class PartitionClaims {
             .toList();
     assertTrue(
         deaths.stream().anyMatch(event -> own.isVictim(event.path("id").asText())),
-        "the event log of " + node + " lacks the crashed clients");
+        "the events of " + node + " lack the crashed clients");
     return deaths.stream()
         .filter(e -> others.isSurvivor(e.path("id").asText()) && !e.path("partial").asBoolean())
         .count();

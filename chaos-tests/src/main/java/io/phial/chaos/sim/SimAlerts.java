@@ -192,7 +192,7 @@ final class SimAlerts implements AlertEvaluator.Port {
         process.id,
         evaluator.copy().version(),
         slots,
-        process.epochMillis(),
+        process.ownEpochMillis(),
         Findings.sum(found),
         problems,
         List.of());
@@ -254,7 +254,7 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   @Override
   public Predicate<Alert> muted(List<AlertTable.Row> rows) {
-    return process.mutes.apply(rows, process.epochMillis());
+    return process.mutes.apply(rows, epochMillis());
   }
 
   @Override

@@ -115,7 +115,7 @@ final class SimApi implements Api {
       }
     }
     Map<String, Integer> mutes =
-        process.mutes.active(process.epochMillis()).stream()
+        process.mutes.active().stream()
             .collect(Collectors.toMap(Mute::id, mute -> Integer.valueOf(mute.reason())));
     Set<String> working =
         run.history.secrets().stream()

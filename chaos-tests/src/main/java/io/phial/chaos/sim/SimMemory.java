@@ -42,7 +42,7 @@ final class SimMemory implements Loop, Disk, Peers {
 
   @Override
   public long epochMillis() {
-    return process.epochMillis();
+    return process.ownEpochMillis();
   }
 
   @Override

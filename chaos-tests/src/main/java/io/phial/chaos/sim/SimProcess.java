@@ -165,8 +165,13 @@ final class SimProcess {
     return clockOffsetNanos + cluster.time.now();
   }
 
-  /** Returns the time of day by this node's clock. */
+  /** Returns the time of day that this node goes by. */
   long epochMillis() {
+    return memory.epochMillis();
+  }
+
+  /** Reads this node's wall clock. */
+  long ownEpochMillis() {
     return run.epochMillis() + run.clockStepMillis(node);
   }
 

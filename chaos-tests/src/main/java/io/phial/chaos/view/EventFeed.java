@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A part of the event log, as one node serves it.
+ * Some events, as one node serves them.
  *
  * @param lastId the id of the newest event, from which to read on
  * @param isComplete false if the log had already dropped some of the requested events

@@ -77,7 +77,7 @@ class ViewClaims extends ClusterSuite {
     Thread.sleep(5_000); // waits for duplicates
     List<String> logged = loggedDeaths(lastId);
     none(
-        "verdicts issued while Hazelcast hangs that the event log loses or duplicates",
+        "verdicts issued while Hazelcast hangs that the event stream loses or duplicates",
         "verdicts",
         killed.stream().filter(id -> Collections.frequency(logged, id) != 1).toList());
   }

@@ -193,6 +193,11 @@ final class ClientMonitor {
         expectations, goneNodes, expectationCounts::get, routing, alerts::retire);
   }
 
+  /** See {@link Memory#epochMillis}. */
+  long epochMillis() {
+    return memory.epochMillis();
+  }
+
   AlertService alerts() {
     return alerts;
   }
@@ -499,6 +504,11 @@ final class ClientMonitor {
       }
       List<Row> rows = jobs.save(record, reports);
       return memory.keep(isAwaited ? rows : List.of(), Memory.Quorum.TWO_OR_ONE);
+    }
+
+    @Override
+    public long epochMillis() {
+      return memory.epochMillis();
     }
 
     @Override

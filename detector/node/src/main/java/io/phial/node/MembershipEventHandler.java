@@ -49,7 +49,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       onOwnDeath(event);
       return;
     }
-    VerdictEvent verdict = VerdictEvent.of(event, System.currentTimeMillis());
+    VerdictEvent verdict = VerdictEvent.of(event, clients.epochMillis());
     TransitionLogger.log(verdict);
     events.onNodeVerdict(verdict);
     if (event.to() == MemberState.DEAD) {

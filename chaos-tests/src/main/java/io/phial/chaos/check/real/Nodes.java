@@ -52,7 +52,7 @@ final class Nodes {
   /** Faults are healed by hand. */
   private static final Duration FOREVER = Duration.ofDays(1);
 
-  /** Nothing may be forgotten before the end, and the event log must be quick to read. */
+  /** Nothing may be forgotten before the end, and the events must be quick to read. */
   private static final List<String> SETTINGS =
       List.of(
           "clients.dead-retention=1d",
@@ -382,7 +382,7 @@ final class Nodes {
     return response.body();
   }
 
-  /** Returns the JSON of each entry of the event log. */
+  /** Returns the JSON of each event that a node serves. */
   List<String> eventLog(Member node) throws IOException, InterruptedException {
     HttpRequest request = request(node, "/v1/events?after=0");
     try (Stream<String> lines = http.send(request, BodyHandlers.ofLines()).body()) {

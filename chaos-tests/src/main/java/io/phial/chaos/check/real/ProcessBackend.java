@@ -42,7 +42,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   /** Clients that stand still for this long are not the clients of their stories. */
   private static final long STALL_MILLIS = 2_000;
 
-  /** Time for the event log to catch up after packet loss. */
+  /** Time for the history to catch up after packet loss. */
   private static final long CATCH_UP_MILLIS = 15_000;
 
   private static final long WATCH_MILLIS = 100;
@@ -264,7 +264,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
     List<Event> log = new ArrayList<>();
     for (String line : nodes.eventLog(member)) {
       if (line.startsWith("{\"missed\"")) {
-        throw new IOException("its event log has a gap: " + line);
+        throw new IOException("its events have a gap: " + line);
       }
       parse(line).ifPresent(log::add);
     }

@@ -7,6 +7,7 @@ import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.health.Expected;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
+import io.phial.core.memory.MajorityClock;
 import io.phial.core.registry.BlindCause;
 import io.phial.core.registry.Blindness;
 import java.util.ArrayList;
@@ -49,7 +50,6 @@ public record Survey(
   private static final long UNCERTAIN_MILLIS = 60_000;
 
   /** Answers are up to 2 s apart, and a job's grace is rarely shorter than this. */
-  private static final long CLOCKS_APART_MILLIS_MAX = 5_000;
 
   /** How much of the cluster the answers cover. */
   public enum Coverage {
@@ -209,7 +209,7 @@ public record Survey(
     for (Answer answer : sorted) {
       Answer median = sorted.get((sorted.size() - 1) / 2);
       long aheadMillis = answer.epochMillis - median.epochMillis;
-      if (Math.abs(aheadMillis) > CLOCKS_APART_MILLIS_MAX) {
+      if (Math.abs(aheadMillis) > MajorityClock.APART_MILLIS_MAX) {
         long seconds = Math.round(Math.abs(aheadMillis) / 1_000.0);
         String text =
             "the clock of %s is %s %s that of %s, so jobs may be judged at the wrong time"

@@ -808,7 +808,7 @@ public final class Owner {
   /**
    * Lists a client from its record, unless it is listed already.
    *
-   * @param published the client's last verdict in the event log, if the record has a newer one
+   * @param published the client's last verdict in the history, if the record has a newer one
    * @param returnNanos the time that the client needs to reach this node
    */
   void restore(ClientRecord record, @Nullable Verdict published, long returnNanos, long nowNanos) {

@@ -152,7 +152,7 @@ public final class AlertService {
       }
       if (alert != null) {
         long closesAt = row.steadyAtMillis() + steadyMillis + toEpochMillis;
-        long mutedUntil = mutes.until(row, System.currentTimeMillis());
+        long mutedUntil = mutes.until(row, mutes.epochMillis());
         rows.add(
             AlertsAnswer.Row.of(
                 alert,
@@ -226,7 +226,7 @@ public final class AlertService {
 
     @Override
     public long epochMillis() {
-      return System.currentTimeMillis();
+      return mutes.epochMillis();
     }
 
     @Override
@@ -256,7 +256,7 @@ public final class AlertService {
 
     @Override
     public Predicate<Alert> muted(List<Row> rows) {
-      return mutes.apply(rows, System.currentTimeMillis());
+      return mutes.apply(rows, epochMillis());
     }
 
     @Override

@@ -32,6 +32,8 @@ public final class BackupApi {
   /** A disk or a reader that takes longer for one page ends the backup. */
   private static final long PAGE_SECONDS_MAX = 60;
 
+  private static final long DISK_SECONDS_MAX = 4;
+
   private final Vertx vertx;
   private final String node;
   private final Memory memory;
@@ -57,15 +59,28 @@ public final class BackupApi {
       answers.error(request, 503, "this node already sends " + running + " backups, try again");
     } else {
       running++;
-      AdminApi.audit(request, rights, "takes a backup");
       Context loop = vertx.getOrCreateContext();
-      HttpServerResponse response = answers.head(request, 200, CONTENT_TYPE).setChunked(true);
-      onLoop(loop, Snapshot.of(memory))
-          .compose(snapshot -> send(loop, snapshot, response))
-          .andThen(sent -> running--)
-          .compose(last -> response.end(Buffer.buffer(last)))
-          .onFailure(cause -> fail(request, cause));
+      // Once the status is sent, the reader can no longer be told why.
+      onLoop(loop, memory.latestVerdicts(1))
+          .timeout(DISK_SECONDS_MAX, TimeUnit.SECONDS)
+          .onComplete(
+              read -> begin(loop, request, rights, answers),
+              cause -> {
+                running--;
+                answers.error(request, 503, "this node cannot read its disk; ask another node");
+              });
     }
+  }
+
+  private void begin(
+      Context loop, HttpServerRequest request, Rights rights, HttpResponses answers) {
+    AdminApi.audit(request, rights, "takes a backup");
+    HttpServerResponse response = answers.head(request, 200, CONTENT_TYPE).setChunked(true);
+    onLoop(loop, Snapshot.of(memory))
+        .compose(snapshot -> send(loop, snapshot, response))
+        .andThen(sent -> running--)
+        .compose(last -> response.end(Buffer.buffer(last)))
+        .onFailure(cause -> fail(request, cause));
   }
 
   private static <T> Future<T> onLoop(Context loop, Future<T> result) {
@@ -80,7 +95,7 @@ public final class BackupApi {
         new BackupFile.Header(
             BackupFile.VERSION,
             node,
-            memory.loop().epochMillis(),
+            memory.epochMillis(),
             keptSinceMillis.getAsLong(),
             snapshot.isPartial(),
             state.clock(),

@@ -99,7 +99,7 @@ public final class HistoryApi {
   Supplier<Future<Buffer>> availability(Map<String, String> parameters, Rights rights)
       throws Unreadable {
     Subjects clients = subjects(parameters).and(Subjects.ofPrefixes(rights.read()));
-    long nowMillis = System.currentTimeMillis();
+    long nowMillis = memory.epochMillis();
     long toMillis = Math.min(nowMillis, time(parameters, "to", nowMillis));
     long fromMillis = time(parameters, "from", Math.max(0, toMillis - TimeUnit.DAYS.toMillis(1)));
     checkOrder(fromMillis, toMillis);

@@ -35,9 +35,7 @@ final class MutesApi {
 
   private Map<String, Object> list(Rights rights) {
     List<Mute> readable =
-        mutes.active(System.currentTimeMillis()).stream()
-            .filter(mute -> rights.mayRead(Mutes.scopeOf(mute.id())))
-            .toList();
+        mutes.active().stream().filter(mute -> rights.mayRead(Mutes.scopeOf(mute.id()))).toList();
     return Map.of("partial", mutes.mayBeOutdated(), "mutes", readable);
   }
 
@@ -46,7 +44,7 @@ final class MutesApi {
     RequestGuard.refuseBody(request, "?for=2h");
     long millis = BeatUrlParameters.millis("for", parameters.get("for"), "7d");
     String reason = parameters.getOrDefault("reason", "");
-    var mute = new Mute(parameters.get("id"), System.currentTimeMillis() + millis, reason);
+    var mute = new Mute(parameters.get("id"), mutes.epochMillis() + millis, reason);
     if (!rights.mayExpect(Mutes.scopeOf(mute.id()))) {
       return ExpectationsApi.forbidden(mute.id());
     }

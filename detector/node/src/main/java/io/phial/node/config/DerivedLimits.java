@@ -21,7 +21,7 @@ public final class DerivedLimits {
   /** A TLS connection needs as much memory as this many plain ones. */
   static final int TLS_WEIGHT = 10;
 
-  /** Heap for the node itself, the event log and the garbage collector. */
+  /** Heap for the node itself, the latest events and the garbage collector. */
   private static final long BASE_BYTES = 64L << 20;
 
   /** An ordinary client, three copies of its record, and room for a takeover and for garbage. */

@@ -97,7 +97,7 @@ public final class EventService {
     this.memory = memory;
     this.gossip = gossip;
     this.slots = slots;
-    life = memory.loop().epochMillis();
+    life = memory.epochMillis();
     journal = new EventJournal(capacity);
     int heldMax = Math.max(DerivedLimits.tableSize(65_536), capacity);
     floods = new FloodLimit(capacity, heldMax, this::append, meters);
@@ -308,7 +308,7 @@ public final class EventService {
     }
     Verdict verdict = shard.verdict(row);
     PastVerdict last = health.lastVerdict(id);
-    long nowMillis = memory.loop().epochMillis();
+    long nowMillis = memory.epochMillis();
     boolean isUnderWay = last != null && Math.abs(nowMillis - last.atEpochMillis()) < TICK_MILLIS;
     if (verdict == Verdict.UNKNOWN && !health.isJob(row)) {
       // It has moved and is not heard yet. Its next beat is no event.

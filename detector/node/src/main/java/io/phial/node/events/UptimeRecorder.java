@@ -100,7 +100,7 @@ public final class UptimeRecorder {
         latest.stream().filter(row -> PROOFS.contains(row.text().state())).findFirst().orElse(null);
     Long since = last == null ? null : sinceMillis(last);
     if (last != null && since != null && Set.of(STARTED, RUNNING).contains(last.text().state())) {
-      String reason = "it was last seen running now, and did not shut down";
+      String reason = "it did not shut down; this is when it last wrote to its disk";
       long atMillis = Math.max(seenAtMillis, last.atMillis());
       append(row(last.text().subject(), CRASHED, details(since, reason), atMillis));
     }
@@ -114,7 +114,7 @@ public final class UptimeRecorder {
   public synchronized void start() {
     isRunning = true;
     tickNanos = memory.loop().nowNanos();
-    tickMillis = memory.loop().epochMillis();
+    tickMillis = memory.epochMillis();
     sinceMillis = tickMillis;
     prove(STARTED);
     memory.loop().every(TICK_MILLIS, this::tick);
@@ -156,7 +156,7 @@ public final class UptimeRecorder {
       return;
     }
     long nowNanos = memory.loop().nowNanos();
-    long nowMillis = memory.loop().epochMillis();
+    long nowMillis = memory.epochMillis();
     // The machine has slept, or its clock was set. Either way nobody watched the time in between.
     if (Math.abs(nowMillis - millisOf(nowNanos)) >= CLOCK_STEP_MILLIS_MIN) {
       blind.values().forEach(this::write);

@@ -75,8 +75,14 @@ public final class Mutes {
     return prefix.replaceFirst("\\*$", "\0");
   }
 
+  /** Reads the time of day by which mutes end, in Unix milliseconds. */
+  public long epochMillis() {
+    return memory.epochMillis();
+  }
+
   /** Returns the mutes that have not ended, by id. */
-  public List<Mute> active(long nowMillis) {
+  public List<Mute> active() {
+    long nowMillis = epochMillis();
     return all.stream().filter(mute -> mute.until > nowMillis).toList();
   }
 
@@ -118,7 +124,7 @@ public final class Mutes {
     for (Mute mute : all) {
       Row fact = memory.present(KIND, mute.id);
       if (fact != null
-          && mute.until <= memory.loop().epochMillis()
+          && mute.until <= memory.epochMillis()
           && memory.runningMillis() - fact.bornMillis() >= mute.until - fact.atMillis()) {
         memory.remove(KIND, mute.id, "");
       }
@@ -137,8 +143,7 @@ public final class Mutes {
         author,
         Quorum.TWO_OR_ONE,
         rows -> {
-          boolean wasActive =
-              active(memory.loop().epochMillis()).stream().anyMatch(mute -> mute.id.equals(id));
+          boolean wasActive = active().stream().anyMatch(mute -> mute.id.equals(id));
           rows.addAll(memory.remove(KIND, id, author.name()));
           if (wasActive) {
             rows.add(

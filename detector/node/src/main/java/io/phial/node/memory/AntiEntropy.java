@@ -6,6 +6,7 @@ import static io.phial.core.Nanos.SECOND;
 import io.phial.core.memory.Batch;
 import io.phial.core.memory.FactTransfer;
 import io.phial.core.memory.Lane;
+import io.phial.core.memory.MajorityClock;
 import io.phial.core.memory.Replica;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
@@ -85,6 +86,7 @@ final class AntiEntropy {
   private final Loop loop;
   private final Host host;
   private final Map<String, Peer> peers = new TreeMap<>();
+  private final MajorityClock wallClock = new MajorityClock();
 
   /** When each stream last grew, if that was lately. */
   private final Map<Long, Long> recent = new TreeMap<>();
@@ -112,11 +114,22 @@ final class AntiEntropy {
     peers.values().forEach(peer -> peer.isDue = true);
   }
 
+  /** See {@link Memory#epochMillis}. Thread-safe. */
+  long epochMillis() {
+    return wallClock.millis(loop.epochMillis(), loop.nowNanos());
+  }
+
   /** Call once a second. */
   void onTick() {
     long nowNanos = loop.nowNanos();
     List<String> ids = network.ids();
     peers.keySet().retainAll(ids);
+    wallClock.onTick(nowNanos);
+    long ownMillis = loop.epochMillis();
+    if (wallClock.millis(ownMillis, nowNanos) != ownMillis) {
+      // The other clocks may have stepped too.
+      askAllSoon();
+    }
     recent.values().removeIf(grownNanos -> nowNanos - grownNanos > RECENT_NANOS);
     for (String id : ids) {
       Peer peer = peer(id);
@@ -165,6 +178,8 @@ final class AntiEntropy {
     Question question = question();
     network
         .ask(id, question)
+        .andThen(
+            ifOk(it -> wallClock.onAnswer(id, it.epochMillis(), peer.askedNanos, loop.nowNanos())))
         .compose(inventory -> fetchFacts(id, inventory).map(inventory))
         .onComplete(
             result -> {
@@ -320,6 +335,7 @@ final class AntiEntropy {
     }
     return new Inventory(
         replica.clock(loop.nowNanos()),
+        loop.epochMillis(),
         isComplete ? replica.held() : replica.held(streams),
         isComplete,
         isComplete ? replica.expired() : List.of(),

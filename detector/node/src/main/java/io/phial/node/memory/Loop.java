@@ -10,7 +10,7 @@ public interface Loop {
   /** Reads the monotonic clock. */
   long nowNanos();
 
-  /** Reads the wall clock. */
+  /** Reads this node's wall clock. Most callers want {@link Memory#epochMillis}. */
   long epochMillis();
 
   /** Runs a task on the thread, after a delay of 0 or more. */

@@ -265,13 +265,12 @@ public final class Memory {
 
   /** Writes a fact with a precedence of the caller's choice; see {@link Row#merge}. */
   public synchronized Row write(Row.Text text, long generation, long clock) {
-    return send(
-        replica.write(Lane.FACTS, generation, clock, text, loop.epochMillis(), loop.nowNanos()));
+    return send(replica.write(Lane.FACTS, generation, clock, text, epochMillis(), loop.nowNanos()));
   }
 
   /** Adds a row to the history that is about the present. */
   public Row append(Row.Text text) {
-    return append(Lane.HISTORY, text, loop.epochMillis());
+    return append(Lane.HISTORY, text, epochMillis());
   }
 
   /** Adds a row to the history. If too many wait for the disk, only the other nodes get it. */
@@ -279,7 +278,7 @@ public final class Memory {
     Row row = replica.write(lane, 0, clock(), text, atMillis, loop.nowNanos());
     if (!replica.isHeld(row)) {
       droppedRows++;
-      droppedUntilMillis = loop.epochMillis();
+      droppedUntilMillis = epochMillis();
       droppedSinceMillis = droppedSinceMillis == 0 ? droppedUntilMillis : droppedSinceMillis;
     }
     return send(row);
@@ -491,6 +490,11 @@ public final class Memory {
    */
   public long completeClock() {
     return antiEntropy.completeClock();
+  }
+
+  /** Reads the time of day in Unix milliseconds; see {@link io.phial.core.memory.MajorityClock}. */
+  public long epochMillis() {
+    return antiEntropy.epochMillis();
   }
 
   /** Reads the clock that orders the rows. */

@@ -29,6 +29,7 @@ public interface Peers {
   /**
    * Answers a {@link Question}.
    *
+   * @param epochMillis the node's own wall clock
    * @param held the rows that the node has had, of the question's streams or of all
    * @param isComplete true if it covers all streams, because the digests differ
    * @param expired if it is complete, the spans that no longer have their removals
@@ -36,6 +37,7 @@ public interface Peers {
    */
   record Inventory(
       long clock,
+      long epochMillis,
       List<Span> held,
       boolean isComplete,
       List<Span> expired,

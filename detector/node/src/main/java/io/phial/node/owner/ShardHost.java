@@ -102,7 +102,7 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
     // Not the time of the batch, which may be before that of the report behind this verdict.
-    long atEpochMillis = System.currentTimeMillis();
+    long atEpochMillis = outputs.epochMillis();
     VerdictEvent event = VerdictEvent.of(change, atEpochMillis, incarnation);
     if (!change.isRoutine()) {
       TransitionLogger.log(event);
@@ -210,7 +210,7 @@ final class ShardHost implements Owner.Actions {
     // A pause between the two clocks would move a job's deadline.
     while (true) {
       long beforeNanos = System.nanoTime();
-      long millis = System.currentTimeMillis();
+      long millis = outputs.epochMillis();
       if (System.nanoTime() - beforeNanos < MILLI) {
         return millis - Math.max(0, beforeNanos - nowNanos) / MILLI;
       }
@@ -303,7 +303,7 @@ final class ShardHost implements Owner.Actions {
     if (!wasListed
         && record.spec().isJob()
         && (record.log().length > 0 || payloads.of(id) != null)) {
-      long ageMillis = Math.max(0, System.currentTimeMillis() - record.lastSeenEpochMillis());
+      long ageMillis = Math.max(0, outputs.epochMillis() - record.lastSeenEpochMillis());
       payloads.put(id, "", record.log(), System.nanoTime() - ageMillis * MILLI);
       payloads.endRun(id);
     }

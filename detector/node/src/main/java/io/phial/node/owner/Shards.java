@@ -78,6 +78,11 @@ public final class Shards {
     /** A client was listed from a record that the store has. */
     default void onTakenOver(ClientRecord record) {}
 
+    /** Reads the time of day in Unix milliseconds. */
+    default long epochMillis() {
+      return System.currentTimeMillis();
+    }
+
     /** Returns the secret of datagram clients. */
     SessionMasterSecret secret();
   }

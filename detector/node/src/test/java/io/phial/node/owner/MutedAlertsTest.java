@@ -78,6 +78,6 @@ class MutedAlertsTest {
     Mutes copy = new Mutes(other.memory);
     other.start();
     memories.pass(2_000);
-    assertThat(copy.active(0)).containsExactly(new Mute(longest, end, longest));
+    assertThat(copy.active()).containsExactly(new Mute(longest, end, longest));
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits anonymous clients under access control, per address and in total. It limits their number,
  * and how often they become ALIVE. Each time leads to at most three events, so they cannot flush
- * the event log. Not thread-safe.
+ * the history. Not thread-safe.
  *
  * @param <T> identifies a client
  */
