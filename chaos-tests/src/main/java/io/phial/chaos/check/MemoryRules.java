@@ -33,6 +33,9 @@ final class MemoryRules {
   private static final String ABSENT = "absent";
   private static final String LEFT = "LEFT";
 
+  /** Real disks are filled one after the other. */
+  private static final long FILL_MILLIS = 2_000;
+
   private final History history;
   private final String id;
   private final List<Attempt> attempts;
@@ -79,6 +82,8 @@ final class MemoryRules {
           !history.isLossy() && history.outages(one.beginMillis(), one.endMillis()).isEmpty();
       if (isCalm && one.isUnsure()) {
         find(Rule.RECOVERY, "without any fault at " + seconds(one.beginMillis()) + ": " + one);
+      } else if (one.is(Status.DONE) && isWithoutAnyDisk(one)) {
+        find(Rule.MEMORY, "all disks were full at " + seconds(one.beginMillis()) + ", but: " + one);
       } else if (one.verb() == Verb.PING
           && one.is(Status.NOT_FOUND)
           && urls().stream()
@@ -87,6 +92,19 @@ final class MemoryRules {
         find(Rule.MEMORY, "its ping URL was unknown at " + seconds(one.endMillis()) + ": " + one);
       }
     }
+  }
+
+  /** A call that removes something may find it removed already, and then needs no disk. */
+  private boolean isWithoutAnyDisk(Attempt call) {
+    return call.verb() != Verb.FORGET
+        && call.verb() != Verb.UNMUTE
+        && history.outages(call.beginMillis(), call.endMillis()).stream()
+            .filter(it -> it.fault().kind() == NodeFault.Kind.FULL_DISK)
+            .anyMatch(
+                it ->
+                    it.fault().isOfAllNodes()
+                        && call.beginMillis() > it.beginMillis() + FILL_MILLIS
+                        && call.endMillis() < it.beginMillis() + it.fault().lastsMillis());
   }
 
   private void checkMute(Kept kept) {

@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
+import io.phial.core.memory.Lane;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
@@ -21,18 +22,28 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.IntFunction;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Fills the facts and the history of three nodes that run with the launcher's options. */
 @ClaimSuite
@@ -78,6 +89,9 @@ final class MemoryClaims {
           (System.nanoTime() - startNanos) / 1_000_000);
       nodes.forEach(cluster::kill);
       List<String> beforeKill = List.copyOf(alerts);
+      for (DemoNode node : nodes) {
+        node.process().end(LIMIT);
+      }
       cluster.restart(nodes);
       Poll.until(LIMIT, () -> listed(nodes.get(0), "ALIVE") == REPORTS);
       claims.none(
@@ -128,6 +142,65 @@ final class MemoryClaims {
           1,
           "",
           histories.stream().distinct().count());
+    }
+  }
+
+  @Test
+  void shouldAnswerFromALongHistory(Claims claims, @TempDir Path data) throws Exception {
+    List<String> settings = List.of("node.data-dir=" + data, "history.megabytes-max=4000");
+    ClusterSpec spec = ImageJvm.cluster(claims.seed()).withNodes(1).withSettings(settings);
+    try (var cluster = new DemoCluster(spec)) {
+      cluster.start();
+      DemoNode node = cluster.nodes().get(0);
+      cluster.leave(node);
+      node.process().end(LIMIT);
+      fillHistory(data.resolve("phial.db"));
+      cluster.restart(node);
+      long fromMillis = System.currentTimeMillis() - Duration.ofDays(90).toMillis();
+      Map<String, String> questions = new LinkedHashMap<>();
+      questions.put("the runs of one job", "/v1/history?subject=job-");
+      questions.put("the history of a group of 100", "/v1/history?prefix=group-");
+      questions.put(
+          "90 days' availability of a group of 100",
+          "/v1/availability?from=" + fromMillis + "&prefix=group-");
+      for (Map.Entry<String, String> question : questions.entrySet()) {
+        // Each asks about other rows, so that none is answered from SQLite's cache.
+        DoubleStream.Builder millis = DoubleStream.builder();
+        for (int i = 100; i < 121; i++) {
+          long startNanos = System.nanoTime();
+          JsonNode answer = JSON.readTree(send(node, "GET", question.getValue() + i).body());
+          millis.add((System.nanoTime() - startNanos) / 1e6);
+          assertEquals(100, answer.path("entries").size() + answer.path("clients").size());
+        }
+        String claim = "time to read " + question.getKey() + " among 5,000,000 rows";
+        claims.atMost(claim, 200, "ms", Claims.median(millis.build()));
+      }
+    }
+  }
+
+  /** Over 80 days, 20,000 jobs run 100 times, and 1,000 groups of 100 get 30 verdicts each. */
+  private static void fillHistory(Path database) throws SQLException {
+    String insert =
+        """
+        WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i + 1 < ?1)
+        INSERT INTO history SELECT ?2, i + 1, ?3, i, 0, ?4 + i * (80 * 86400000 / ?1), 'n1',
+          iif(?3, 'client', 'run'),
+          iif(?3, 'group-' || (i % 1000) || '/' || (i / 1000 % 100), 'job-' || (i % 20000)),
+          iif(?3, iif(i / 100000 % 2, 'ALIVE', 'DEAD'), 'succeeded'),
+          iif(?3, '{"reason":"silent for 9s at a 1s interval"}', '{"durationMs":9,"exitCode":0}'), ''
+        FROM n\
+        """;
+    try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + database);
+        Statement pragma = connection.createStatement();
+        PreparedStatement rows = connection.prepareStatement(insert)) {
+      pragma.execute("PRAGMA cache_size = -1000000");
+      for (Lane lane : List.of(Lane.HISTORY, Lane.VERDICTS)) {
+        rows.setInt(1, lane == Lane.VERDICTS ? 3_000_000 : 2_000_000);
+        rows.setLong(2, lane.stream(1));
+        rows.setBoolean(3, lane == Lane.VERDICTS);
+        rows.setLong(4, System.currentTimeMillis() - Duration.ofDays(81).toMillis());
+        rows.executeUpdate();
+      }
     }
   }
 
@@ -203,7 +276,7 @@ final class MemoryClaims {
         var answer = send(node, "GET", "/v1/history?limit=1000&" + filter + after);
         assertEquals(200, answer.statusCode(), answer.body());
         JsonNode page = JSON.readTree(answer.body());
-        page.path("rows").forEach(rows::add);
+        page.path("entries").forEach(rows::add);
         after = page.hasNonNull("next") ? "&after=" + page.get("next").asText() : "";
       } while (!after.isEmpty());
     } catch (IOException e) {

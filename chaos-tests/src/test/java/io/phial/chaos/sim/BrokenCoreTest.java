@@ -61,6 +61,8 @@ class BrokenCoreTest {
           never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --gap 5s --faults broker-down | promise
           alerts only about long blind periods | registry/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 2 --gap 20s --faults broker-flaps | promise
           takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --gap 5s --faults none | delivery
+          acknowledges before any disk has it | memory/Memory | return request.kept().future(); | return Future.succeededFuture(); | --seed 1 --gap 20s --faults full-disk | memory
+          forgets removals | memory/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | --seed 1 --gap 20s --faults kill-all | removals
           """)
   void shouldBeCaughtByTheChecker(
       String what,
@@ -86,7 +88,9 @@ class BrokenCoreTest {
 
   private static Tool.Result runBroken(
       String file, String right, String wrong, Path classes, List<String> args) throws Exception {
-    Path source = Path.of("../detector/core/src/main/java/io/phial/core", file + ".java");
+    Path inCore = Path.of("../detector/core/src/main/java/io/phial/core", file + ".java");
+    Path inNode = Path.of("../detector/node/src/main/java/io/phial/node", file + ".java");
+    Path source = Files.exists(inCore) ? inCore : inNode;
     assertThat(source).content().containsOnlyOnce(right);
     Path broken = classes.resolve(source.getFileName());
     Files.writeString(broken, Files.readString(source).replace(right, wrong));
