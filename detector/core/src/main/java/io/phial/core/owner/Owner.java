@@ -311,8 +311,9 @@ public final class Owner {
     }
     // The next owner must not go on excusing a client that has ended its silence.
     boolean hasWoken = shard.takeWoken(changed);
-    boolean mayNeedStore =
-        delivery.request() != 0 && reply instanceof Reply.Applied && !report.from().isAnonymous();
+    // A job that has just lost its schedule is LEFT already, but perhaps on no disk yet.
+    boolean isDone = reply instanceof Reply.Applied || (isRetirement(report) && isRetiredJob(row));
+    boolean mayNeedStore = delivery.request() != 0 && isDone && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
     if (row != Shard.NONE && shard.jobs().contains(row)) {
       jobStatements.put(--lastJobStatement, new JobStatement(delivery, reply));
@@ -326,6 +327,10 @@ public final class Owner {
       answer(delivery, reply);
     }
     saveChanges(nowNanos);
+  }
+
+  static boolean isRetirement(Report report) {
+    return report instanceof Report.Goodbye goodbye && goodbye.isRetirement();
   }
 
   /** Whether a report is a statement whoever sends it. Any report of a job is one too. */

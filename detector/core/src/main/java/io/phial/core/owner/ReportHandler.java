@@ -505,7 +505,9 @@ final class ReportHandler {
     if (isFromReplaced(delivery, row)) {
       return Status.REPLACED;
     }
-    boolean isOutdated = isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
+    // No run refutes an operator who has retired the job.
+    boolean isOutdated =
+        !Owner.isRetirement(report) && isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
     if (isFromHolder(delivery, row)) {
       shard.attach(row, null);
     }

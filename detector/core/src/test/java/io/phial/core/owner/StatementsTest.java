@@ -358,6 +358,14 @@ class StatementsTest {
   }
 
   @Test
+  void shouldRetireAJobEvenIfTheRequestMayBeOlderThanItsLastRun() {
+    f.n3.request(ClusterFixture.success());
+    f.pass(1_000);
+    f.n2.request(Report.Goodbye.retire(ClusterFixture.ID), 10 * SECOND);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
   void shouldNotEndANewLifeWithAnOldGoodbye() {
     f.n3.request(http(udp(2)));
     assertThat(f.n2.request(goodbye(), 10 * SECOND)).containsExactly(Status.OUTDATED);
