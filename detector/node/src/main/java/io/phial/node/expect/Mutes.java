@@ -144,7 +144,12 @@ public final class Mutes {
         Quorum.TWO_OR_ONE,
         rows -> {
           boolean wasActive = active().stream().anyMatch(mute -> mute.id.equals(id));
-          rows.addAll(memory.remove(KIND, id, author.name()));
+          if (memory.present(KIND, id) == null) {
+            rows.addAll(memory.remove(KIND, id, author.name()));
+          } else {
+            // A new generation also ends an earlier mute that this node has not heard of yet.
+            rows.add(memory.declare(new Row.Text(KIND, id, Row.REMOVED, "{}", author.name())));
+          }
           if (wasActive) {
             rows.add(
                 Changes.record(memory, subjectOf(id), "ends the mute of " + id, author.name()));

@@ -71,6 +71,23 @@ class MutedAlertsTest {
   }
 
   @Test
+  void shouldAlsoEndAMuteThatThisNodeHasNotHeardOf() {
+    MemoriesFixture.Node other = memories.node("n2");
+    Mutes copy = new Mutes(other.memory);
+    other.start();
+    memories.await(mutes.put(new Mute("shop", end, "first"), ALL));
+    other.isCutOff = true;
+    memories.await(copy.put(new Mute("shop", end, "second"), ALL));
+    memories.pass(1_000);
+    memories.await(mutes.end("shop", ALL));
+    other.isCutOff = false;
+    memories.pass(30_000);
+
+    assertThat(mutes.active()).isEmpty();
+    assertThat(copy.active()).isEmpty();
+  }
+
+  @Test
   void shouldBringTheLongestMuteToANodeThatStartsLater() {
     String longest = "\"".repeat(128);
     memories.await(mutes.put(new Mute(longest, end, longest), ALL));
