@@ -115,8 +115,17 @@ public final class Memory {
     return loop.call(disk::load)
         .map(
             saved -> {
-              replica.load(saved, loop.nowNanos());
-              loadedMillis = saved.runningMillis();
+              // The last row may be from the very millisecond of the last write.
+              loadedMillis = saved.held().isEmpty() ? 0 : saved.runningMillis() + 1;
+              replica.load(
+                  new DiskState(
+                      saved.clock(),
+                      loadedMillis,
+                      List.of(),
+                      saved.rows(),
+                      saved.held(),
+                      saved.expired()),
+                  loop.nowNanos());
               tell(saved.rows());
               loop.every(TICK_MILLIS, writer::onTick);
               return null;
