@@ -187,7 +187,8 @@ final class Deadlines {
     return absence != null
         && absence.isReturning
         && (clients.is(row, RowFlags.UNHEARD)
-            || clients.lastArrivalNanos(row) - absence.backNanos < SETTLED_NANOS);
+            // A client that ends an announced silence early beats before it was due back.
+            || Math.abs(clients.lastArrivalNanos(row) - absence.backNanos) < SETTLED_NANOS);
   }
 
   private void add(int row, BlindPeriod period) {
