@@ -467,10 +467,25 @@ public final class Checker {
   private void checkFalseVerdict(Event event) {
     long atMillis = event.atMillis();
     Act act = actAt(atMillis);
+    if (event.reason().contains(Link.FAILURE_REASON) && isConcurrentWithFailure(act)) {
+      return;
+    }
     Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.STATEMENTS : Rule.ACCURACY;
     Optional<String> evidence =
         act.action().isBeating() ? lostState.evidenceOfClock(atMillis) : lostState(act, atMillis);
     find(rule, evidence, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
+  }
+
+  /** If the two sides of a partition each take a run of a job, the failure wins. */
+  private boolean isConcurrentWithFailure(Act run) {
+    return isJob()
+        && partitions(run.beginMillis(), run.endMillis())
+            .anyMatch(
+                it ->
+                    acts.stream()
+                        .filter(act -> act.action() == Action.FAILURE)
+                        .filter(act -> act.beginMillis() < run.beginMillis())
+                        .anyMatch(act -> it.overlaps(act.beginMillis(), act.endMillis())));
   }
 
   /** Checks that a verdict which was true ends when the client beats again. */
