@@ -57,10 +57,9 @@ final class NextVersion {
       core/placement/ViewCodec | return Arrays.copyOf( | next.Field.write("+view", out);
       node/api/Json | return MAPPER.write | if (true) return next.Field.add(MAPPER.writeValueAsBytes(value));
       node/api/Json | return value; | next.Field.read(MAPPER.readTree(json).path("next").textValue());
-      node/events/EventLine | return line.append('}') | text(line, "next", "+event");
-      node/events/EventLine | return new VerdictEvent( | next.Field.read(node.path("next").textValue());
-      node/expect/ReplicatedTable | parse(json.encode()) | json.put("next", "+row");
-      node/expect/ReplicatedTable | return new Change<>( | next.Field.read(fields.getString("next"));
+      node/events/EventRows | return new Row.Text( | details.put("next", "+event");
+      node/expect/Expectations | return new Row.Text(EXPECTATION | fields.put("next", "+row");
+      node/memory/Details | return parse.apply( | next.Field.read(new JsonObject(row.text().details()).getString("next"));
       """
           .replace("%d", Integer.toString(LEVEL - 1));
 
