@@ -82,6 +82,13 @@ public final class ClientRecordCodec {
     }
   }
 
+  /** Returns only the id of an encoded record, and leaves the buffer as it is. */
+  public static String idOf(ByteBuffer record) throws MalformedFrameException {
+    ByteBuffer in = record.duplicate();
+    WirePrimitives.readByte(in);
+    return WirePrimitives.readString(in);
+  }
+
   private static ClientRecord read(ByteBuffer in) throws MalformedFrameException {
     byte version = in.get();
     if (version != VERSION) {

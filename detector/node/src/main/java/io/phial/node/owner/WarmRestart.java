@@ -173,8 +173,6 @@ public final class WarmRestart {
   }
 
   private Future<Boolean> give() {
-    BitSet all = new BitSet(Slots.COUNT);
-    all.set(0, Slots.COUNT);
     return saved
         .read(WarmRestart::isRecent)
         .compose(
@@ -182,8 +180,14 @@ public final class WarmRestart {
                 records.isEmpty()
                     ? Future.succeededFuture(false)
                     : store
-                        .readRecords(all)
+                        .readRecords(slotsOf(records))
                         .compose(held -> announceAndPut(lacking(records, held))));
+  }
+
+  private static BitSet slotsOf(List<ClientRecord> records) {
+    BitSet slots = new BitSet(Slots.COUNT);
+    records.forEach(record -> slots.set(Slots.slotOf(record.spec().id())));
+    return slots;
   }
 
   /** Gives clients time to find a cluster that restored its records this long ago. */

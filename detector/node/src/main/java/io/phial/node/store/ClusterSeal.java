@@ -3,13 +3,14 @@ package io.phial.node.store;
 import io.phial.core.placement.View;
 import io.phial.core.placement.ViewCodec;
 import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.ValueSeal;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,23 +92,29 @@ final class ClusterSeal {
     }
   }
 
-  byte[] pack(ClientRecord record) {
-    String id = record.spec().id();
-    byte[] bytes = ClientRecordCodec.encode(record);
-    // When stores merge, the later beat or statement wins.
-    long version = Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
-    return pack(HazelcastSettings.CLIENTS_MAP, id, version, bytes);
+  byte[] pack(String groupKey, RecordChunk chunk) {
+    return pack(HazelcastSettings.CLIENTS_MAP, groupKey, 0, chunk.encode());
   }
 
-  /** Reads a client record. On failure, counts it and returns empty. */
-  Optional<ClientRecord> record(String id, byte[] packed) {
-    try {
-      return Optional.of(
-          SharedValueDecoder.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed)));
-    } catch (IllegalArgumentException e) {
-      malformed(e);
-      return Optional.empty();
+  /** Returns the wanted clients of a group. Counts and skips a chunk that it cannot read. */
+  RecordChunk open(String groupKey, RecordGroup group, Predicate<String> isWanted) {
+    RecordChunk all = new RecordChunk();
+    for (byte[] chunk : group.chunks()) {
+      try {
+        all.add(unpack(HazelcastSettings.CLIENTS_MAP, groupKey, chunk), isWanted);
+      } catch (IllegalArgumentException e) {
+        malformed(e);
+        all.isWhole = false;
+      } catch (MalformedFrameException e) {
+        meters.recordsMalformed.increment();
+      }
     }
+    return all;
+  }
+
+  /** Decodes some records. Counts and skips those that it cannot read. */
+  List<ClientRecord> records(RecordChunk chunk) {
+    return chunk.records(meters.recordsMalformed::increment);
   }
 
   byte[] pack(View view) {
@@ -156,6 +163,10 @@ final class ClusterSeal {
   /** Whether a value is encrypted with the first key. */
   boolean isCurrent(byte[] packed) {
     return values == null || values.isCurrent(packed);
+  }
+
+  boolean isCurrent(RecordGroup group) {
+    return group.chunks().stream().allMatch(this::isCurrent);
   }
 
   /** Re-encrypts a value with the first key. Returns empty if it cannot be decrypted. */

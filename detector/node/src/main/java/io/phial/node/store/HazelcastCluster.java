@@ -4,7 +4,6 @@ import static io.phial.node.store.HazelcastSettings.VIEW_KEY;
 
 import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
-import com.hazelcast.map.IMap;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
@@ -119,7 +118,7 @@ public final class HazelcastCluster implements ClusterStore {
             Math.max(1, options.deadRetention().toNanos()),
             TENANTS_MAX,
             System.nanoTime());
-    this.writer = new RecordWriter(queue, options, seal, meters, this::clients, threads);
+    this.writer = new RecordWriter(queue, options, seal, meters, this::writable, threads);
     this.bus = new ClusterBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
     this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
     this.probe =
@@ -269,14 +268,14 @@ public final class HazelcastCluster implements ClusterStore {
 
   @Override
   public Future<List<ClientRecord>> readRecords(BitSet slots) {
-    RecordFilter filter = new RecordFilter(slots);
+    BitSet wanted = (BitSet) slots.clone();
     long endNanos = System.nanoTime() + options.operationTimeout().toNanos();
     return operations.run(
         "read records",
         threads.scan(),
         joined ->
             CompletableFuture.completedFuture(
-                meters.recordScan.record(() -> joined.scan().run(filter, queue, endNanos))),
+                meters.recordScan.record(() -> joined.scan().run(wanted, queue, endNanos))),
         records -> records);
   }
 
@@ -455,9 +454,12 @@ public final class HazelcastCluster implements ClusterStore {
     return joined == null ? 0 : joined.lossEpochMillis;
   }
 
-  private @Nullable IMap<String, byte[]> clients() {
+  /** Unlike {@link #joined}, it also works while the node stops. */
+  private RecordWriter.@Nullable Target writable() {
     HazelcastSession joined = link;
-    return joined == null || !joined.isRunning() ? null : joined.clients();
+    return joined == null || !joined.isRunning()
+        ? null
+        : new RecordWriter.Target(joined.clients(), joined.clusterMillis());
   }
 
   private void renewed(String reason) {

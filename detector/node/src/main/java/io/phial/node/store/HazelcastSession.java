@@ -1,5 +1,6 @@
 package io.phial.node.store;
 
+import com.hazelcast.cluster.Cluster;
 import com.hazelcast.cluster.Member;
 import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
@@ -36,11 +37,11 @@ final class HazelcastSession {
 
   private final HazelcastInstance hazelcast;
   private final ExecutorService membership;
-  private final ExecutorService scanParts;
   private final SingleThreadClusterManager manager;
   private final IMap<String, byte[]> view;
-  private final IMap<String, byte[]> clients;
+  private final IMap<String, RecordGroup> clients;
   private final RecordScan scan;
+  private final Cluster cluster;
   private final IMap<String, byte[]> marks;
   private @Nullable Vertx vertx;
   private @Nullable HazelcastBus bus;
@@ -55,8 +56,8 @@ final class HazelcastSession {
     this.view = hazelcast.getMap(HazelcastSettings.VIEW_MAP);
     this.clients = hazelcast.getMap(HazelcastSettings.CLIENTS_MAP);
     this.marks = hazelcast.getMap(HazelcastSettings.MARKS_MAP);
-    this.scanParts = ClusterThreads.pool("scan-part", RecordScan.PARTS, 8 * RecordScan.PARTS);
-    this.scan = new RecordScan(clients, hazelcast.getPartitionService(), seal, scanParts);
+    this.cluster = hazelcast.getCluster();
+    this.scan = new RecordScan(clients, cluster, seal);
   }
 
   /**
@@ -166,8 +167,12 @@ final class HazelcastSession {
     return view;
   }
 
-  IMap<String, byte[]> clients() {
+  IMap<String, RecordGroup> clients() {
     return clients;
+  }
+
+  long clusterMillis() {
+    return cluster.getClusterTime();
   }
 
   RecordScan scan() {
@@ -234,7 +239,6 @@ final class HazelcastSession {
     }
     membership.shutdownNow();
     // Let queued parts run and fail. If they were discarded, their scan would wait forever.
-    scanParts.shutdown();
   }
 
   /**
@@ -246,7 +250,6 @@ final class HazelcastSession {
     manager.abandon();
     bounded("terminate", () -> hazelcast.getLifecycleService().terminate());
     membership.shutdownNow();
-    scanParts.shutdown();
     closeVertx();
   }
 

@@ -72,6 +72,7 @@ final class HazelcastSettings {
                 port.setSocketInterceptorConfig(
                     new SocketInterceptorConfig().setEnabled(seal.gate() != null)));
     serialization(config);
+    config.getUserContext().put(SealedOperation.SEAL, seal);
     maps(config, hints);
     properties(config, options);
     config.getMetricsConfig().setEnabled(false);
@@ -124,7 +125,10 @@ final class HazelcastSettings {
   private static void maps(Config config, MapListener viewListener) {
     MapConfig view = map(VIEW_MAP);
     view.addEntryListenerConfig(new EntryListenerConfig(viewListener, false, false));
-    config.addMapConfig(view).addMapConfig(map(CLIENTS_MAP)).addMapConfig(map(MARKS_MAP));
+    // As bytes, a whole group would be copied for each chunk that is appended.
+    MapConfig clients = map(CLIENTS_MAP).setInMemoryFormat(InMemoryFormat.OBJECT);
+    clients.setMergePolicyConfig(new MergePolicyConfig(RecordMergePolicy.class.getName(), 1));
+    config.addMapConfig(view).addMapConfig(clients).addMapConfig(map(MARKS_MAP));
     config.addMapConfig(new MapConfig("__vertx.haInfo").setBackupCount(BACKUPS));
     config.addMapConfig(new MapConfig("__vertx.nodeInfo").setBackupCount(BACKUPS));
     config.addMultiMapConfig(

@@ -7,9 +7,8 @@ import com.hazelcast.spi.merge.SplitBrainMergePolicy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the value with the higher version after a partition, or the larger side's on a tie. The
- * view with the higher epoch wins, as does the record with the later beat. Public because Hazelcast
- * instantiates it by name.
+ * Keeps the value with the higher version after a partition, or the larger side's on a tie. So the
+ * view with the higher epoch wins. Public because Hazelcast instantiates it by name.
  */
 public final class HigherVersionMergePolicy
     implements SplitBrainMergePolicy<byte[], MergingValue<byte[]>, Object>,

@@ -1,16 +1,19 @@
 package io.phial.node.store;
 
+import com.hazelcast.core.ReadOnly;
+import com.hazelcast.map.EntryProcessor;
 import com.hazelcast.nio.ObjectDataInput;
 import com.hazelcast.nio.ObjectDataOutput;
-import com.hazelcast.query.Predicate;
 import io.phial.core.placement.Slots;
-import io.phial.core.registry.ClientRecord;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** Filters records by slot on the member that stores them. It reads only the key. */
-final class RecordFilter implements Predicate<String, byte[]>, SerializableFactory.Identified {
+/** Returns a group's records in some slots. It runs on the member that stores them. */
+final class RecordFilter extends SealedOperation
+    implements EntryProcessor<String, RecordGroup, RecordGroup>, ReadOnly {
   private BitSet slots = new BitSet();
 
   RecordFilter() {}
@@ -20,12 +23,24 @@ final class RecordFilter implements Predicate<String, byte[]>, SerializableFacto
   }
 
   @Override
-  public boolean apply(Map.Entry<String, byte[]> entry) {
-    return slots.get(Slots.slotOf(entry.getKey()));
+  public RecordGroup process(Map.Entry<String, RecordGroup> entry) {
+    if (entry.getValue() == null) {
+      return RecordGroup.EMPTY;
+    }
+    RecordChunk wanted = seal().open(entry.getKey(), entry.getValue(), this::matches);
+    // The caller may have a key that this member lacks.
+    return wanted.isWhole
+        ? new RecordGroup(List.of(seal().pack(entry.getKey(), wanted)))
+        : entry.getValue();
   }
 
-  boolean matches(ClientRecord record) {
-    return slots.get(Slots.slotOf(record.spec().id()));
+  boolean matches(String id) {
+    return slots.get(Slots.slotOf(id));
+  }
+
+  @Override
+  public @Nullable EntryProcessor<String, RecordGroup, RecordGroup> getBackupProcessor() {
+    return null;
   }
 
   @Override

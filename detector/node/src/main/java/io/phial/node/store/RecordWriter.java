@@ -27,17 +27,20 @@ final class RecordWriter {
   private static final long PAUSE_MILLIS_MIN = 250;
   private static final long PAUSE_MILLIS_MAX = 4_000;
 
-  /** Each partition sends its own backups, so a small batch pays them for each record. */
+  /** Each group sends its own backups, so a small batch pays them for each record. */
   private static final int BATCH_MAX = 4_096;
 
   /** An unanswered batch fails after this many operation timeouts. */
   private static final int HUNG_TIMEOUTS = 4;
 
+  /** The map, and Hazelcast's cluster time at this moment. */
+  record Target(IMap<String, RecordGroup> clients, long clusterMillis) {}
+
   private final RecordQueue queue;
   private final ClusterOptions options;
   private final ClusterSeal seal;
   private final ClusterMeters meters;
-  private final Supplier<@Nullable IMap<String, byte[]>> clients;
+  private final Supplier<@Nullable Target> session;
   private final ExecutorService worker;
   private final ScheduledExecutorService timer;
   private final AtomicBoolean busy = new AtomicBoolean();
@@ -48,20 +51,20 @@ final class RecordWriter {
       ClusterOptions options,
       ClusterSeal seal,
       ClusterMeters meters,
-      Supplier<@Nullable IMap<String, byte[]>> clients,
+      Supplier<@Nullable Target> session,
       ClusterThreads threads) {
     this.queue = queue;
     this.options = options;
     this.seal = seal;
     this.meters = meters;
-    this.clients = clients;
+    this.session = session;
     this.worker = threads.records();
     this.timer = threads.timer();
   }
 
   /** Starts a batch unless one is in flight, the queue is empty or the store is unavailable. */
   void kick() {
-    if (clients.get() != null && queue.size() > 0 && busy.compareAndSet(false, true)) {
+    if (session.get() != null && queue.size() > 0 && busy.compareAndSet(false, true)) {
       worker.execute(this::write);
     }
   }
@@ -85,16 +88,16 @@ final class RecordWriter {
   }
 
   private void write() {
-    IMap<String, byte[]> map = clients.get();
-    Map<String, RecordChange> batch = map == null ? Map.of() : queue.take(BATCH_MAX);
-    if (map == null || batch.isEmpty()) {
+    Target joined = session.get();
+    Map<String, RecordChange> batch = joined == null ? Map.of() : queue.take(BATCH_MAX);
+    if (joined == null || batch.isEmpty()) {
       busy.set(false);
       kick();
       return;
     }
     CompletableFuture<Void> written;
     try {
-      written = send(map, batch);
+      written = send(joined, batch);
     } catch (RuntimeException e) {
       written = CompletableFuture.failedFuture(e);
     }
@@ -104,34 +107,37 @@ final class RecordWriter {
             .whenCompleteAsync((none, failure) -> written(batch.size(), failure), worker);
   }
 
-  private CompletableFuture<Void> send(IMap<String, byte[]> map, Map<String, RecordChange> batch) {
-    Map<String, byte[]> sets = new HashMap<>();
-    List<CompletableFuture<?>> stages = new ArrayList<>();
+  private CompletableFuture<Void> send(Target joined, Map<String, RecordChange> batch) {
+    Map<String, RecordChunk> chunks = new HashMap<>();
     batch.forEach(
         (id, change) -> {
+          RecordChunk chunk =
+              chunks.computeIfAbsent(RecordGroup.keyOf(id), key -> new RecordChunk());
           ClientRecord record = change.record().orElse(null);
           try {
             if (record == null) {
-              stages.add(map.deleteAsync(id).toCompletableFuture());
-            } else if (change.isRetired()) {
-              long nanos =
-                  record.retentionLeftNanos(
-                      options.deadRetention().toNanos(), System.currentTimeMillis());
-              stages.add(
-                  map.setAsync(id, seal.pack(record), nanos / 1_000_000, TimeUnit.MILLISECONDS)
-                      .toCompletableFuture());
+              chunk.remove(id);
             } else {
-              sets.put(id, seal.pack(record));
+              chunk.put(record, change.isRetired() ? joined.clusterMillis + keptMillis(record) : 0);
             }
           } catch (IllegalArgumentException e) {
             // A record that cannot be encoded is dropped, or it would block the others.
             meters.recordsMalformed.increment();
           }
         });
-    if (!sets.isEmpty()) {
-      stages.add(map.setAllAsync(sets).toCompletableFuture());
-    }
+    // One by one, because submitToKeys would not wait for the backups.
+    List<CompletableFuture<?>> stages = new ArrayList<>();
+    chunks.forEach(
+        (key, chunk) -> {
+          var append = new RecordAppend(seal.pack(key, chunk));
+          stages.add(joined.clients().submitToKey(key, append).toCompletableFuture());
+        });
     return CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
+  }
+
+  private long keptMillis(ClientRecord record) {
+    long wholeNanos = options.deadRetention().toNanos();
+    return record.retentionLeftNanos(wholeNanos, System.currentTimeMillis()) / 1_000_000;
   }
 
   private void written(int count, @Nullable Throwable failure) {

@@ -1,7 +1,6 @@
 package io.phial.node.store;
 
 import com.hazelcast.map.EntryProcessor;
-import com.hazelcast.map.ExtendedMapEntry;
 import com.hazelcast.nio.ObjectDataInput;
 import com.hazelcast.nio.ObjectDataOutput;
 import java.io.IOException;
@@ -10,7 +9,7 @@ import java.util.Map;
 
 /**
  * Replaces a value and its backups with a re-encrypted copy, unless the value changed since it was
- * read. Preserves the expiry time.
+ * read.
  */
 final class ResealEntryProcessor
     implements EntryProcessor<String, byte[], Boolean>, SerializableFactory.Identified {
@@ -28,7 +27,7 @@ final class ResealEntryProcessor
   public Boolean process(Map.Entry<String, byte[]> entry) {
     boolean same = Arrays.equals(entry.getValue(), before);
     if (same) {
-      ((ExtendedMapEntry<String, byte[]>) entry).setValueWithoutChangingExpiryTime(after);
+      entry.setValue(after);
     }
     return same;
   }

@@ -14,6 +14,9 @@ final class SerializableFactory implements DataSerializableFactory {
   static final int MERGE_POLICY = 3;
   static final int VALUE_SWAP = 4;
   static final int VIEW_EPOCH = 5;
+  static final int RECORD_GROUP = 6;
+  static final int RECORD_APPEND = 7;
+  static final int RECORD_MERGE = 8;
 
   /** An object that this factory creates. */
   interface Identified extends IdentifiedDataSerializable {
@@ -32,7 +35,10 @@ final class SerializableFactory implements DataSerializableFactory {
       case MERGE_POLICY -> new HigherVersionMergePolicy();
       case VALUE_SWAP -> new ResealEntryProcessor();
       case VIEW_EPOCH -> new ViewEpochReader();
-      default -> throw new IllegalArgumentException("typeId must be 1 to 5, was " + typeId);
+      case RECORD_GROUP -> new RecordGroup();
+      case RECORD_APPEND -> new RecordAppend();
+      case RECORD_MERGE -> new RecordMergePolicy();
+      default -> throw new IllegalArgumentException("typeId must be 1 to 8, was " + typeId);
     };
   }
 }

@@ -14,13 +14,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Re-encrypts this member's values with the first key during a rotation, so that the other keys can
- * be removed safely. Runs one batched pass per second, and slows down after several clean passes. A
- * gauge shows the remaining values.
+ * be removed safely. Runs one pass per second, and slows down after several clean passes. A gauge
+ * shows the remaining values.
  */
 final class ValueResealer {
   private static final Logger LOG = LoggerFactory.getLogger(ValueResealer.class);
   private static final int PASS_MILLIS = 1_000;
-  private static final int BATCH_MAX = 512;
 
   /** Values encrypted before the key change may still be in flight. */
   private static final int CLEAN_PASSES = 5;
@@ -84,7 +83,7 @@ final class ValueResealer {
         life = here;
         ring = now;
       }
-      found = renew(here.view()) + renew(here.clients()) + renew(here.marks());
+      found = renew(here.view()) + renewRecords(here.clients()) + renew(here.marks());
       clean = found == 0 ? clean + 1 : 0;
     } catch (RuntimeException e) {
       clean = 0;
@@ -92,18 +91,19 @@ final class ValueResealer {
     }
   }
 
-  /** Re-encrypts a map's local values that use another key, and returns their number. */
-  private int renew(IMap<String, byte[]> map) {
-    List<String> keys = List.copyOf(map.localKeySet(entry -> !seal.isCurrent(entry.getValue())));
-    int renewed = 0;
-    for (int from = 0; from < keys.size(); from += BATCH_MAX) {
-      int until = Math.min(keys.size(), from + BATCH_MAX);
-      renewed += renew(map, Set.copyOf(keys.subList(from, until)));
+  /** Any write merges a group that has another key. */
+  private int renewRecords(IMap<String, RecordGroup> map) {
+    List<CompletableFuture<?>> writes = new ArrayList<>();
+    for (String key : map.localKeySet(entry -> !seal.isCurrent(entry.getValue()))) {
+      var nothing = new RecordAppend(seal.pack(key, new RecordChunk()));
+      writes.add(map.submitToKey(key, nothing).toCompletableFuture());
     }
-    return renewed;
+    return awaitAll(writes);
   }
 
-  private int renew(IMap<String, byte[]> map, Set<String> keys) {
+  /** Re-encrypts a map's local values that use another key, and returns their number. */
+  private int renew(IMap<String, byte[]> map) {
+    Set<String> keys = Set.copyOf(map.localKeySet(entry -> !seal.isCurrent(entry.getValue())));
     List<CompletableFuture<?>> swaps = new ArrayList<>();
     map.getAll(keys)
         .forEach(
@@ -111,9 +111,13 @@ final class ValueResealer {
                 seal.renew(map.getName(), key, before)
                     .map(after -> map.submitToKey(key, new ResealEntryProcessor(before, after)))
                     .ifPresent(swap -> swaps.add(swap.toCompletableFuture())));
-    CompletableFuture.allOf(swaps.toArray(CompletableFuture[]::new))
+    return awaitAll(swaps);
+  }
+
+  private int awaitAll(List<CompletableFuture<?>> writes) {
+    CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new))
         .orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
         .join();
-    return swaps.size();
+    return writes.size();
   }
 }

@@ -7,8 +7,7 @@ import java.util.Arrays;
 
 /**
  * The format of values in the shared maps: an 8-byte big-endian version, then the value. Swaps and
- * merges compare only the version. It is the epoch for a view, and starts with the last-seen time
- * for a client record.
+ * merges compare only the version. It is the epoch for a view.
  */
 final class VersionedBytes {
   private VersionedBytes() {}

@@ -4,15 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.placement.Slots;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.ValueSeal;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -78,22 +75,33 @@ final class ClusterValuesTest {
   void shouldOpenSealedValuesOrRefuseThem(@ForAll long seed) {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     ClusterSeal seal = new ClusterSeal("test", ClusterFixture.KEYS, new ClusterMeters(meters));
-    byte[] valid = seal.pack(ClusterFixture.record("a", "n1", 5));
+    RecordChunk chunk = new RecordChunk();
+    chunk.put(ClusterFixture.record("a", "n1", 5), 0);
+    byte[] valid = seal.pack("7", chunk);
     byte[] bytes = new Fuzz(seed).bytes(List.of(valid));
     boolean same = Arrays.equals(bytes, valid);
-    assertThat(seal.record("a", bytes).isPresent()).isEqualTo(same);
-    assertThat(seal.renew(HazelcastSettings.CLIENTS_MAP, "a", bytes).isPresent()).isEqualTo(same);
+    assertThat(seal.records(seal.open("7", new RecordGroup(List.of(bytes)), any -> true)))
+        .hasSize(same ? 1 : 0);
     assertThat(meters.get("phial_cluster_records_malformed").counter().count())
         .isEqualTo(same ? 0 : 1);
   }
 
   @Example
-  void shouldFilterRecordsBySlotWithoutReadingThem() {
-    var entry = Map.entry("a", new byte[0]);
-    BitSet slots = new BitSet();
-    assertThat(new RecordFilter(slots).apply(entry)).isFalse();
-    slots.set(Slots.slotOf("a"));
-    assertThat(new RecordFilter(slots).apply(entry)).isTrue();
+  void shouldLetALaterChunkOverrideAnEarlierOne() throws Exception {
+    RecordChunk first = new RecordChunk();
+    List.of("stays", "changes", "removed")
+        .forEach(id -> first.put(ClusterFixture.record(id, "n1", 9), 0));
+    first.put(ClusterFixture.record("expires", "n1", 9), 1_000);
+    RecordChunk later = new RecordChunk();
+    later.put(ClusterFixture.record("changes", "n2", 5), 1_001);
+    later.remove("removed");
+
+    RecordChunk all = new RecordChunk();
+    all.add(first.encode(), any -> true);
+    all.add(later.encode(), any -> true);
+    assertThat(all.expire(1_000).records(() -> {}))
+        .extracting(record -> record.spec().id() + " " + record.home())
+        .containsExactly("stays n1", "changes n2");
   }
 
   @Property(tries = 20)

@@ -66,7 +66,10 @@ class FrozenStoreTest {
             new RecordFilter(BitSet.valueOf(value)),
             new HigherVersionMergePolicy(),
             new ResealEntryProcessor(value, new byte[] {4}),
-            new ViewEpochReader());
+            new ViewEpochReader(),
+            new RecordGroup(List.of(value)),
+            new RecordAppend(value),
+            new RecordMergePolicy());
     for (SerializableFactory.Identified object : all) {
       FROZEN.bytes("object-" + object.getClassId(), service.toData(object).toByteArray());
       Object read = service.toObject(service.toData(object));

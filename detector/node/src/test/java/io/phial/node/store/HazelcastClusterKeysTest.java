@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -130,7 +129,9 @@ final class HazelcastClusterKeysTest {
     stranger.putRecords(List.of(record("theirs", "n1", 9), record("ours", "n3", 9)));
     until("written", 20, () -> stranger.recordsWaiting() == 0);
     assertThat(await(ClusterFixture.read(first, "theirs"))).isEmpty();
-    assertThat(await(first.readRecords(allSlots()))).isEmpty();
+    assertThat(await(first.readRecords(allSlots())))
+        .extracting(ClientRecord::home)
+        .containsExactly("n1");
     assertThat(await(stranger.writeView(0, view(7)))).isFalse();
     assertThat(await(first.readView()).map(View::epoch)).contains(1L);
     first.putRecords(List.of(record("ours", "n1", 10)));
@@ -177,19 +178,19 @@ final class HazelcastClusterKeysTest {
     HazelcastCluster node = start(CLUSTER + KEY);
     node.putRecords(List.of(record("a", "n1", 1), record("b", "n1", 2), record("c", "n1", 3)));
     until("written", 20, () -> node.recordsWaiting() == 0);
-    IMap<String, byte[]> clients = map(node, HazelcastSettings.CLIENTS_MAP);
-    byte[] changed = clients.get("b");
-    changed[7] ^= 4; // the version
-    clients.set("b", changed);
-    clients.set("c", clients.get("a"));
-    clients.set("d", new byte[3]);
+    IMap<String, RecordGroup> clients = node.hazelcast().getMap(HazelcastSettings.CLIENTS_MAP);
+    RecordGroup changed = clients.get(RecordGroup.keyOf("b"));
+    changed.chunks().get(0)[7] ^= 4; // the version
+    clients.set(RecordGroup.keyOf("b"), changed);
+    clients.set(RecordGroup.keyOf("c"), clients.get(RecordGroup.keyOf("a")));
+    clients.set(RecordGroup.keyOf("d"), new RecordGroup(List.of(new byte[3])));
     assertThat(await(ClusterFixture.read(node, "b"))).isEmpty();
     assertThat(await(ClusterFixture.read(node, "c"))).isEmpty();
     assertThat(await(node.readRecords(allSlots())))
         .singleElement()
         .extracting(record -> record.spec().id())
         .isEqualTo("a");
-    assertThat(count(0, "phial_cluster_records_malformed")).isEqualTo(5);
+    assertThat(count(0, "phial_cluster_records_malformed")).as("by store and reader").isEqualTo(10);
     await(node.writeMark("one", 1, new byte[] {1}));
     IMap<String, byte[]> marks = map(node, HazelcastSettings.MARKS_MAP);
     marks.set("two", marks.get("one"));
@@ -207,9 +208,6 @@ final class HazelcastClusterKeysTest {
     first.putRecords(IntStream.range(0, RECORDS).mapToObj(i -> record("c" + i, "n1", i)).toList());
     await(first.writeMark("mark", 1, new byte[] {1, 2}));
     until("written", 60, () -> first.recordsWaiting() == 0);
-    IMap<String, byte[]> clients = map(first, HazelcastSettings.CLIENTS_MAP);
-    assertThat(clients.setTtl("c7", 1, TimeUnit.HOURS)).isTrue();
-    long expiry = clients.getEntryView("c7").getExpirationTime();
 
     for (String ring : List.of(KEY + NEW, NEW + KEY)) {
       for (CurrentKeyRing own : keys) {
@@ -223,7 +221,6 @@ final class HazelcastClusterKeysTest {
       own.ring(KeyRing.parse(CLUSTER + NEW));
       assertAllReadable();
     }
-    assertThat(clients.getEntryView("c7").getExpirationTime()).isEqualTo(expiry);
     for (int i = 0; i < 3; i++) {
       assertThat(count(i, "phial_cluster_records_malformed")).isZero();
       assertThat(dropped(i)).isZero();

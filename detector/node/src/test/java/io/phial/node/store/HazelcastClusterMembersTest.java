@@ -165,7 +165,7 @@ final class HazelcastClusterMembersTest {
         IntStream.range(0, 10_000).mapToObj(i -> record("c" + i, "n" + (1 + i % 3), i)).toList();
     long begun = System.nanoTime();
     nodes.get(0).putRecords(records);
-    until("written", 60, () -> stored() == 10_000);
+    until("written", 60, () -> nodes.get(0).recordsWaiting() == 0);
     long written = System.nanoTime();
     assertThat(await(nodes.get(1).readRecords(allSlots()))).hasSize(10_000);
     long all = System.nanoTime();
@@ -173,11 +173,6 @@ final class HazelcastClusterMembersTest {
         "measured records=10000 writeMs={} readAllMs={}",
         (written - begun) / 1_000_000,
         (all - written) / 1_000_000);
-  }
-
-  private int stored() {
-    HazelcastInstance hazelcast = nodes.get(2).hazelcast();
-    return hazelcast == null ? -1 : hazelcast.getMap(HazelcastSettings.CLIENTS_MAP).size();
   }
 
   @Test

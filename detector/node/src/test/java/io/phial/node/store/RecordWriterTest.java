@@ -27,18 +27,18 @@ final class RecordWriterTest {
           ClusterFixture.options("n1", "test", "127.0.0.1", 5701, List.of()),
           new ClusterSeal("test", ClusterFixture.KEYS, METERS),
           METERS,
-          this::map,
+          () -> new RecordWriter.Target(map(), 0),
           threads);
 
   @SuppressWarnings("unchecked")
-  private IMap<String, byte[]> map() {
-    return (IMap<String, byte[]>)
+  private IMap<String, RecordGroup> map() {
+    return (IMap<String, RecordGroup>)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {IMap.class},
             (proxy, method, arguments) -> {
-              assertThat(method.getName()).isEqualTo("setAllAsync");
-              written.putAll((Map<String, byte[]>) arguments[0]);
+              assertThat(method.getName()).isEqualTo("submitToKey");
+              written.put((String) arguments[0], arguments[1]);
               return CompletableFuture.completedFuture(null);
             });
   }
@@ -51,7 +51,8 @@ final class RecordWriterTest {
   private void write(String id) throws Exception {
     queue.offer(id, RecordChange.put(record(id, "n1", 1)));
     writer.kick();
-    ClusterFixture.until("writes " + id, 10, () -> written.containsKey(id) && queue.size() == 0);
+    ClusterFixture.until(
+        "writes " + id, 10, () -> written.containsKey(RecordGroup.keyOf(id)) && queue.size() == 0);
   }
 
   /** A burst of connecting clients can saturate the store workers like this. */
