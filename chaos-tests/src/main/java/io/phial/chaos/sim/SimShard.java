@@ -26,6 +26,7 @@ import io.phial.node.events.EventService;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.memory.Memory;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,17 +119,17 @@ final class SimShard implements Owner.Actions {
         });
   }
 
-  /** Saves the living clients, as {@code RecordCheckpointer} does. */
+  /** Saves the clients that have changed, as {@code RecordCheckpointer} does. */
   void checkpoint() {
+    BitSet all = new BitSet();
+    all.set(0, Slots.COUNT);
     run(
         (own, now) ->
-            own.shard()
-                .forEachRow(
-                    row -> {
-                      if (!own.shard().verdict(row).isOver() && !isJob(row) && !own.isFenced(now)) {
-                        process.store.putRecords(List.of(withLast(own.record(row, now))));
-                      }
-                    }));
+            own.checkpoint(
+                all,
+                false,
+                now,
+                row -> process.store.putRecords(List.of(withLast(own.record(row, now))))));
   }
 
   /** Returns the records of all services. */
@@ -137,10 +138,6 @@ final class SimShard implements Owner.Actions {
     owner.shard().forEachRow(row -> records.add(withLast(owner.record(row, process.clock()))));
     records.removeIf(record -> record.spec().isJob());
     return records;
-  }
-
-  private boolean isJob(int row) {
-    return owner.shard().jobs().contains(row);
   }
 
   private ClientRecord withLast(ClientRecord record) {

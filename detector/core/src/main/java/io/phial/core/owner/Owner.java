@@ -36,6 +36,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntConsumer;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -182,6 +183,7 @@ public final class Owner {
   private final Precedence precedence = new Precedence();
   private final Confirmations confirmations = new Confirmations(this::answer);
   private final SlotState[] slots = new SlotState[Slots.COUNT];
+  private final long[] checkpointNanos = new long[Slots.COUNT];
   private final ArrayDeque<Delivery> queued = new ArrayDeque<>();
   private final ArrayDeque<VerdictChange> verdicts = new ArrayDeque<>();
   private final Set<String> changed = new LinkedHashSet<>();
@@ -247,6 +249,7 @@ public final class Owner {
     this.tickNanos = nowNanos;
     this.fencedUntilNanos = nowNanos;
     Arrays.fill(slots, SlotState.FOREIGN);
+    Arrays.fill(checkpointNanos, nowNanos);
   }
 
   /** Returns the shard, for queries and settings. Reports must go through the owner. */
@@ -663,9 +666,36 @@ public final class Owner {
     return actions.epochMillisAt(nowNanos);
   }
 
-  /** Has a client's record written again, if it is listed. */
-  public void saveAgain(String id) {
-    changed.add(id);
+  /**
+   * Visits the living services in some slots whose records are out of date: they have beaten since
+   * the last checkpoint, or have missed a beat. Every other change is saved when it happens.
+   *
+   * @param isRepair true to visit all of them, and to save the DEAD and LEFT ones again
+   */
+  public void checkpoint(BitSet which, boolean isRepair, long nowNanos, IntConsumer visitor) {
+    // Behind the fence, a record would be ahead of its event.
+    boolean isFenced = isFenced(nowNanos);
+    shard.forEachRow(
+        row -> {
+          int session = shard.sessionOf(row);
+          int slot = session == 0 ? Slots.slotOf(shard.id(row)) : Slots.slotOfSession(session);
+          if (!which.get(slot) || shard.jobs().contains(row)) {
+            return;
+          } else if (shard.verdict(row).isOver()) {
+            if (isRepair) {
+              changed.add(shard.id(row));
+            }
+          } else if (!isFenced
+              && !shard.id(row).startsWith(ClientIds.ANONYMOUS_PREFIX)
+              && (isRepair
+                  || shard.isOverdue(row, nowNanos)
+                  || shard.hasBeatenSince(row, checkpointNanos[slot], nowNanos))) {
+            visitor.accept(row);
+          }
+        });
+    if (!isFenced) {
+      which.stream().forEach(slot -> checkpointNanos[slot] = nowNanos);
+    }
   }
 
   /** Returns a client's record, without its last verdict. */

@@ -568,6 +568,17 @@ public final class Shard {
     return reader.isOverdue(row, nowNanos);
   }
 
+  /** Returns whether a service has beaten after an instant. An announced silence does not count. */
+  public boolean hasBeatenSince(int row, long sinceNanos, long nowNanos) {
+    long lastNanos = clients.lastArrivalNanos(row);
+    return lastNanos - sinceNanos >= 0 && lastNanos - nowNanos <= 0;
+  }
+
+  /** Returns a client's datagram session, or 0. */
+  public int sessionOf(int row) {
+    return records.session(row);
+  }
+
   /** Visits every row in use; the visitor may drop the row it is given. */
   public void forEachRow(IntConsumer visitor) {
     for (int row = 0; row < records.rowsBound(); row++) {

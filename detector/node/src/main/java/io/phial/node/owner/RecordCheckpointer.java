@@ -1,26 +1,32 @@
 package io.phial.node.owner;
 
+import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
- * Periodically rewrites the records of live clients, so that a takeover finds recent estimates and
- * the store recovers lost records. Small slices avoid bursts on the shards and the store. With many
- * clients a pass takes longer than the period; otherwise it would load the store as much as the
- * beats load this node.
+ * Periodically rewrites the records that are out of date, so that a takeover finds recent
+ * estimates. Small slices of the slots avoid bursts on the shards and the store. With many clients
+ * a round takes longer than the period; otherwise it would load the store as much as the beats load
+ * this node.
  */
 public final class RecordCheckpointer {
   private static final int SLICES = 64;
   private static final double RECORDS_PER_MILLI = 1;
   private static final double BUSY_SHARE = 0.1;
 
-  /** A write costs messages for each partition of the store, so small slices go together. */
+  /** Each step visits all rows and wakes several threads, so small slices go together. */
   private static final int BATCH_RECORDS = 500;
+
+  /** More would not fit into the store's queue, or into the time of a stop. */
+  private static final int AT_STOP_MAX = 50_000;
 
   /** Polling period while the node has no clients. */
   private static final long REST_MILLIS = 2_000;
@@ -33,7 +39,7 @@ public final class RecordCheckpointer {
   private double credit;
   private long lossEpochMillis;
 
-  /** After the store has lost records, one round includes DEAD and LEFT clients. */
+  /** After the store has lost records, one round includes all clients. */
   private int slicesToRepair;
 
   /** Creates the checkpointer without starting it. */
@@ -67,63 +73,47 @@ public final class RecordCheckpointer {
       slicesDue++;
     }
     if (slicesDue * price >= BATCH_RECORDS || slicesDue == SLICES / 4) {
-      for (; slicesDue > 0; slicesDue--) {
-        step();
-      }
+      step(slicesDue);
+      slicesDue = 0;
     }
   }
 
-  /** Queues the next slice. */
-  void step() {
-    slice = (slice + 1) % SLICES;
+  /** Queues the next slices. Each is a few whole groups of the store. */
+  void step(int slices) {
+    BitSet slots = new BitSet(Slots.COUNT);
+    for (int i = 0; i < slices; i++) {
+      slice = (slice + 1) % SLICES;
+      IntStream.iterate(slice, slot -> slot < Slots.COUNT, slot -> slot + SLICES)
+          .forEach(slots::set);
+    }
     if (store.isUsable()) {
       long loss = store.lossEpochMillis();
-      slicesToRepair = loss == lossEpochMillis ? Math.max(0, slicesToRepair - 1) : SLICES;
+      slicesToRepair = loss == lossEpochMillis ? slicesToRepair : SLICES;
       lossEpochMillis = loss;
-      clients.all().forEach(shard -> writeSlice(shard, slice, slicesToRepair > 0));
+      boolean isRepair = slicesToRepair > 0;
+      slicesToRepair = Math.max(0, slicesToRepair - slices);
+      clients.all().forEach(shard -> shard.offer((own, now) -> write(own, slots, isRepair, now)));
     }
   }
 
-  private void writeSlice(ShardLoop shard, int number, boolean isRepair) {
-    shard.offer(
-        (asked, now) -> {
-          List<ClientRecord> records = new ArrayList<>();
-          asked
-              .shard()
-              .forEachRow(
-                  row -> {
-                    if (row % SLICES == number && isRepair && asked.shard().verdict(row).isOver()) {
-                      asked.owner().saveAgain(asked.shard().id(row));
-                    } else if (row % SLICES == number && !asked.owner().isFenced(now)) {
-                      // Behind the fence, a record would be ahead of its event.
-                      add(records, asked, row, now);
-                    }
-                  });
-          store.putRecords(records);
-        });
-  }
-
-  /** Queues every record now, for a graceful stop; completes when they are queued. */
+  /** Queues all that is out of date, for a graceful stop; completes when it is queued. */
   public Future<Void> writeAll() {
+    BitSet slots = new BitSet(Slots.COUNT);
+    // The handover saves the clients that have missed a beat in any case.
+    slots.set(0, (int) (Slots.COUNT * Math.min(1, (double) AT_STOP_MAX / clients.size())));
     return Future.join(
             clients.all().stream()
-                .map(
-                    shard ->
-                        shard.ask(
-                            (asked, now) -> {
-                              List<ClientRecord> records = new ArrayList<>();
-                              asked.shard().forEachRow(row -> add(records, asked, row, now));
-                              store.putRecords(records);
-                              return true;
-                            }))
+                .map(shard -> shard.ask((own, now) -> write(own, slots, false, now)))
                 .toList())
         .mapEmpty();
   }
 
-  private static void add(List<ClientRecord> records, ShardLoop shard, int row, long nowNanos) {
-    ClientRecord record = shard.record(row, nowNanos);
-    if (!record.spec().anonymous() && !record.isOver() && !record.spec().isJob()) {
-      records.add(record);
-    }
+  private int write(ShardLoop shard, BitSet slots, boolean isRepair, long nowNanos) {
+    List<ClientRecord> records = new ArrayList<>();
+    shard
+        .owner()
+        .checkpoint(slots, isRepair, nowNanos, row -> records.add(shard.record(row, nowNanos)));
+    store.putRecords(records);
+    return records.size();
   }
 }

@@ -38,7 +38,7 @@ class RecordCheckpointerTest {
   }
 
   private void step() {
-    checkpoint.step();
+    checkpoint.step(1);
     parts.turn();
   }
 
@@ -48,12 +48,31 @@ class RecordCheckpointerTest {
     int before = 0;
     for (int i = 0; i < SLICES; i++) {
       step();
-      assertThat(store.records.size() - before).isLessThanOrEqualTo(CLIENTS / SLICES * 2);
+      assertThat(store.records.size() - before).isLessThanOrEqualTo(CLIENTS / SLICES * 4);
       before = store.records.size();
     }
     assertThat(store.records).hasSize(CLIENTS);
     assertThat(store.records.values())
         .allMatch(kept -> kept.home().equals("n1") && kept.verdict() == Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldWriteOnlyThoseThatHaveBeatenOrAreOverdue() {
+    parts.register(udp("slow").withSession(0, Duration.ofSeconds(20).toNanos()));
+    int session = parts.register(udp("busy").withSession(0, Duration.ofSeconds(30).toNanos()));
+    parts.pass(Duration.ofSeconds(1));
+    round();
+    store.records.clear();
+    parts.pass(Duration.ofSeconds(1));
+    parts.datagramBeat(session, 1);
+    parts.pass(Duration.ofSeconds(1));
+    round();
+    assertThat(store.records).containsOnlyKeys("busy");
+
+    parts.pass(Duration.ofSeconds(21));
+    store.records.clear();
+    round();
+    assertThat(store.records).containsOnlyKeys("slow");
   }
 
   @Test
@@ -66,7 +85,7 @@ class RecordCheckpointerTest {
     for (int millis = 1; millis <= 1_000; millis++) {
       checkpoint.pass(1);
       parts.turn();
-      assertThat(store.records).hasSizeLessThanOrEqualTo(millis + 20);
+      assertThat(store.records).hasSizeLessThanOrEqualTo(millis + 60);
     }
     assertThat(store.records).hasSize(10 * SLICES);
   }
@@ -145,6 +164,9 @@ class RecordCheckpointerTest {
 
     parts.report(new Report.Closed(sleeper, Report.Closed.Cause.LOST));
     store.records.clear();
+    round();
+    assertThat(store.records).isEmpty();
+    store.lossEpochMillis = 1;
     round();
     assertThat(store.records).containsOnlyKeys("sleeper");
   }
