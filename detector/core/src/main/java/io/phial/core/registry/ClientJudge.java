@@ -15,6 +15,9 @@ final class ClientJudge {
   /** Time between checks of a postponed verdict. Blind time shrinks when late reports come. */
   private static final long POSTPONED_NANOS = 500_000_000L;
 
+  /** All clients may be postponed at once. Looking at them must not make the shard stall again. */
+  private static final long POSTPONED_NANOS_PER_CLIENT = 20_000;
+
   /** Less blind time is not worth mentioning in a reason. */
   private static final long MENTIONED_NANOS = 1_000_000_000L;
 
@@ -442,8 +445,8 @@ final class ClientJudge {
     long lookNanos = deadlines.deadlineNanos(row, next(verdict));
     BlindCause cause = null;
     if (lookNanos - nowNanos <= 0) {
-      lookNanos =
-          Deadlines.earlier(deadlines.dueNanos(row, next(verdict)), nowNanos + POSTPONED_NANOS);
+      long againNanos = Math.max(POSTPONED_NANOS, records.size() * POSTPONED_NANOS_PER_CLIENT);
+      lookNanos = Deadlines.earlier(deadlines.dueNanos(row, next(verdict)), nowNanos + againNanos);
       cause = deadlines.isPostponedTooLong(row) ? mainCause(row) : null;
     } else if (verdict == Verdict.ALIVE && !isJob(row)) {
       long lastNanos = Deadlines.later(clients.lastArrivalNanos(row), nowNanos);
