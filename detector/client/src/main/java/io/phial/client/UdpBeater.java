@@ -13,6 +13,7 @@ import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.Tickets;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The UDP client protocol.
@@ -35,6 +36,7 @@ final class UdpBeater extends Beater {
   private final TicketSender tickets;
   private final UdpRegistration registration;
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
+  private final OwnerSearch search = new OwnerSearch();
 
   private boolean started;
   private int session;
@@ -180,6 +182,9 @@ final class UdpBeater extends Beater {
   private void onAck(int node, byte[] data, int length, long nowNanos) {
     int slot = BeatCodec.counter(data) >> 12;
     if (!awaited[slot]) {
+      if (search.isAwaited(node)) {
+        onAckOfCopy(node, BeatCodec.readAck(key, counter, data, length), nowNanos);
+      }
       return;
     }
     BeatCodec.Ack ack = BeatCodec.readAck(key, sentCounter[slot], data, length);
@@ -210,6 +215,9 @@ final class UdpBeater extends Beater {
     tickets.onAck(from);
     tally.acknowledged(from, nowNanos - sentNanos[slot]);
     follow(ack, nowNanos);
+    if (ack.notOwner() && latest && from == tally.node()) {
+      askForOwner(nowNanos);
+    }
     if (isStatement && !ack.registerAgain()) {
       statements.confirm();
       carriers = 0;
@@ -218,6 +226,30 @@ final class UdpBeater extends Beater {
         schedule.startAtRandom(random, nowNanos);
         pending = false;
       }
+    }
+  }
+
+  private void askForOwner(long nowNanos) {
+    boolean isPlainBeat = !statements.isPending() && !resting;
+    int next = isPlainBeat ? search.next(tally.node(), tally.size(), nowNanos) : OwnerSearch.NONE;
+    if (next != OwnerSearch.NONE) {
+      if (!out.isKnown(next)) {
+        out.refresh(next);
+      }
+      tickets.sendWithTicket(next, latest());
+    }
+  }
+
+  private void onAckOfCopy(int node, BeatCodec.@Nullable Ack ack, long nowNanos) {
+    if (ack == null || isClosing()) {
+      return;
+    }
+    search.end();
+    if (ack.notOwner()) {
+      askForOwner(nowNanos);
+    } else if (ack.isPlain()) {
+      tickets.onAck(node);
+      tally.redirect(node);
     }
   }
 
@@ -401,6 +433,7 @@ final class UdpBeater extends Beater {
   }
 
   private void remember(long nowNanos) {
+    search.end();
     counter = (counter + 1) & 0xffff;
     int slot = counter & (SENT - 1);
     carriers &= ~(1 << slot);

@@ -286,6 +286,37 @@ class UdpBeaterTest {
   }
 
   @Test
+  void shouldFindItsOwnerWithCopiesOfABeat() {
+    register();
+    passTime();
+    int beat = nextBeat(0);
+    ack(0, beat, BeatCodec.NOT_OWNER, 0);
+    assertThat(nextBeat(1)).isEqualTo(beat);
+    ack(1, beat, BeatCodec.NOT_OWNER, 0);
+    assertThat(nextBeat(2)).isEqualTo(beat);
+    ack(2, beat, 0, 0);
+    passTime();
+
+    assertThat(nextBeat(2)).isNotEqualTo(beat);
+    assertThat(beater.status().acknowledged()).isOne();
+  }
+
+  @Test
+  void shouldStayAndSoonRestIfItsOwnerDoesNotAnswer() {
+    register();
+    int copies = 0;
+    for (int i = 0; i < 20; i++) {
+      passTime();
+      ack(0, nextBeat(0), BeatCodec.NOT_OWNER, 0);
+      copies += outbox.sent.size();
+      outbox.sent.clear();
+    }
+
+    assertThat(copies).isEqualTo(6);
+    assertThat(recorder.drain()).noneMatch(line -> line.matches("(silent|redirected).*"));
+  }
+
+  @Test
   void shouldFollowTheHintsOfAcks() {
     register();
     beatFourTimes();

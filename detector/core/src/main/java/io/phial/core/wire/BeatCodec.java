@@ -53,8 +53,12 @@ public final class BeatCodec {
   /** Ack flag: the key is from an old secret. Left out of an ack that assigns an interval. */
   public static final int RENEW_KEY = 4;
 
-  /** An interval code with count 0, which changes no interval. */
+  /** Ack flag: another node judges this client. Left out of an ack with any other instruction. */
+  public static final int NOT_OWNER = 8;
+
+  // Interval codes with count 0, which change no interval.
   private static final int RENEW_KEY_CODE = 0x300;
+  private static final int NOT_OWNER_CODE = 0x200;
 
   private static final int DOMAIN_BEAT = 0x01;
   private static final int DOMAIN_GOODBYE = 0x02;
@@ -217,13 +221,15 @@ public final class BeatCodec {
    * Encodes the acknowledgement of a beat or goodbye.
    *
    * @param counter the acknowledged counter; only 4 bits are sent, but the MAC covers all 16
-   * @param flags {@link #REGISTER_AGAIN}, {@link #GO_ELSEWHERE}, {@link #RENEW_KEY}
+   * @param flags {@link #REGISTER_AGAIN}, {@link #GO_ELSEWHERE}, {@link #RENEW_KEY}, {@link
+   *     #NOT_OWNER}
    * @param intervalMillis the client's new interval, or 0 for no change
    */
   public static byte[] ack(
       SessionKey key, int session, int counter, int flags, int intervalMillis) {
     boolean renew = (flags & RENEW_KEY) != 0 && intervalMillis == 0;
     int code = renew ? RENEW_KEY_CODE : IntervalCode.encode(intervalMillis);
+    code = flags == NOT_OWNER && intervalMillis == 0 ? NOT_OWNER_CODE : code;
     int info = (counter & 15) << 12 | (flags & 3) << 10 | code;
     byte[] data = head(session, info, ACK_BYTES);
     ByteArrayNumbers.putLittleEndian(data, 6, ackMac(key, session, counter, info), 4);
@@ -260,6 +266,16 @@ public final class BeatCodec {
     /** The requested interval as an {@link IntervalCode}, or {@link IntervalCode#NONE}. */
     public int intervalCode() {
       return renewKey() ? IntervalCode.NONE : info & 0x3ff;
+    }
+
+    /** True if the node has passed the beat on, which costs the cluster more. */
+    public boolean notOwner() {
+      return (info & 0x3ff) == NOT_OWNER_CODE;
+    }
+
+    /** True if the ack has neither an instruction nor a hint. */
+    public boolean isPlain() {
+      return (info & 0xfff) == 0;
     }
 
     /** True if the client should fetch a new key with its token. */

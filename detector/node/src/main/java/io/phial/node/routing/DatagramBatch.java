@@ -52,6 +52,11 @@ final class DatagramBatch implements ReportSink.Datagrams {
   }
 
   @Override
+  public boolean isForeign(int session) {
+    return !routing.isOwn(Slots.slotOfSession(session));
+  }
+
+  @Override
   public boolean mustRegister(int session) {
     return routing.reregistrations.tell(session);
   }

@@ -91,6 +91,11 @@ public interface ReportSink {
      */
     void beat(int session, long ticket, int sequence);
 
+    /** Returns whether the session's beats are passed on to another node. */
+    default boolean isForeign(int session) {
+      return false;
+    }
+
     /** Returns whether the owner has asked the session's client to register again. */
     boolean mustRegister(int session);
 

@@ -212,6 +212,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
     }
     int intervalMillis = datagrams.ackIntervalMillis(session, counter);
     if (meaning != NO_ACK_WANTED || flags != 0 || intervalMillis != 0) {
+      flags |= datagrams.isForeign(session) ? BeatCodec.NOT_OWNER : 0;
       from.answer(BeatCodec.ack(key, session, counter, flags, intervalMillis));
     }
     return true;
