@@ -72,6 +72,9 @@ public final class Routing implements ReportSink {
   /** The least time between two flushes, because a packet costs far more than a report. */
   private static final long FLUSH_GAP_NANOS = 10 * MILLI;
 
+  /** Somebody waits for a request. It waits this long for each other one in recent packets. */
+  private static final long GAP_NANOS_PER_REQUEST = MILLI / 2;
+
   /** Deadlines of clients that were taken over are spread over this time. */
   private static final long TAKEOVER_SPREAD_NANOS = SECOND;
 
@@ -116,6 +119,10 @@ public final class Routing implements ReportSink {
   private List<Runnable> afterwards = new ArrayList<>();
 
   private boolean isFlushWanted;
+  private int requestsQueued;
+  private int requestsPerFlush;
+  private int requestsRead;
+  private int requestsPerPacket;
   private long flushedNanos = System.nanoTime();
   private long wakeNanos = flushedNanos + SECOND;
   private long abandonedNanos = flushedNanos - PROBLEM_NANOS;
@@ -237,6 +244,10 @@ public final class Routing implements ReportSink {
       return;
     }
     flushedNanos = nowNanos;
+    if (requestsQueued > 0) {
+      requestsPerFlush = Math.max(requestsQueued, requestsPerFlush * 3 / 4);
+      requestsQueued = 0;
+    }
     wakeNanos = nowNanos + SECOND;
     wakeAt(
         nowNanos
@@ -355,7 +366,9 @@ public final class Routing implements ReportSink {
         onLoop ->
             locked(
                 nowNanos -> {
+                  requestsRead = 0;
                   router.onPacket(packet, nowNanos);
+                  requestsPerPacket = requestsRead > 0 ? requestsRead : requestsPerPacket;
                   wakeAt(flushedNanos + Router.TICK_NANOS);
                 }));
   }
@@ -367,7 +380,7 @@ public final class Routing implements ReportSink {
           router.reply(node, message, nowNanos);
           if (!node.equals(selfId)) {
             // The replies to one batch come from several shards, and should share a packet.
-            wakeAt(nowNanos + MILLI);
+            wakeAt(nowNanos + (requestsPerPacket > 1 ? MILLI : 0));
           }
         });
   }
@@ -432,8 +445,13 @@ public final class Routing implements ReportSink {
     }
     Promise<Reply> reply = Promise.promise();
     locked(
-        nowNanos ->
-            router.request(report, Math.max(0, nowNanos - sinceNanos), answer(reply), nowNanos));
+        nowNanos -> {
+          router.request(report, Math.max(0, nowNanos - sinceNanos), answer(reply), nowNanos);
+          if (isFlushWanted) {
+            requestsQueued++;
+            wakeAt(flushedNanos + Math.max(0, requestsPerFlush - 1) * GAP_NANOS_PER_REQUEST);
+          }
+        });
     return reply.future();
   }
 
@@ -547,6 +565,7 @@ public final class Routing implements ReportSink {
   private final class RouterActions implements Router.Actions {
     @Override
     public boolean deliver(Delivery delivery) {
+      requestsRead += delivery.request() == 0 ? 0 : 1;
       ShardLoop.Task task = (shard, nowNanos) -> shard.owner().onDelivery(delivery, nowNanos);
       if (delivery.report() instanceof Report.Handover) {
         takeover.onHandoverRequest(delivery);
