@@ -1,6 +1,5 @@
 package io.phial.chaos.sim;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.chaos.check.History;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventOrigin;
@@ -24,9 +23,7 @@ final class SimEvents {
 
   SimEvents(SimProcess process, SlotOwners slots) {
     this.process = process;
-    service =
-        new EventService(
-            process.memory, process::gossip, slots, CAPACITY, new SimpleMeterRegistry());
+    service = new EventService(process.memory, process::gossip, slots, CAPACITY);
     var unused = service.journal().subscribe(this::readOn);
   }
 

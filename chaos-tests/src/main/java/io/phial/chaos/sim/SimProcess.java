@@ -387,7 +387,6 @@ final class SimProcess {
   Future<Void> stop() {
     memory.beginToStop();
     Future<?> alertsSaved = alerts.stop();
-    events.service.drain();
     snapshot();
     isDraining = true;
     shards.forEach(SimShard::checkpoint);

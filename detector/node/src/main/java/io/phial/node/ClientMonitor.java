@@ -237,7 +237,6 @@ final class ClientMonitor {
     problems.addAll(Cause.KEY_FILES.of(Reloader.problems(vertx)));
     problems.addAll(Cause.TOKEN_KEYS.of(keyProblems.get()));
     problems.addAll(routing.problems());
-    problems.addAll(Cause.EVENT_FLOOD.of(events.problems()));
     problems.addAll(delivery.problems());
     problems.addAll(Cause.DATA_DIR.of(nodeMemory.diskProblems()));
     problems.addAll(Cause.DATA_DIR.of(warm.problems()));

@@ -84,11 +84,7 @@ public final class PhialNode implements NodeHandle {
     memory = new NodeMemory(vertx, config, cluster, gossip, meters);
     events =
         new EventService(
-            memory.memory,
-            gossip::sharing,
-            view.slots(),
-            config.get(Settings.EVENTS_CAPACITY),
-            meters);
+            memory.memory, gossip::sharing, view.slots(), config.get(Settings.EVENTS_CAPACITY));
     clients =
         new ClientMonitor(
             vertx,
@@ -199,7 +195,6 @@ public final class PhialNode implements NodeHandle {
     clients.machines().stop();
     Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
-    events.drain();
     // A failed start must not replace state that this node has not restored.
     Future<Void> saved = isRestored ? clients.save() : Future.succeededFuture();
     return saved

@@ -242,7 +242,7 @@ class BrokerConnectorTest {
     for (int i = 0; i < 20; i++) {
       publish("tele/plug-" + i + " -m 1");
     }
-    until("the problem", () -> get(node, "/v1/nodes").body().contains("quota of this subject"));
+    until("the problem", () -> get(node, "/v1/nodes").body().contains("quota of this tenant"));
     try (Phial direct = NodeFixture.connect("web", Transport.TCP, Duration.ofMinutes(1), node)) {
       until("the registration", () -> direct.awaitRegistered(Duration.ofSeconds(1)));
     }

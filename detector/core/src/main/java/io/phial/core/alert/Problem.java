@@ -21,8 +21,6 @@ public record Problem(Cause cause, String text) {
     DETOUR,
     /** A goodbye or another statement was lost on its way to the owner. */
     STATEMENT_LOST,
-    /** Events are delayed or skipped. */
-    EVENT_FLOOD,
     /** A receiver does not accept alerts. */
     RECEIVER,
     /** Calls to the watchdog fail. */

@@ -297,11 +297,10 @@ public final class MessageCodec {
 
   private static void write(Caller caller, ByteBuffer out) {
     writeString(caller.address(), out);
-    out.putLong(caller.subjectHash());
   }
 
   private static Caller caller(ByteBuffer in) throws MalformedFrameException {
-    return new Caller(readString(in), readLong(in));
+    return new Caller(readString(in));
   }
 
   private static void write(boolean value, ByteBuffer out) {

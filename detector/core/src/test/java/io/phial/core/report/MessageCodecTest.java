@@ -29,7 +29,7 @@ class MessageCodecTest {
   private static final Sender NAMED = new Sender.Named("Küche");
   private static final Sender.Connected CONNECTED = new Sender.Connected("a", -2);
   private static final Sender DATAGRAM = new Sender.Datagram(-3, -4, 65_535);
-  private static final Caller CALLER = new Caller("h:1", -5);
+  private static final Caller CALLER = new Caller("h:1");
   private static final ClientSpec SPEC =
       new ClientSpec("a", 0, 7, Transport.TCP, 1_000_000_000L, false, "iot", "z");
 

@@ -139,7 +139,7 @@ class FrozenFormatsTest {
     Endpoint at = new Endpoint("10.0.0.1", 7946);
     NodeInfo node = new NodeInfo("n1", "", at, null, null, null, 8443, 1, new FormatLevels(1, 2));
     var check = new FailedCheck(FailedCheck.State.STARTING, 9, "404");
-    var report = new Report.ProbeFailed(SPEC, new Caller("h:1", 5), check);
+    var report = new Report.ProbeFailed(SPEC, new Caller("h:1"), check);
     Message message = new Message.Delivery("n1", 1, report, 2, 3);
     ByteBuffer buffer = ByteBuffer.allocate(1_000);
     NodeInfoCodec.write(node, buffer);

@@ -52,10 +52,7 @@ final class SessionEndpoint {
     SocketAddress sender = request.connection().remoteAddress();
     String address = NetUtil.toSocketAddressString(sender.hostAddress(), sender.port());
     if (issuer.isOpen() || request.isSSL() || OriginPolicy.isLoopback(sender.hostAddress())) {
-      answers.later(
-          request,
-          issuer.register(hello, address, rights.holder()),
-          outcome -> answer(request, outcome));
+      answers.later(request, issuer.register(hello, address), outcome -> answer(request, outcome));
     } else {
       counters.refused.increment();
       counters.logRefused(hello.id(), address, NEEDS_TLS);

@@ -25,7 +25,7 @@ public final class DerivedLimits {
   private static final long BASE_BYTES = 64L << 20;
 
   /** An ordinary client, three copies of its record, and room for a takeover and for garbage. */
-  private static final int CLIENT_BYTES = 4096;
+  private static final int CLIENT_BYTES = 1280;
 
   /** A heap of 512 MiB, less the part that some collectors do not report. */
   private static final long SMALL_HEAP_BYTES = 480L << 20;

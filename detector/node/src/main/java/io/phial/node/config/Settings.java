@@ -344,8 +344,8 @@ public final class Settings {
   static final Setting<Integer> CLIENTS_MAX =
       option("clients.max", ValueTypes.integer(0, 50_000_000), "0")
           .help(
-              "Ordinary clients that may register on this node; 0 for 256 per MiB of heap above 64 MiB."
-                  + " One with a large record counts as several."
+              "Ordinary clients that may register on this node; 0 for 819 per MiB of heap above 64 MiB."
+                  + " One with long names counts as up to two."
                   + " Takeovers may add half as many again. Higher: room for more. Lower: a flood"
                   + " cannot exhaust the heap.");
   static final Setting<Integer> CLIENTS_CONNECTIONS_MAX =

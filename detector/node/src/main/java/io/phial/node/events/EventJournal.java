@@ -52,7 +52,12 @@ public final class EventJournal {
    * @param addedClock when it reached this node
    * @param completeClock its reader has seen all that any node had by then
    */
-  private record Kept(Stamped stamped, long addedClock, long completeClock, boolean late) {}
+  private record Kept(
+      VerdictEvent event, long clock, long addedClock, long completeClock, boolean late) {
+    Kept(Stamped stamped, long addedClock, long completeClock, boolean late) {
+      this(stamped.event, stamped.clock, addedClock, completeClock, late);
+    }
+  }
 
   /** A handle that removes its listener when closed. */
   @FunctionalInterface
@@ -164,13 +169,13 @@ public final class EventJournal {
     for (Stamped next : events) {
       VerdictEvent event = next.event;
       Kept known = event.kind() == VerdictEvent.Kind.CLIENT ? newest.get(event.id()) : null;
-      if (known == null || known.stamped.clock < next.clock) {
+      if (known == null || known.clock < next.clock) {
         overtaking.remove(event.id());
         if (!repeats(event)) {
           keep(new Kept(next, nowClock, completeClock, false));
         }
-      } else if (!known.stamped.event.to().equals(event.to())) {
-        overtaking.put(event.id(), known.stamped);
+      } else if (!known.event.to().equals(event.to())) {
+        overtaking.put(event.id(), new Stamped(known.event, known.clock));
         keep(new Kept(next, nowClock, completeClock, true));
       }
     }
@@ -186,12 +191,12 @@ public final class EventJournal {
   private void keep(Kept kept) {
     if (position - oldest == ring.length) {
       Kept gone = kept(oldest++);
-      newest.remove(gone.stamped.event.id(), gone);
+      newest.remove(gone.event.id(), gone);
       overwrittenClock = Math.max(overwrittenClock, gone.addedClock - 1);
       overwritten++;
     }
-    if (kept.stamped.event.kind() == VerdictEvent.Kind.CLIENT && !kept.late) {
-      newest.put(kept.stamped.event.id(), kept);
+    if (kept.event.kind() == VerdictEvent.Kind.CLIENT && !kept.late) {
+      newest.put(kept.event.id(), kept);
     }
     addedClock = Math.max(addedClock, kept.addedClock);
     ring[index(position++)] = kept;
@@ -217,12 +222,12 @@ public final class EventJournal {
   /** Returns the newest event about a client, or null. */
   synchronized @Nullable VerdictEvent newestAbout(String id) {
     Kept kept = newest.get(id);
-    return kept == null ? null : kept.stamped.event;
+    return kept == null ? null : kept.event;
   }
 
   /** Returns the newest event about each client. */
   synchronized List<VerdictEvent> newestOfEach() {
-    return newest.values().stream().map(kept -> kept.stamped.event).toList();
+    return newest.values().stream().map(kept -> kept.event).toList();
   }
 
   /** Returns whether the journal can be read. Subscribers are notified when that begins. */
@@ -278,7 +283,7 @@ public final class EventJournal {
   public synchronized long skipOlder(long from, long epochMillis) {
     long next = from;
     for (long at = Math.max(from, oldest); at < position; at++) {
-      if (kept(at).stamped.event.atEpochMillis() >= epochMillis) {
+      if (kept(at).event.atEpochMillis() >= epochMillis) {
         break;
       }
       next = at + 1;
@@ -291,7 +296,7 @@ public final class EventJournal {
       long from, long until, long wantedMax, Predicate<VerdictEvent> wanted) {
     long found = 0;
     for (long at = Math.min(until, position) - 1; at >= Math.max(from, oldest); at--) {
-      if (wanted.test(kept(at).stamped.event) && ++found > wantedMax) {
+      if (wanted.test(kept(at).event) && ++found > wantedMax) {
         return at + 1;
       }
     }
@@ -309,7 +314,7 @@ public final class EventJournal {
     List<Item> items = new ArrayList<>();
     for (; at < position && items.size() < max; at++) {
       Kept kept = kept(at);
-      items.add(new Item(id(kept.completeClock, at), kept.stamped.event, kept.late));
+      items.add(new Item(id(kept.completeClock, at), kept.event, kept.late));
     }
     return new Page(missed, items, at);
   }

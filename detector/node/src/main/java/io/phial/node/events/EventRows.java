@@ -36,7 +36,8 @@ final class EventRows {
                     row.text().subject(),
                     details.getString("from").intern(),
                     row.text().state(),
-                    details.getString("reason", ""),
+                    // Every node keeps thousands of events, and a fleet's reasons are mostly alike.
+                    details.getString("reason", "").intern(),
                     details.getDouble("phi"),
                     details.getLong("incarnation"))
                 .withOrigin(

@@ -2,7 +2,6 @@ package io.phial.node.events;
 
 import static io.phial.core.Nanos.MILLI;
 
-import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.member.Member;
@@ -16,7 +15,6 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
-import io.phial.node.config.DerivedLimits;
 import io.phial.node.events.EventJournal.Stamped;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.memory.Memory;
@@ -71,7 +69,6 @@ public final class EventService {
   private final Supplier<GossipLoop.Snapshot> gossip;
   private final SlotOwners slots;
   private final EventJournal journal;
-  private final FloodLimit floods;
   private final AtomicLong sightings = new AtomicLong();
   private final long life;
 
@@ -89,18 +86,12 @@ public final class EventService {
    * @param capacity of the journal
    */
   public EventService(
-      Memory memory,
-      Supplier<GossipLoop.Snapshot> gossip,
-      SlotOwners slots,
-      int capacity,
-      MeterRegistry meters) {
+      Memory memory, Supplier<GossipLoop.Snapshot> gossip, SlotOwners slots, int capacity) {
     this.memory = memory;
     this.gossip = gossip;
     this.slots = slots;
     life = memory.epochMillis();
     journal = new EventJournal(capacity);
-    int heldMax = Math.max(DerivedLimits.tableSize(65_536), capacity);
-    floods = new FloodLimit(capacity, heldMax, this::append, meters);
     memory.listen(this::onRows);
   }
 
@@ -158,9 +149,6 @@ public final class EventService {
       if (origin.partial() || nowClock - one.clock() > LATE_CLOCK_MICROS) {
         isCheckDue = true;
       }
-      if (!origin.judge().equals(slots.selfId())) {
-        floods.onHeard(one.event());
-      }
     }
     journal.add(events, nowClock);
   }
@@ -203,7 +191,7 @@ public final class EventService {
    * @param isOutOfSight whether other nodes may know better, regardless of which are reachable
    */
   public void offer(VerdictEvent event, boolean isOutOfSight) {
-    floods.offer(event, isPartial(isOutOfSight));
+    append(event, isPartial(isOutOfSight));
   }
 
   private Row append(VerdictEvent event, boolean isPartial) {
@@ -241,24 +229,12 @@ public final class EventService {
     isCheckDue = true;
   }
 
-  /** Discards the verdicts that a flood has delayed, because this node was declared dead. */
+  /** Notes that this node was declared dead, so the others may lack its events. */
   public void onOwnDeath() {
-    floods.clear();
     journal.onCutOff(memory.clock());
   }
 
-  /** Publishes the verdicts that a flood has delayed. Call it before this node hands over. */
-  public void drain() {
-    floods.stop();
-  }
-
-  /** Returns what is wrong with the events, one sentence each. */
-  public List<String> problems() {
-    return floods.problems();
-  }
-
   private void tick(Owners owners) {
-    floods.tick();
     if (!journal.isLoaded()) {
       return;
     }

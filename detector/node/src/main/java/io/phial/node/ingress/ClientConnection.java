@@ -171,7 +171,7 @@ public abstract class ClientConnection extends NettyConnection
 
   @Override
   public final Caller caller() {
-    return Caller.of(address(), subject());
+    return new Caller(address());
   }
 
   @Override

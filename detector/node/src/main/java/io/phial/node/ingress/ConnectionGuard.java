@@ -235,12 +235,6 @@ public final class ConnectionGuard {
         Denial.Kind.BUSY, "connection quota of this " + holder + " is used up", RETRY_MILLIS);
   }
 
-  /** Returns the subject of a connection that is being admitted, or an empty string. */
-  String subject(Channel channel) {
-    UntrustedConnection caller = untrusted(channel);
-    return caller == null ? "" : caller.rights.holder();
-  }
-
   /**
    * Trusts the connection of a request that has shown a right, and charges the request to its
    * subject.

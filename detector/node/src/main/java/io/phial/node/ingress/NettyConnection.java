@@ -37,7 +37,6 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   private final ContextInternal context;
   private final Channel channel;
   private boolean reading;
-  private String subject = "";
   // Index in the ConnectionGroup, or -1.
   int place = -1;
 
@@ -51,7 +50,6 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   protected NettyConnection(NettyConnection before) {
     this.context = before.context;
     this.channel = before.channel;
-    this.subject = before.subject;
   }
 
   /**
@@ -163,11 +161,6 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
         : "";
   }
 
-  /** Returns the subject of the client's token or certificate, or an empty string. */
-  public final String subject() {
-    return subject;
-  }
-
   /**
    * Checks the client's right to beat. Call before anything is done in its name.
    *
@@ -175,7 +168,6 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
    * @return null if the client may go on
    */
   protected final @Nullable Denial admit(ConnectionGuard guard, @Nullable String id) {
-    subject = guard.subject(channel);
     return guard.admit(channel, id);
   }
 

@@ -3,14 +3,11 @@ package io.phial.node.owner;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
-import io.phial.core.FairShares;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
-import io.phial.core.wire.ClientIds;
 import java.util.ArrayDeque;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The last published verdict of each of a shard's clients. They are kept apart from the fixed-size
  * rows, so that a large healthy fleet needs no memory for them. Shard thread only.
  *
- * <p>A full table evicts and counts the oldest verdict of the tenant with the most bytes.
+ * <p>A full table evicts and counts the oldest verdict.
  */
 public final class LastVerdicts {
   /** A registration is kept only while the table is smaller than this. */
@@ -31,13 +28,13 @@ public final class LastVerdicts {
   private static final int SWEPT_AT_ONCE = 512;
 
   /** Heap use apart from the text. */
-  private static final int ENTRY_BYTES = 280;
+  private static final int ENTRY_BYTES = 180;
 
-  private final Map<String, PastVerdict> verdicts = new HashMap<>();
-  private final FairShares<String> bytes = new FairShares<>();
+  private final Map<String, PastVerdict> verdicts = new LinkedHashMap<>();
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
   private final long bytesMax;
   private final Counter forgotten;
+  private long bytes;
 
   LastVerdicts(long bytesMax, MeterRegistry meters) {
     this.bytesMax = bytesMax;
@@ -49,17 +46,6 @@ public final class LastVerdicts {
     return verdicts.get(id);
   }
 
-  /** Returns only what a takeover needs: the verdict and its evidence. Counts the loss. */
-  @Nullable PastVerdict shortened(String id) {
-    PastVerdict last = of(id);
-    if (last == null) {
-      return null;
-    }
-    forgotten.increment();
-    return new PastVerdict(
-        last.atEpochMillis(), last.verdict(), last.evidence(), "no room to save the reason");
-  }
-
   /** Replaces a client's verdict. */
   void put(String id, @Nullable PastVerdict last) {
     boolean known = remove(id);
@@ -69,19 +55,20 @@ public final class LastVerdicts {
             && verdicts.size() >= REGISTRATIONS_MAX)) {
       return;
     }
-    long needed = (long) ENTRY_BYTES + id.length() + last.reason().length();
-    String tenant = ClientIds.tenant(id);
-    while (bytes.places() + needed > bytesMax && !verdicts.isEmpty()) {
+    while (bytes + bytesOf(id, last) > bytesMax && !verdicts.isEmpty()) {
       forgotten.increment();
-      String oldest = Objects.requireNonNull(bytes.oldestOfLargest(0));
-      boolean isModest = bytes.oldestOfLargest(2 * (bytes.placesOf(tenant) + needed)) != null;
-      if (!known && !isModest && !displaces(last, Objects.requireNonNull(of(oldest)))) {
+      Map.Entry<String, PastVerdict> oldest = verdicts.entrySet().iterator().next();
+      if (!known && !displaces(last, oldest.getValue())) {
         return;
       }
-      remove(oldest);
+      remove(oldest.getKey());
     }
     verdicts.put(id, last);
-    bytes.add(id, tenant, needed);
+    bytes += bytesOf(id, last);
+  }
+
+  private static long bytesOf(String id, PastVerdict last) {
+    return (long) ENTRY_BYTES + id.length() + last.reason().length();
   }
 
   // A verdict outlives its eviction in the stored record. If every suspicion were admitted, one
@@ -92,8 +79,9 @@ public final class LastVerdicts {
   }
 
   private boolean remove(String id) {
-    bytes.remove(id);
-    return verdicts.remove(id) != null;
+    PastVerdict last = verdicts.remove(id);
+    bytes -= last == null ? 0 : bytesOf(id, last);
+    return last != null;
   }
 
   /** Checks a batch of verdicts and removes those whose client is gone. */

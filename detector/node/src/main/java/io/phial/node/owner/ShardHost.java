@@ -149,27 +149,16 @@ final class ShardHost implements Owner.Actions {
     return outputs.jobs().take(id);
   }
 
-  /**
-   * Adds as much of the last verdict as there is room for, and charges the client for the result.
-   */
+  /** Adds the last verdict. Each change of a client's names is saved, so this also counts them. */
   ClientRecord withLastVerdict(ClientRecord bare) {
-    String id = bare.spec().id();
-    ClientRecord record = bare.withLast(lastVerdicts.of(id));
-    int row = loop.shard().rowOf(id);
-    // The past of a live client must not keep new ones out. The reason of a death matters more.
-    double shareMax = bare.isOver() ? 1 : 0.7;
-    if (row != Shard.NONE && !quotas.mayGrow(row, id, ClientSize.of(record), shareMax)) {
-      record = bare.withLast(lastVerdicts.shortened(id));
-    }
-    charge(row, record);
-    return record;
+    charge(bare.spec());
+    return bare.withLast(lastVerdicts.of(bare.spec().id()));
   }
 
-  private void charge(int row, ClientRecord record) {
-    int size = ClientSize.of(record);
-    // Checkpoints skip DEAD and LEFT clients, so the store may still hold their larger record.
-    if (row != Shard.NONE && (!record.isOver() || size > quotas.size(row))) {
-      quotas.resize(row, record.spec().id(), size);
+  private void charge(ClientSpec spec) {
+    int row = loop.shard().rowOf(spec.id());
+    if (row != Shard.NONE) {
+      quotas.resize(row, ClientSize.of(spec));
     }
   }
 
@@ -299,7 +288,7 @@ final class ShardHost implements Owner.Actions {
     if (!wasListed && !record.spec().isJob()) {
       outputs.onTakenOver(record);
     }
-    charge(loop.shard().rowOf(id), record);
+    charge(record.spec());
     if (!wasListed
         && record.spec().isJob()
         && (record.log().length > 0 || payloads.of(id) != null)) {

@@ -60,7 +60,7 @@ class DerivedLimitsTest {
   @Test
   void shouldDeriveTheNumberOfClientsFromTheHeap() {
     assertThat(DerivedLimits.clientsMax(0, 32L << 20)).isEqualTo(1000);
-    assertThat(DerivedLimits.clientsMax(0, 164L << 20)).isEqualTo(25_600);
+    assertThat(DerivedLimits.clientsMax(0, 164L << 20)).isEqualTo(81_920);
     assertThat(DerivedLimits.clientsMax(7, 164L << 20)).isEqualTo(7);
   }
 

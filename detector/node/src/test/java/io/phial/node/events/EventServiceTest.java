@@ -38,8 +38,7 @@ class EventServiceTest {
       process = memories.node(id);
       shards = new ShardsFixture(id, new RecordingStore());
       shards.adopt(view);
-      events =
-          new EventService(process.memory, this::gossip, shards.slotOwners, 100, shards.meters);
+      events = new EventService(process.memory, this::gossip, shards.slotOwners, 100);
       journal = events.journal();
       process.start();
       events.start(

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.report.Caller;
 import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
@@ -134,8 +133,6 @@ class ConnectionRightsTest {
 
     assertThat(exchange("AUTH shop\r\n" + lines)).isEqualTo("ACK\nACK\nOK\n");
     assertThat(sink.calls).containsExactly("connect shop/1", "gone shop/1 oom");
-    assertThat(sink.listeners.get(0).caller().subjectHash())
-        .isEqualTo(Caller.of("", rightsOf("shop").holder()).subjectHash());
   }
 
   @Test
@@ -257,8 +254,6 @@ class ConnectionRightsTest {
 
     exchange(connect(4, "shop/1", "shop") + "\60\21\0\15phial/quiet/b1h" + "\340\0");
     assertThat(sink.calls).containsExactly("connect shop/1", "goodbye shop/1");
-    assertThat(sink.listeners.get(0).caller().subjectHash())
-        .isEqualTo(Caller.of("", rightsOf("shop").holder()).subjectHash());
   }
 
   private String upgrade(String id, String... headers) throws IOException {
@@ -304,7 +299,5 @@ class ConnectionRightsTest {
 
     assertThat(upgrade("shop/1", foreign, "sec-websocket-protocol: bearer.shop, phial"))
         .contains(" 101 ", "sec-websocket-protocol: phial\r");
-    assertThat(sink.listeners.get(0).caller().subjectHash())
-        .isEqualTo(Caller.of("", rightsOf("shop").holder()).subjectHash());
   }
 }

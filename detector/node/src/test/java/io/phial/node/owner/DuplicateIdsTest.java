@@ -35,7 +35,7 @@ class DuplicateIdsTest {
   private void register(String address, long incarnation) {
     node.pass(Duration.ofMillis(300));
     var spec = new ClientSpec(ID, 0, incarnation, Transport.UDP, Nanos.SECOND, false);
-    node.report(new Report.Register(spec, new Caller(address, 0)));
+    node.report(new Report.Register(spec, new Caller(address)));
   }
 
   /** Beats, and describes the connection if the owner asks for that, as a router does. */

@@ -29,11 +29,13 @@ class IdQuotasTest {
   private final IdQuotas.ShardQuotas quotas = new IdQuotas(100, 7, node.meters).forShard();
   private final Shard shard = new Shard(ShardOptions.defaults(), quotas, (row, change) -> {}, 0);
 
-  private String register(String id, String address, String subject) {
-    var refused =
-        quotas.list(
-            shard, id, Caller.of(address, subject), false, () -> shard.register(udp(id), 0));
+  private String register(String id, Caller caller) {
+    var refused = quotas.list(shard, id, caller, false, () -> shard.register(udp(id), 0));
     return refused == null ? "" : refused.reason();
+  }
+
+  private String register(String id) {
+    return register(id, Caller.UNKNOWN);
   }
 
   private static long accepted(IntFunction<String> attempt) {
@@ -41,42 +43,40 @@ class IdQuotasTest {
   }
 
   @Test
-  void shouldStopASubjectBeforeItHurtsItsNeighbours() {
-    register("shop/dead", "", "");
+  void shouldStopATenantBeforeItHurtsItsNeighbours() {
+    register("shop/dead");
     shard.onGone(shard.rowOf("shop/dead"), "", 0);
-    assertThat(accepted(i -> register("shop/" + i, "10.0.0.1:1", "evil"))).isEqualTo(80);
-    assertThat(register("x", "10.0.0.2:1", "evil")).contains("quota of this subject");
-    assertThat(register("shop/0", "10.0.0.1:1", "evil")).isEmpty();
-    assertThat(register("shop/web", "10.0.0.1:1", "good")).isEmpty();
+    assertThat(accepted(i -> register("evil/" + i))).isEqualTo(88);
+    assertThat(register("evil/more")).contains("quota of this tenant");
+    assertThat(register("evil/0")).isEmpty();
+    assertThat(register("shop/web")).isEmpty();
     assertThat(shard.verdict(shard.rowOf("shop/dead"))).isEqualTo(Verdict.DEAD);
     shard.forEachRow(shard::drop);
-    assertThat(accepted(i -> register("shop/" + i, "10.0.0.1:1", "evil"))).isEqualTo(80);
+    assertThat(accepted(i -> register("evil/" + i))).isEqualTo(89);
   }
 
   @Test
-  void shouldCountAnIpv6NetworkAsOneAddress() {
-    assertThat(accepted(i -> register(i + "/a", "[fd00::" + i + "]:1 for 10.0.0." + i + ":1", "")))
-        .isEqualTo(95);
-    assertThat(register("b", "fd00:0:0:0:0:0:0:1:80", "")).contains("quota of this address");
-    assertThat(register("b", "[fd01::1]:1", "")).isEmpty();
+  void shouldCountAllDevicesOfTheBrokerTogether() {
+    assertThat(accepted(i -> register(i + "/a", Caller.BROKER))).isEqualTo(89);
+    assertThat(register("shop/web")).isEmpty();
   }
 
   @Test
   void shouldTakeOverAndAdmitOthersAfterAFlood() {
-    assertThat(accepted(i -> register("evil/" + i, "", ""))).isEqualTo(89);
+    assertThat(accepted(i -> register("evil/" + i))).isEqualTo(89);
     for (int i = 0; i < 45; i++) {
       shard.restore(
           new ClientRecord(tcp("evil/r" + i), "n2", Verdict.ALIVE, 1, new byte[0]), 0, 0, 0);
     }
     assertThat(shard.size()).isEqualTo(134);
-    assertThat(register("evil/more", "", "")).contains("quota of this tenant");
-    assertThat(register("shop/web", "10.0.0.1:1", "good")).isEmpty();
+    assertThat(register("evil/more")).contains("quota of this tenant");
+    assertThat(register("shop/web")).isEmpty();
   }
 
   @Test
-  void shouldCountTheSubjectOfAReportAcrossShards() {
+  void shouldCountATenantAcrossShards() {
     node.adopt(ShardsFixture.view("n1"));
-    assertThat(accepted(i -> report("c" + i, Caller.of("", "evil")))).isEqualTo(80);
+    assertThat(accepted(i -> report("evil/" + i, Caller.UNKNOWN))).isEqualTo(89);
   }
 
   @Test
@@ -103,21 +103,16 @@ class IdQuotasTest {
   }
 
   @Test
-  void shouldStopCheapIdsThatTurnCostly() {
+  void shouldCountNamesThatAClientAddsLater() {
     node.adopt(ShardsFixture.view("n1"));
     IntStream.range(0, 80).forEach(i -> report("evil/" + i, Caller.UNKNOWN));
     node.pass(Duration.ofMillis(500));
-    for (int i = 1; i < 80; i++) {
-      node.report(new Report.Failure(new Sender.Named("evil/" + i), "x".repeat(400)));
-    }
-    assertThat(node.verdict("evil/79")).isEqualTo(Verdict.DEAD);
-    assertThat(roomUsed()).isBetween(0.88, 0.9);
-    assertThat(node.count("phial.histories.forgotten")).isPositive();
+    double before = roomUsed();
     ClientSpec larger =
         udp("evil/0").withZone("z".repeat(64)).withMachine("m".repeat(60)).withGrace(1_000_000_000);
     assertThat(node.report(new Report.Register(larger, Caller.UNKNOWN)))
         .isInstanceOf(Reply.Applied.class);
-    assertThat(report("evil/0", Caller.UNKNOWN)).isEmpty();
+    assertThat(roomUsed()).isGreaterThan(before);
     assertThat(report("shop/web", Caller.UNKNOWN)).isEmpty();
   }
 
@@ -156,7 +151,7 @@ class IdQuotasTest {
 
   @Test
   void shouldLetAClientWhoseRecordIsUnreadReconnectBeyondTheQuota() {
-    assertThat(accepted(i -> register("shop/" + i, "", ""))).isEqualTo(89);
+    assertThat(accepted(i -> register("shop/" + i))).isEqualTo(89);
     Runnable add = () -> shard.register(tcp("shop/known"), 0);
     assertThat(quotas.list(shard, "shop/known", Caller.UNKNOWN, true, add)).isNull();
   }

@@ -2,7 +2,6 @@ package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.placement.View;
@@ -135,19 +134,5 @@ class LastVerdictsTest {
     table.put("c", past(4, Verdict.SUSPECT));
     assertThat(table.of("c")).isNotNull();
     assertThat(first.count("phial.histories.forgotten")).isEqualTo(2);
-  }
-
-  @Test
-  void shouldNotLetOneTenantDisplaceOrLockOutAnother() {
-    var table = new LastVerdicts(20_000, new SimpleMeterRegistry());
-    table.put("bank/old", past(1, Verdict.DEAD));
-    for (int i = 0; i < 1_000; i++) {
-      table.put("shop/" + i, past(2, Verdict.DEAD));
-    }
-    table.put("bank/new", past(3, Verdict.SUSPECT));
-
-    assertThat(table.of("bank/old")).isNotNull();
-    assertThat(table.of("bank/new")).isNotNull();
-    assertThat(table.of("shop/0")).isNull();
   }
 }

@@ -234,7 +234,7 @@ public final class ShardsFixture {
 
   /** Opens a connection, and returns the report that describes it. */
   Report.Open connect(ClientSpec spec, String address) {
-    var details = new ConnectionDetails.Remote(new Caller(address, 0), "tcp", false);
+    var details = new ConnectionDetails.Remote(new Caller(address), "tcp", false);
     var open =
         new Report.Open(new Sender.Connected(spec.id(), ++lastConnection), spec, details, 0, false);
     report(open);

@@ -105,7 +105,7 @@ public final class HttpIngress {
       return;
     }
     ClientSpec declared = BeatUrlParameters.spec(id, Transport.UDP, parameters);
-    Caller caller = Caller.of(address(request), rights.holder());
+    Caller caller = new Caller(address(request));
     if (BeatUrlParameters.isRun(parameters)) {
       Report.Run run = BeatUrlParameters.run(declared, parameters, caller, profiles);
       int bytesMax = bytesMax(run.spec());
@@ -165,7 +165,7 @@ public final class HttpIngress {
       HttpServerRequest request, ClientSpec job, Step step, int exitCode, String secret) {
     long sinceNanos = sink.inputSinceNanos();
     ClientSpec spec = profiles.profiled(job, ClientTraits.NONE, false);
-    Caller caller = Caller.of(address(request), "");
+    Caller caller = new Caller(address(request));
     int bytesMax = bytesMax(spec);
     // A secret that the first cut splits escapes the mask. The second cut removes it.
     body(

@@ -82,13 +82,12 @@ public final class SessionIssuer {
    *
    * @return the outcome, on any thread
    */
-  public Future<Outcome> register(Hello hello, String address, String subject) {
-    return register(hello, address, subject, secret());
+  public Future<Outcome> register(Hello hello, String address) {
+    return register(hello, address, secret());
   }
 
   /** Registers a client under the given secret, so an old key never earns a new one. */
-  Future<Outcome> register(
-      Hello hello, String address, String subject, SessionMasterSecret secret) {
+  Future<Outcome> register(Hello hello, String address, SessionMasterSecret secret) {
     ClientSpec declared = spec(hello);
     Reply.Refused tooLong = profiles.refuseDatagrams(declared);
     if (tooLong != null) {
@@ -96,7 +95,7 @@ public final class SessionIssuer {
     }
     ClientSpec spec =
         declared.withSession(0, profiles.intervalMillis(declared.intervalNanos()) * MILLI);
-    return sink.request(new Report.Register(spec, Caller.of(address, subject)))
+    return sink.request(new Report.Register(spec, new Caller(address)))
         .map(
             reply ->
                 new Outcome(

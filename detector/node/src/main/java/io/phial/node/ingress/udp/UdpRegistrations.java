@@ -170,7 +170,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     String address = NetUtil.toSocketAddressString(request.sender());
     Future<RegistrationMessage> decision =
         issuer
-            .register(request.hello(), address, "", request.secret())
+            .register(request.hello(), address, request.secret())
             .map(SessionIssuer.Outcome::message);
     if (decision.result() instanceof Refused refused) {
       // This rejection was cheap. Refund it, so that one tenant's burst cannot starve the others.
