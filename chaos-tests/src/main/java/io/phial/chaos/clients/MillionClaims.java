@@ -8,22 +8,33 @@ import io.phial.chaos.prove.Claims;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
+import io.phial.harness.Poll;
 import io.phial.harness.Tool;
 import io.vertx.core.json.JsonObject;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** One node watches a million UDP clients. */
+/** One node, or a cluster, watches a million UDP clients. */
 @ClaimSuite
 @Tag("clients")
 @Tag(ClaimSuite.SLOW)
 class MillionClaims {
   private static final int MILLION = 1_000_000;
+  private static final int CRASHED = 1_000;
+  private static final Duration HALF = Duration.ofMinutes(5);
 
   @Test
   void shouldServeAMillionClients(Claims claims) throws Exception {
@@ -64,6 +75,69 @@ class MillionClaims {
       claims.atMost(
           "live heap of a node with 1,000,000 UDP clients", 512, "MiB", liveMebibytes(node));
     }
+  }
+
+  @Test
+  void shouldKeepAMillionClientsWhenOneOfThreeNodesDies(Claims claims) throws Exception {
+    List<String> settings = List.of("events.print=false", "log.level=warn", "node.data-dir={data}");
+    // The options that the sizing guide recommends, under the chart's limit of 1 GiB.
+    ClusterSpec spec =
+        ImageJvm.cluster(claims.seed(), "-Xms512m", "-Xmx512m", "-XX:MaxDirectMemorySize=128m");
+    try (DemoCluster cluster = new DemoCluster(spec.withSettings(settings))) {
+      cluster.start();
+      DemoNode first = cluster.nodes().get(0);
+      var ports = cluster.nodes().stream().map(node -> node.ports().udpEndpoint()).toList();
+      String options =
+          "--id-prefix=m- --interval=30s --starts-per-second=1500 --clients=" + MILLION;
+      Program load = Program.bench(cluster, 3_072, ports, options);
+      load.awaitRegistered(MILLION, Duration.ofMinutes(20));
+      long registrations = load.count("registrations");
+      Thread.sleep(HALF.toMillis());
+      claims.note("before the kill: " + load.status());
+      cluster.kill(cluster.nodes().get(2));
+      load.process().tell("abandon 0 " + CRASHED);
+      Thread.sleep(HALF.toMillis());
+      Poll.until(HALF, () -> first.api().count("DEAD").orElse(0) >= CRASHED);
+      claims.note("at the end: " + load.status());
+      Map<Boolean, Long> dead = deaths(first);
+      String where = " when one of three nodes with 1 GiB and 1,000,000 UDP clients is killed";
+      claims.none("of 1,000 crashes, not reported" + where, "clients", CRASHED - dead.get(true));
+      claims.none("healthy clients declared DEAD" + where, "clients", dead.get(false));
+      claims.none(
+          "clients that had to register again" + where,
+          "clients",
+          load.count("registrations") - registrations);
+      long mostKibibytes = 0;
+      for (DemoNode node : cluster.nodes().subList(0, 2)) {
+        claims.note(node + " has a live heap of " + Math.round(liveMebibytes(node)) + " MiB");
+        String status = Files.readString(Path.of("/proc/" + node.process().pid() + "/status"));
+        String peak = status.replaceFirst("(?s).*VmHWM:\\s*(\\d+).*", "$1");
+        mostKibibytes = Math.max(mostKibibytes, Long.parseLong(peak));
+      }
+      claims.atMost(
+          "most resident memory of a survivor" + where, 1_024, "MiB", mostKibibytes >> 10);
+    }
+  }
+
+  /** Counts the clients that were ever DEAD, by whether they have crashed. */
+  private static Map<Boolean, Long> deaths(DemoNode node) throws Exception {
+    Set<Integer> dead = new HashSet<>();
+    String after = "";
+    do {
+      String url = node.ports().url() + "/v1/history?kind=client&limit=1000" + after;
+      JsonObject page;
+      try (InputStream body = URI.create(url).toURL().openStream()) {
+        page = new JsonObject(new String(body.readAllBytes(), StandardCharsets.UTF_8));
+      }
+      for (Object entry : page.getJsonArray("entries")) {
+        if (entry instanceof JsonObject row && row.getString("state").equals("DEAD")) {
+          dead.add(Integer.parseInt(row.getString("subject").substring("m-".length())));
+        }
+      }
+      after = page.containsKey("next") ? "&after=" + page.getString("next") : "";
+    } while (!after.isEmpty());
+    return dead.stream()
+        .collect(Collectors.partitioningBy(number -> number < CRASHED, Collectors.counting()));
   }
 
   private static double liveMebibytes(DemoNode node) throws Exception {

@@ -4,6 +4,7 @@ import io.phial.Endpoint;
 import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.prove.Claims;
+import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.demo.JavaCommand;
@@ -23,6 +24,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 
 /** Starts fresh nodes for each measurement, loads them, and reads what they used. */
 final class Benchmark {
@@ -32,6 +35,8 @@ final class Benchmark {
   private static final int WINDOWS = 5;
   private static final int STEADY_WINDOWS = 3;
   private static final int WARM_UP_WINDOWS_MAX = 40;
+  private static final int REGISTER_WINDOWS_MAX = 150;
+  private static final Duration SETTLE = Duration.ofSeconds(20);
   private static final Path JAVA_HOME = Path.of(System.getProperty("java.home"));
 
   enum Protocol {
@@ -45,23 +50,42 @@ final class Benchmark {
    * What all nodes together used.
    *
    * @param bareMicros the bare server's time for a request; NaN without HTTP
+   * @param busiestMicros what the busiest node used above idle, for each beat of all nodes
+   * @param idleShare the share of a core that a node used before the load
    */
-  record Cost(double beatsPerSecond, double micros, double bareMicros, long bytesPerClient) {
+  record Cost(
+      double beatsPerSecond,
+      double micros,
+      double bareMicros,
+      double busiestMicros,
+      double idleShare,
+      long bytesPerClient) {
     double timesBare() {
       return micros / bareMicros;
     }
   }
 
-  private record Window(double beatsPerSecond, double micros) {}
+  /** The shares are those of a core, for each server. */
+  private record Window(double beatsPerSecond, List<Double> shares) {
+    double micros() {
+      return 1e6 * shares.stream().mapToDouble(share -> share).sum() / beatsPerSecond;
+    }
+  }
+
+  /** What the nodes use without clients. The share is that of a core, for one node. */
+  private record Idle(long bytes, double share) {}
 
   /** Some servers, and a step that loads them for one window and returns the accepted beats. */
   private record Loaded(List<ChildProcess> servers, Callable<Long> load) {
     Window measure() throws Exception {
       long start = System.nanoTime();
-      long used = cpuNanos();
+      long[] before = cpuNanos();
       long beats = load.call();
+      long[] after = cpuNanos();
+      double nanos = System.nanoTime() - start;
       return new Window(
-          beats * 1e9 / (System.nanoTime() - start), (cpuNanos() - used) / 1e3 / beats);
+          beats * 1e9 / nanos,
+          IntStream.range(0, before.length).mapToObj(i -> (after[i] - before[i]) / nanos).toList());
     }
 
     /** Runs until the JIT compilers have been almost idle for three windows. */
@@ -80,11 +104,11 @@ final class Benchmark {
       }
     }
 
-    private long cpuNanos() {
+    private long[] cpuNanos() {
       return servers.stream()
           .map(server -> ProcessHandle.of(server.pid()).orElseThrow().info())
           .mapToLong(info -> info.totalCpuDuration().orElseThrow().toNanos())
-          .sum();
+          .toArray();
     }
 
     private long compilerNanos() throws Exception {
@@ -123,9 +147,9 @@ final class Benchmark {
             ImageJvm.cluster(1).withNodes(nodes).withSettings(settings), token.apply(0))) {
       cluster.start();
       List<ChildProcess> servers = cluster.nodes().stream().map(DemoNode::process).toList();
-      long idleBytes = liveBytes(servers);
+      Idle idle = idle(servers);
       if (protocol == Protocol.UDP || protocol == Protocol.TCP) {
-        return compare(List.of(new Loaded(servers, startFleet(cluster, protocol))), idleBytes);
+        return compare(List.of(new Loaded(servers, startFleet(cluster, protocol))), idle);
       }
       var lines = new LinkedBlockingQueue<String>();
       // Less inlining would slow the bare server down, and flatter the nodes.
@@ -142,15 +166,55 @@ final class Benchmark {
             List.of(
                 new Loaded(List.of(bare), () -> empty.run(WINDOW)),
                 new Loaded(servers, () -> beats.run(WINDOW))),
-            idleBytes);
+            idle);
       }
     } finally {
       Files.delete(keys);
     }
   }
 
+  private static Idle idle(List<ChildProcess> servers) throws Exception {
+    Loaded resting =
+        new Loaded(
+            servers,
+            () -> {
+              Thread.sleep(WINDOW.toMillis());
+              return 0L;
+            });
+    resting.warmUp(false);
+    DoubleStream.Builder shares = DoubleStream.builder();
+    for (int i = 0; i < STEADY_WINDOWS; i++) {
+      shares.add(resting.measure().shares.stream().mapToDouble(it -> it).average().orElseThrow());
+    }
+    return new Idle(liveBytes(servers), Claims.median(shares.build()));
+  }
+
+  /** Returns the live heap that each of some HTTP clients adds to all nodes together. */
+  static long bytesPerClient(int nodes, int clients) throws Exception {
+    List<String> settings = List.of("log.level=warn", "events.print=false", "node.data-dir={data}");
+    // Compiling harder changes no size. A full collection would leave up to 5 % of garbage.
+    ClusterSpec spec = ImageJvm.cluster(1, "-XX:TieredStopAtLevel=1", "-XX:MarkSweepDeadRatio=0");
+    try (var cluster = new DemoCluster(spec.withNodes(nodes).withSettings(settings))) {
+      cluster.start();
+      List<ChildProcess> servers = cluster.nodes().stream().map(DemoNode::process).toList();
+      long idleBytes = liveBytes(servers);
+      DemoNode first = cluster.nodes().get(0);
+      try (var beats = new HttpLoad(first.ports().http(), clients, CONNECTIONS, i -> "")) {
+        for (int i = 0; first.api().count("ALIVE").orElse(0) < clients; i++) {
+          if (i == REGISTER_WINDOWS_MAX) {
+            throw new IllegalStateException("not all clients have registered");
+          }
+          beats.run(WINDOW);
+        }
+      }
+      // The history and the records reach the disks and the store meanwhile.
+      Thread.sleep(SETTLE.toMillis());
+      return (liveBytes(servers) - idleBytes) / clients;
+    }
+  }
+
   /** Measures the nodes, which come last, in turn with the bare server if there is one. */
-  private static Cost compare(List<Loaded> all, long idleBytes) throws Exception {
+  private static Cost compare(List<Loaded> all, Idle idle) throws Exception {
     for (Loaded each : all) {
       each.warmUp(all.size() > 1);
     }
@@ -163,11 +227,19 @@ final class Benchmark {
         bare.add(all.get(0).measure());
       }
     }
+    double rate = Claims.median(own.stream().mapToDouble(Window::beatsPerSecond));
+    double busiestShare =
+        IntStream.range(0, nodes.servers.size())
+            .mapToDouble(node -> Claims.median(own.stream().mapToDouble(it -> it.shares.get(node))))
+            .max()
+            .orElseThrow();
     return new Cost(
-        Claims.median(own.stream().mapToDouble(Window::beatsPerSecond)),
+        rate,
         Claims.median(own.stream().mapToDouble(Window::micros)),
         Claims.median(bare.stream().mapToDouble(Window::micros)),
-        (liveBytes(nodes.servers()) - idleBytes) / CLIENTS);
+        1e6 * (busiestShare - idle.share) / rate,
+        idle.share,
+        (liveBytes(nodes.servers()) - idle.bytes) / CLIENTS);
   }
 
   private static Callable<Long> startFleet(DemoCluster cluster, Protocol protocol)

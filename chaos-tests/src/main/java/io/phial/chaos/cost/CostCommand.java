@@ -6,9 +6,14 @@ import io.phial.demo.ClusterSpec;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -45,6 +50,12 @@ public final class CostCommand implements Callable<Integer> {
       description = "HTTP requests at a time, 1 to 1000.")
   private int connections = Benchmark.CONNECTIONS;
 
+  @Option(
+      names = "--plot",
+      paramLabel = "FILE",
+      description = "Draw the busiest node's share of the UDP load into this SVG file.")
+  private @Nullable Path plot;
+
   @Spec private CommandSpec spec;
 
   CostCommand() {}
@@ -58,10 +69,17 @@ public final class CostCommand implements Callable<Integer> {
     require(
         nodes.stream().allMatch(count -> count >= 1 && count <= ClusterSpec.NODES_MAX),
         "--nodes must be 1 to " + ClusterSpec.NODES_MAX + ", was " + nodes);
+    require(
+        plot == null
+            || (protocols.contains(Protocol.UDP)
+                && nodes.contains(1)
+                && Collections.max(nodes) > 1),
+        "--plot needs the protocol udp, on one node and on more");
+    SortedMap<Integer, Double> busiest = new TreeMap<>();
     PrintWriter out = spec.commandLine().getOut();
     out.println(
-        "| Protocol | Nodes | Beats per second | Microseconds per beat | Against bare Vert.x | Bytes per client |");
-    out.println("|---|---|---|---|---|---|");
+        "| Protocol | Nodes | Beats per second | Microseconds per beat | Against bare Vert.x | Of the busiest node, above idle | Idle node, percent of a core | Bytes per client |");
+    out.println("|---|---|---|---|---|---|---|---|");
     for (Protocol protocol : protocols) {
       for (int count : nodes) {
         Cost cost = Benchmark.measure(protocol, count, connections);
@@ -72,14 +90,24 @@ public final class CostCommand implements Callable<Integer> {
                     Locale.ROOT, "%.1f times %.1f", cost.timesBare(), cost.bareMicros());
         out.printf(
             Locale.ROOT,
-            "| %s | %d | %,.0f | %.1f | %s | %,d |%n",
+            "| %s | %d | %,.0f | %.1f | %s | %.1f | %.1f | %,d |%n",
             protocol,
             count,
             cost.beatsPerSecond(),
             cost.micros(),
             ratio,
+            cost.busiestMicros(),
+            100 * cost.idleShare(),
             cost.bytesPerClient());
+        if (protocol == Protocol.UDP) {
+          busiest.put(count, cost.busiestMicros());
+        }
       }
+    }
+    if (plot != null) {
+      double single = Objects.requireNonNull(busiest.get(1));
+      busiest.replaceAll((count, micros) -> micros / single);
+      Files.writeString(plot, SpreadPlot.svg(busiest));
     }
     return 0;
   }

@@ -65,7 +65,7 @@ class SecurityClaims {
     Program.assumeInstalled("curl");
     Lab lab = new Lab(new KeyFiles(directory));
     running = lab;
-    lab.start(100);
+    lab.start(1_000);
     // The first step of the rotation takes effect during the attacks, which saves time.
     lab.keys.accept(KeyFiles.OLD, KeyFiles.NEW);
 
@@ -82,7 +82,7 @@ class SecurityClaims {
     found.addAll(lab.attack("intrude"));
     found.addAll(lab.attack("join " + lab.network.hosts().get(Lab.ATTACKER_HOST).address()));
     silence(lab);
-    found.addAll(lab.attack("flood 0 3000"));
+    found.addAll(lab.attack("flood 0 100000"));
     Poll.until(Duration.ofMinutes(1), () -> silenced.stream().allMatch(id -> isNowDead(lab, id)));
     matching(found, "note").forEach(claims::note);
     List<String> hidden = silenced.stream().filter(id -> !isNowDead(lab, id)).toList();
@@ -94,7 +94,7 @@ class SecurityClaims {
     assertEquals(List.of(), matching(found, "control"), "attacks that fail even with the rights");
     String beat = "/v1/clients/bank/new-NODE/beat?interval=10m";
     claims.none(
-        "nodes that refuse another tenant's new client after an attack with 3,000 invented ids",
+        "nodes that refuse another tenant's new client after an attack with 100,000 invented ids",
         "nodes",
         lab.failures(lab.keys.read("bank.token"), "PUT", beat));
     claims.none(
@@ -184,7 +184,7 @@ class SecurityClaims {
     Thread.sleep(11_000);
     long lost = connections(lab) - connections + Math.max(0, registered - lab.sum("registered"));
     claims.none(
-        "false DEAD or LEFT verdicts and lost registrations during the rotation of all keys under 500 clients of five protocols",
+        "false DEAD or LEFT verdicts and lost registrations during the rotation of all keys under 5,000 clients of five protocols",
         "events",
         falseVerdicts(claims, lab, begun) + lost);
   }
