@@ -256,8 +256,9 @@ abstract class ClusterContract<C extends ClusterStore> {
 
   @Test
   void shouldSurviveARejoin() throws Exception {
-    await(cluster.rejoin());
-    until("usable", 20, cluster::isUsable);
+    // Hazelcast may time out in the first attempt. The store must then try again by itself.
+    await(cluster.rejoin().otherwiseEmpty());
+    until("usable", 60, cluster::isUsable);
     cluster.putRecords(List.of(record("after", "n1", 1)));
     assertThat(await(ClusterFixture.read(cluster, "after"))).isNotEqualTo(Optional.empty());
     assertThat(await(ask(SELF, "echo", Buffer.buffer("again"))).toString()).isEqualTo("again");
