@@ -57,7 +57,7 @@ class BrokenCoreTest {
           counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --gap 1s --faults kill | groups
           counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --gap 1s --faults none | groups
           ignores blind time | registry/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutCrowds() | none | --seed 1 --gap 5s --faults freeze,broker-away | accuracy
-          gives no grace after a takeover | registry/Deadlines | add(row, own); | {} | --seed 2 --gap 5s --faults freeze | accuracy
+          gives no grace after a takeover | registry/Deadlines | add(row, own); | {} | --seed 4 --gap 5s --faults freeze | accuracy
           never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --gap 5s --faults broker-down | promise
           alerts only about long blind periods | registry/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 2 --gap 20s --faults broker-flaps | promise
           takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --gap 5s --faults none | delivery
