@@ -21,26 +21,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * A socket that uses batch system calls and allocates no objects per datagram.
  *
- * <p>Under load, it turns off readiness notifications and polls once per millisecond, as network
+ * <p>Under load, it turns off readiness notifications and polls every few milliseconds, as network
  * drivers do. Waking a thread costs about as much as handling ten datagrams.
  */
 final class NativeDatagramPort implements DatagramPort {
   private static final int BATCH = 64;
 
-  /** The polling interval for a busy socket. */
-  private static final long REST_NANOS = 1_000_000L;
+  /** A poll should find this many datagrams, so that a node's cost follows its load. */
+  private static final int WANTED = 10;
 
-  /** Polling starts when this many datagrams arrive within one polling interval. */
-  private static final int BUSY = 32;
+  private static final long REST_NANOS_MIN = 1_000_000L;
 
-  /** Polling stops when a poll finds fewer datagrams than this. */
-  private static final int CALM = 8;
+  /** The most that polling delays a datagram. It is one tick of a shard. */
+  private static final long REST_NANOS_MAX = 10_000_000L;
+
+  /** The rate of datagrams is measured over this time. */
+  private static final long WINDOW_NANOS = 100_000_000L;
+
+  /** With fewer datagrams in a window, polling would save little. */
+  private static final int BUSY = 30;
 
   /**
-   * A poll that finishes this late indicates a busy event loop. Such a loop never sleeps, so
-   * polling saves nothing and would queue the next read behind all other work.
+   * A poll that is late by this many of its intervals indicates a busy event loop. Such a loop
+   * never sleeps, so polling saves nothing and would queue the next read behind all other work.
    */
-  private static final long LATE_NANOS = 2_000_000L;
+  private static final int LATE = 2;
 
   /** How long polling stays off after a late poll. */
   private static final long AWAKE_NANOS = 100_000_000L;
@@ -57,6 +62,10 @@ final class NativeDatagramPort implements DatagramPort {
   private boolean resting;
   private long sinceNanos = System.nanoTime();
   private int arrived;
+
+  /** The polling interval, or 0 while the socket is calm. */
+  private long restNanos;
+
   private long lookNanos;
   private long awakeUntilNanos = System.nanoTime();
 
@@ -188,30 +197,34 @@ final class NativeDatagramPort implements DatagramPort {
 
   private void next(int total) {
     long now = System.nanoTime();
-    if (resting && now - lookNanos > LATE_NANOS) {
+    if (resting && now - lookNanos > LATE * restNanos) {
       awakeUntilNanos = now + AWAKE_NANOS;
     }
     boolean awake = now - awakeUntilNanos < 0;
-    boolean busy = !awake && (resting ? total >= CALM : isBusy(total, now));
+    count(total, now);
+    boolean busy = !awake && restNanos > 0;
     if (busy != resting && registration != null) {
       resting = busy;
       registration.submit(busy ? EpollIoOps.EPOLLERR : EpollIoOps.EPOLLIN);
     }
     if (busy) {
       // If there is a backlog, yield to other work and then continue without a pause.
-      long nanos = total < TURN ? REST_NANOS : 1;
+      long nanos = total < TURN ? restNanos : 1;
       lookNanos = now + nanos;
       var unused = loop.schedule(this::read, nanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  private boolean isBusy(int total, long now) {
-    if (now - sinceNanos > REST_NANOS) {
+  private void count(int total, long now) {
+    arrived += total;
+    long nanos = now - sinceNanos;
+    if (nanos >= WINDOW_NANOS) {
+      boolean isBusy = arrived * WINDOW_NANOS >= BUSY * nanos;
+      restNanos =
+          isBusy ? Math.max(REST_NANOS_MIN, Math.min(REST_NANOS_MAX, WANTED * nanos / arrived)) : 0;
       sinceNanos = now;
       arrived = 0;
     }
-    arrived += total;
-    return arrived >= BUSY;
   }
 
   @Override
