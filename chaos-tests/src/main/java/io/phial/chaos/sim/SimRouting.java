@@ -155,7 +155,7 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
   void onOwnDeath() {
     view = null;
     takeover.releaseAll();
-    router.onOwnDeath();
+    router.onOwnDeath(process.clock());
   }
 
   @Override

@@ -193,10 +193,17 @@ public final class Router {
 
   /**
    * Stops routing until the next view, because this node was declared dead. Its clients have gone
-   * elsewhere meanwhile, so the requests that it kept would be old news.
+   * elsewhere meanwhile, so the requests that it kept would be old news. A connection that no owner
+   * has confirmed is refused, or its client would think that it is watched.
    */
-  public void onOwnDeath() {
+  public void onOwnDeath(long nowNanos) {
     view = null;
+    for (Sender unconfirmed : List.copyOf(openings.keySet())) {
+      RoutedConnection connection = connections.of(unconfirmed);
+      if (connection != null) {
+        refuse(connection, STARTING, nowNanos);
+      }
+    }
     requests.values().forEach(request -> request.answer(STARTING));
     requests.clear();
     openings.clear();

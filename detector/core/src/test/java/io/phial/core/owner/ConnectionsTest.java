@@ -368,12 +368,21 @@ class ConnectionsTest {
   void shouldSendClientsAwayAfterItsOwnDeath() {
     Connection client = f.n3.connect(tcp(1));
     f.n3.takeover.releaseAll();
-    f.n3.router.onOwnDeath();
+    f.n3.router.onOwnDeath(f.now);
     client.beat();
     assertThat(client.calls).containsExactly("starting");
     assertThat(f.n3.request(http(udp(1))))
         .containsExactly(new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "starting", 500));
     assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldRefuseAConnectionThatNoOwnerHasConfirmedAtItsOwnDeath() {
+    f.n1.isFrozen = true;
+    Connection client = f.n3.connect(tcp(1));
+    assertThat(client.calls).isEmpty();
+    f.n3.router.onOwnDeath(f.now);
+    assertThat(client.calls).containsExactly("starting");
   }
 
   @Test

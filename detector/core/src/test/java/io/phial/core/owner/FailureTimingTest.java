@@ -465,7 +465,7 @@ class FailureTimingTest {
     f.n3.register(udp(ClusterFixture.id(1), 1));
     int session = f.n2.register(udp(ID, 1));
     f.n2.beat(session, 1);
-    f.n3.router.onOwnDeath();
+    f.n3.router.onOwnDeath(f.now);
     f.pass(9_500);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }

@@ -344,7 +344,7 @@ public final class Routing implements ReportSink {
           view = null;
           isRefusing = true;
           takeover.releaseAll();
-          router.onOwnDeath();
+          router.onOwnDeath(nowNanos);
         });
   }
 
