@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -78,7 +79,17 @@ class MillionClaims {
   }
 
   @Test
-  void shouldKeepAMillionClientsWhenOneOfThreeNodesDies(Claims claims) throws Exception {
+  void shouldKeepAMillionWhenOneOfThreeNodesDies(Claims claims) throws Exception {
+    killOneOfThree(claims, MILLION);
+  }
+
+  /** Two cores cannot carry three nodes and the load of a million. */
+  @Test
+  void shouldKeepHalfAsManyWhenOneOfThreeNodesDies(Claims claims) throws Exception {
+    killOneOfThree(claims, MILLION / 2);
+  }
+
+  private static void killOneOfThree(Claims claims, int clients) throws Exception {
     List<String> settings = List.of("events.print=false", "log.level=warn", "node.data-dir={data}");
     // The options that the sizing guide recommends, under the chart's limit of 1 GiB.
     ClusterSpec spec =
@@ -88,9 +99,9 @@ class MillionClaims {
       DemoNode first = cluster.nodes().get(0);
       var ports = cluster.nodes().stream().map(node -> node.ports().udpEndpoint()).toList();
       String options =
-          "--id-prefix=m- --interval=30s --starts-per-second=1500 --clients=" + MILLION;
+          "--id-prefix=m- --interval=30s --starts-per-second=1500 --clients=" + clients;
       Program load = Program.bench(cluster, 3_072, ports, options);
-      load.awaitRegistered(MILLION, Duration.ofMinutes(20));
+      load.awaitRegistered(clients, Duration.ofMinutes(15));
       long registrations = load.count("registrations");
       Thread.sleep(HALF.toMillis());
       claims.note("before the kill: " + load.status());
@@ -100,7 +111,11 @@ class MillionClaims {
       Poll.until(HALF, () -> first.api().count("DEAD").orElse(0) >= CRASHED);
       claims.note("at the end: " + load.status());
       Map<Boolean, Long> dead = deaths(first);
-      String where = " when one of three nodes with 1 GiB and 1,000,000 UDP clients is killed";
+      String where =
+          String.format(
+              Locale.ROOT,
+              " when one of three nodes with 1 GiB and %,d UDP clients is killed",
+              clients);
       claims.none("of 1,000 crashes, not reported" + where, "clients", CRASHED - dead.get(true));
       claims.none("healthy clients declared DEAD" + where, "clients", dead.get(false));
       claims.none(

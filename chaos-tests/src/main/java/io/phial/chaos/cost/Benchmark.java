@@ -13,6 +13,7 @@ import io.phial.harness.Tool;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +33,7 @@ final class Benchmark {
   static final int CLIENTS = 10_000;
   static final int CONNECTIONS = 256;
   private static final Duration WINDOW = Duration.ofSeconds(2);
-  private static final int WINDOWS = 5;
+  private static final int WINDOWS = 9;
   private static final int STEADY_WINDOWS = 3;
   private static final int WARM_UP_WINDOWS_MAX = 40;
   private static final int REGISTER_WINDOWS_MAX = 150;
@@ -104,21 +105,39 @@ final class Benchmark {
       }
     }
 
-    private long[] cpuNanos() {
-      return servers.stream()
-          .map(server -> ProcessHandle.of(server.pid()).orElseThrow().info())
-          .mapToLong(info -> info.totalCpuDuration().orElseThrow().toNanos())
-          .toArray();
+    /** Leaves out the compilers, which go on for many minutes where the load is light. */
+    private long[] cpuNanos() throws Exception {
+      long[] nanos = new long[servers.size()];
+      for (int i = 0; i < nanos.length; i++) {
+        var info = ProcessHandle.of(servers.get(i).pid()).orElseThrow().info();
+        nanos[i] = info.totalCpuDuration().orElseThrow().toNanos() - compilerNanos(servers.get(i));
+      }
+      return nanos;
     }
 
-    private long compilerNanos() throws Exception {
-      long ticks = 0;
+    private long compilerNanos() throws IOException {
+      long nanos = 0;
       for (ChildProcess server : servers) {
-        // A thread may end meanwhile, which only cat tolerates.
-        String all =
-            Tool.run("sh", "-c", "cat /proc/" + server.pid() + "/task/*/stat | grep Compiler");
-        for (String line : all.lines().filter(text -> text.contains("Compiler")).toList()) {
-          ticks += Long.parseLong(line.substring(line.indexOf(')')).split(" ", -1)[12]);
+        nanos += compilerNanos(server);
+      }
+      return nanos;
+    }
+
+    private static long compilerNanos(ChildProcess server) throws IOException {
+      long ticks = 0;
+      try (var threads = Files.newDirectoryStream(Path.of("/proc/" + server.pid() + "/task"))) {
+        for (Path thread : threads) {
+          String stat;
+          try {
+            stat = Files.readString(thread.resolve("stat"));
+          } catch (IOException e) {
+            // The thread has ended.
+            continue;
+          }
+          if (stat.contains("Compiler")) {
+            String[] fields = stat.substring(stat.indexOf(')')).split(" ", -1);
+            ticks += Long.parseLong(fields[12]) + Long.parseLong(fields[13]);
+          }
         }
       }
       return ticks * 10_000_000;
@@ -181,7 +200,7 @@ final class Benchmark {
               Thread.sleep(WINDOW.toMillis());
               return 0L;
             });
-    resting.warmUp(false);
+    Thread.sleep(SETTLE.toMillis() * 2);
     DoubleStream.Builder shares = DoubleStream.builder();
     for (int i = 0; i < STEADY_WINDOWS; i++) {
       shares.add(resting.measure().shares.stream().mapToDouble(it -> it).average().orElseThrow());
