@@ -35,6 +35,9 @@
 
   <modules>
     <module>detector/testkit</module>
+    <module>detector/phi</module>
+    <module>detector/protocol</module>
+    <module>detector/membership</module>
     <module>detector/core</module>
     <module>detector/client</module>
     <module>detector/agent</module>
@@ -135,6 +138,21 @@
       <dependency>
         <groupId>io.phial</groupId>
         <artifactId>phial-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.phial</groupId>
+        <artifactId>phial-phi</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.phial</groupId>
+        <artifactId>phial-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.phial</groupId>
+        <artifactId>phial-membership</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -788,7 +806,11 @@
               <!-- Internal types get no page, but the tool must find them. -->
               <additionalOptions>-sourcepath '${project.build.sourceDirectory}'</additionalOptions>
               <sourceFileExcludes>
-                <exclude>io/phial/core/**</exclude>
+                <exclude>io/phial/phi/**</exclude>
+                <exclude>io/phial/common/**</exclude>
+                <exclude>io/phial/membership/gossip/**</exclude>
+                <exclude>io/phial/membership/wire/**</exclude>
+                <exclude>io/phial/membership/net/**</exclude>
                 <exclude>io/phial/client/FailedChecks.java</exclude>
                 <exclude>io/phial/client/access/AccessProblems.java</exclude>
                 <exclude>io/phial/client/access/Credentials.java</exclude>
@@ -851,7 +873,12 @@
                 <onlyModified>true</onlyModified>
                 <!-- Public, but not among the supported types of docs/reference/sdk.md. -->
                 <excludes>
-                  <exclude>io.phial.core</exclude>
+                  <exclude>io.phial.phi</exclude>
+                  <exclude>io.phial.common</exclude>
+                  <exclude>io.phial.protocol</exclude>
+                  <exclude>io.phial.membership.gossip</exclude>
+                  <exclude>io.phial.membership.wire</exclude>
+                  <exclude>io.phial.membership.net</exclude>
                   <exclude>io.phial.client.FailedChecks</exclude>
                   <exclude>io.phial.client.access.AccessProblems</exclude>
                   <exclude>io.phial.client.access.Credentials</exclude>

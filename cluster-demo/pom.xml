@@ -29,6 +29,12 @@
       <artifactId>phial-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-chaos-junit</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -22,7 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>io.phial</groupId>
-      <artifactId>phial-core</artifactId>
+      <artifactId>phial-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

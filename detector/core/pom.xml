@@ -11,27 +11,25 @@
   </parent>
   <artifactId>phial-core</artifactId>
   <name>Phial core</name>
-  <description>A phi-accrual failure detector without dependencies, and the algorithms of Phial.</description>
+  <description>The pure algorithms of a node: judging, routing, takeover, memory and alerts.</description>
 
   <properties>
-    <module.name>io.phial.core</module.name>
-    <module.internal>false</module.internal>
     <slow.jvm>-XX:TieredStopAtLevel=4</slow.jvm>
     <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
     <dependency>
-      <!-- Annotations only. PhiAccrualDetector brings no dependency along. -->
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-      <optional>true</optional>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-protocol</artifactId>
     </dependency>
     <dependency>
-      <!-- Only nodes read cron expressions, so the SDK and the agent do without it. -->
+      <groupId>io.phial</groupId>
+      <artifactId>phial-membership</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.cronutils</groupId>
       <artifactId>cron-utils</artifactId>
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
@@ -44,17 +42,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <resources>
-      <!-- Every shaded jar includes this module. -->
-      <resource>
-        <directory>../..</directory>
-        <includes>
-          <include>LICENSE</include>
-        </includes>
-        <targetPath>META-INF/licenses/phial</targetPath>
-      </resource>
-    </resources>
-  </build>
 </project>

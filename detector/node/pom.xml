@@ -21,6 +21,10 @@
   <dependencies>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-client</artifactId>
     </dependency>
     <dependency>

@@ -13,7 +13,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Module dependencies point one way: chaos, demo, node, client, core. */
+/** Module dependencies point one way: chaos, demo, node, core, and then the libraries. */
 class ArrowsTest {
   private static JavaClasses classes;
 
@@ -38,8 +38,14 @@ class ArrowsTest {
     // An empty layer fails the rule, so renaming a package cannot silently disable it.
     layeredArchitecture()
         .consideringOnlyDependenciesInAnyPackage("io.phial..")
+        .layer("phi")
+        .definedBy("io.phial", "io.phial.phi..", "io.phial.common..")
+        .layer("protocol")
+        .definedBy("io.phial.protocol..")
+        .layer("membership")
+        .definedBy("io.phial.membership..")
         .layer("core")
-        .definedBy("io.phial", "io.phial.core..")
+        .definedBy("io.phial.core..")
         .layer("client")
         .definedBy("io.phial.client..", "io.phial.spring..")
         .optionalLayer("testkit")
@@ -64,6 +70,10 @@ class ArrowsTest {
         .mayOnlyBeAccessedByLayers("chaos")
         .whereLayer("node")
         .mayOnlyBeAccessedByLayers("demo", "chaos")
+        .whereLayer("core")
+        .mayOnlyBeAccessedByLayers("node", "demo", "chaos")
+        .whereLayer("membership")
+        .mayOnlyBeAccessedByLayers("core", "node", "demo", "chaos")
         .whereLayer("agent")
         .mayNotBeAccessedByAnyLayer()
         .whereLayer("client")
@@ -78,7 +88,7 @@ class ArrowsTest {
             c ->
                 c.getPackageName()
                     .matches(
-                        "io\\.phial(\\.(core|client|spring|agent|node|harness|demo|chaos|testkit).*)?"));
+                        "io\\.phial(\\.(phi|common|protocol|membership|core|client|spring|agent|node|harness|demo|chaos|testkit).*)?"));
   }
 
   @Test
@@ -90,6 +100,7 @@ class ArrowsTest {
         .dependOnClassesThat()
         .resideInAnyPackage(
             "io.phial.core..",
+            "io.phial.membership..",
             "io.phial.client..",
             "io.phial.node..",
             "io.phial.demo..",

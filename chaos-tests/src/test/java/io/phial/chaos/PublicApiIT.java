@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PublicApiIT {
   /** These are public only for Phial's other packages. */
   private static final String INTERNAL =
-      "io\\.phial\\.(core\\..*|client\\.(FailedChecks|access\\.(?!CredentialsBuilder).*)"
+      "io\\.phial\\.((phi|common|protocol|membership\\.(gossip|wire|net))\\..*|client\\.(FailedChecks|access\\.(?!CredentialsBuilder).*)"
           + "|harness\\.(Host|Leftovers|NetLab|PortBlock|TimelinePage))";
 
   static List<String> modules() throws IOException {
@@ -56,6 +57,18 @@ class PublicApiIT {
     }
   }
 
+  @Test
+  void shouldKeepTheMembershipLibrarySmall() throws IOException {
+    long bytes = 0;
+    for (String module : List.of("phi", "membership")) {
+      Path folder = Path.of("../detector", module, "target");
+      try (var jars = Files.newDirectoryStream(folder, "phial-*{[0-9],SNAPSHOT}.jar")) {
+        bytes += Files.size(jars.iterator().next());
+      }
+    }
+    assertThat(bytes).isLessThan(400_000);
+  }
+
   private static Stream<String[]> rows() throws IOException {
     return Files.readAllLines(Path.of("../docs/reference/sdk.md")).stream()
         .filter(line -> line.startsWith("| `phial-"))
@@ -66,7 +79,9 @@ class PublicApiIT {
   private static Stream<JavaClass> visibleTypes(String module) throws IOException {
     Path[] folders =
         Stream.of(
-                "../detector/core",
+                "../detector/phi",
+                "../detector/protocol",
+                "../detector/membership",
                 "../detector/client",
                 "../detector/spring-boot-starter",
                 "harness",

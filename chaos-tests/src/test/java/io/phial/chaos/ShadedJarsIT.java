@@ -36,7 +36,7 @@ final class ShadedJarsIT {
             .map(file -> file.split("/", -1)[2])
             .toList();
     JsonNode sbom = new ObjectMapper().readTree(new File(artifact + ".cdx.json"));
-    assertThat(sbom.findValuesAsText("name")).contains("phial-core", "jackson-core");
+    assertThat(sbom.findValuesAsText("name")).contains("phial-phi", "jackson-core");
     for (JsonNode library : sbom.path("components")) {
       String name = library.path("name").asText();
       // Phial's own licence is the text of Apache-2.0.

@@ -5,12 +5,12 @@ import static io.phial.demo.VerdictEvent.NODE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.Endpoint;
-import io.phial.core.wire.KeyRing;
 import io.phial.harness.ChildProcess;
 import io.phial.harness.Cluster;
 import io.phial.harness.Event;
 import io.phial.harness.Isolation;
 import io.phial.harness.Poll;
+import io.phial.membership.wire.KeyRing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

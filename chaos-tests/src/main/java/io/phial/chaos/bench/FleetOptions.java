@@ -2,9 +2,9 @@ package io.phial.chaos.bench;
 
 import io.phial.Endpoint;
 import io.phial.client.access.Credentials;
-import io.phial.core.wire.AddressCharacterException;
-import io.phial.core.wire.BeatCodec;
+import io.phial.common.AddressCharacterException;
 import io.phial.node.config.Durations;
+import io.phial.protocol.BeatCodec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

@@ -4,7 +4,7 @@ import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.Tickets;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package io.phial.chaos.scenario;
 import io.phial.chaos.prove.TextTable;
 import io.phial.chaos.scenario.Scenario.Kind;
 import io.phial.chaos.scenario.Scenario.Step;
+import io.phial.demo.JavaCommand;
 import io.phial.harness.Event;
 import io.phial.harness.Isolation;
 import io.phial.harness.Member;
@@ -109,6 +110,14 @@ public final class CompareCommand implements Callable<Integer> {
   private Map<String, Program> programs(Scenario scenario) throws InterruptedException {
     Map<String, Program> all = new LinkedHashMap<>();
     all.put("phial", new Program.Phial("", scenario.cluster().zones()));
+    all.put(
+        "phial-membership",
+        new Program.Adapter(
+            JavaCommand.likeNode(
+                Path.of(System.getProperty("java.home")),
+                List.of(),
+                LibraryMember.class.getName(),
+                List.of())));
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     for (String kind : BUILT_IN) {
       // The same collector, compiler and heap as Phial's nodes, so processor times are comparable.

@@ -1,13 +1,13 @@
 package io.phial.chaos.security;
 
 import io.phial.client.access.Credentials;
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.KeyRing;
-import io.phial.core.wire.RegistrationMessage.Hello;
-import io.phial.core.wire.RegistrationMessage.Welcome;
-import io.phial.core.wire.SessionRequest;
-import io.phial.core.wire.Tickets;
 import io.phial.harness.Poll;
+import io.phial.membership.wire.KeyRing;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Welcome;
+import io.phial.protocol.SessionRequest;
+import io.phial.protocol.Tickets;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;

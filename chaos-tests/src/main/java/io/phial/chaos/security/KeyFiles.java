@@ -1,8 +1,8 @@
 package io.phial.chaos.security;
 
 import io.phial.chaos.clients.Program;
-import io.phial.core.wire.KeyRing;
 import io.phial.harness.Tool;
+import io.phial.membership.wire.KeyRing;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.vertx.core.json.JsonArray;

@@ -2,15 +2,15 @@ package io.phial.chaos.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.RegistrationMessage.Challenge;
-import io.phial.core.wire.RegistrationMessage.Hello;
-import io.phial.core.wire.RegistrationMessage.Welcome;
-import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.SessionRequest;
-import io.phial.core.wire.SignedRegistration;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.RegistrationMessage.Challenge;
+import io.phial.protocol.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Welcome;
+import io.phial.protocol.SessionKey;
+import io.phial.protocol.SessionRequest;
+import io.phial.protocol.SignedRegistration;
+import io.phial.protocol.Tickets;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;

@@ -1,14 +1,14 @@
 package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.core.member.MemberState.ALIVE;
-import static io.phial.core.member.MemberState.DEAD;
-import static io.phial.core.member.MemberState.LEFT;
+import static io.phial.membership.MemberState.ALIVE;
+import static io.phial.membership.MemberState.DEAD;
+import static io.phial.membership.MemberState.LEFT;
 
 import io.phial.chaos.sim.SimCluster.Detection;
 import io.phial.chaos.sim.SimCluster.Verdict;
-import io.phial.core.member.Member;
-import io.phial.core.member.MembershipTableSizes;
+import io.phial.membership.gossip.MembershipTableSizes;
+import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -221,7 +221,7 @@ final class Invariants {
         errors.add(node + (node.membership.isImpaired() ? " is impaired" : " sees no majority"));
       }
       int known = 0;
-      for (Member member : node.membership.members(node.clock())) {
+      for (PeerStatus member : node.membership.members(node.clock())) {
         SimNode subject = cluster.node(member.node().id());
         long incarnation = subject.membership.incarnation();
         known += subject.up ? 1 : 0;

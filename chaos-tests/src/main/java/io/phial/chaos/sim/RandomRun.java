@@ -5,7 +5,7 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.chaos.sim.RandomFaults.Fault;
 import io.phial.chaos.sim.SimCluster.Detection;
-import io.phial.core.member.MemberOptions;
+import io.phial.membership.gossip.GossipOptions;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -56,7 +56,7 @@ final class RandomRun {
     size = nodesMin + random.nextInt(nodesMax - nodesMin + 1);
     Profile network = NETWORKS.get(random.nextInt(NETWORKS.size()));
     int zones = 1 + random.nextInt(4);
-    cluster = new SimCluster(seed, MemberOptions.defaults(), network, zones);
+    cluster = new SimCluster(seed, GossipOptions.defaults(), network, zones);
     cluster.out = out;
     invariants = new Invariants(cluster);
     faults = new RandomFaults(cluster, invariants, seed);

@@ -13,10 +13,10 @@ import io.phial.chaos.scenario.Scenario.Step;
 import io.phial.chaos.sim.Network.Host;
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.client.Phial;
-import io.phial.core.member.MemberOptions;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.VerdictSink;
+import io.phial.membership.gossip.GossipOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,7 +51,7 @@ public final class SimBackend implements Backend {
     this.scenario = scenario;
     this.notes = notes;
     int zones = scenario.cluster().zones();
-    cluster = new SimCluster(seed, MemberOptions.defaults(), Network.Profile.LAN, zones);
+    cluster = new SimCluster(seed, GossipOptions.defaults(), Network.Profile.LAN, zones);
     time = cluster.time;
   }
 

@@ -17,10 +17,10 @@ import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
 import io.phial.chaos.check.Timing;
 import io.phial.chaos.sim.Network.Rule;
-import io.phial.core.member.MemberOptions;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
+import io.phial.membership.gossip.GossipOptions;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -80,7 +80,7 @@ public final class SimCheck implements Backend {
   public SimCheck(Run.Plan plan, double lossShare) {
     this.plan = plan;
     this.lossShare = lossShare;
-    cluster = new SimCluster(~plan.seed(), MemberOptions.defaults(), Network.Profile.LAN, 1);
+    cluster = new SimCluster(~plan.seed(), GossipOptions.defaults(), Network.Profile.LAN, 1);
     time = cluster.time;
     history = new History(lossShare > 0);
     receivers = new Receivers(history);

@@ -1,22 +1,22 @@
 package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.core.member.MemberState.DEAD;
-import static io.phial.core.member.MemberState.UNREACHABLE;
+import static io.phial.membership.MemberState.DEAD;
+import static io.phial.membership.MemberState.UNREACHABLE;
 import static java.util.Objects.requireNonNull;
 
 import io.phial.Endpoint;
 import io.phial.chaos.sim.Network.Profile;
-import io.phial.core.member.MemberEvent;
-import io.phial.core.member.MemberOptions;
-import io.phial.core.member.MemberState;
-import io.phial.core.wire.AccusationKind;
-import io.phial.core.wire.Frame;
-import io.phial.core.wire.FrameCodec;
-import io.phial.core.wire.GossipedNodeState;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.RosterSyncEntry;
+import io.phial.common.MalformedFrameException;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.wire.AccusationKind;
+import io.phial.membership.wire.Frame;
+import io.phial.membership.wire.FrameCodec;
+import io.phial.membership.wire.GossipedNodeState;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.RosterSyncEntry;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,7 +41,7 @@ final class SimCluster {
   private static final int PORT = 7946;
 
   /** A change of state that an observer published. */
-  record Verdict(long atNanos, SimNode observer, SimNode subject, MemberEvent event) {
+  record Verdict(long atNanos, SimNode observer, SimNode subject, PeerEvent event) {
     boolean is(MemberState... states) {
       return Arrays.asList(states).contains(event.to());
     }
@@ -67,7 +67,7 @@ final class SimCluster {
   final List<Endpoint> seeds = new ArrayList<>();
   final List<Verdict> verdicts = new ArrayList<>();
   final List<Consumer<Verdict>> listeners = new ArrayList<>();
-  final MemberOptions options;
+  final GossipOptions options;
   final SplittableRandom random;
   final Network network;
 
@@ -83,7 +83,7 @@ final class SimCluster {
   private final FrameCodec codec = new FrameCodec("sim");
   private final ByteBuffer buffer = ByteBuffer.allocate(FrameCodec.STREAM_BYTES_MAX);
 
-  SimCluster(long seed, MemberOptions options, Profile profile, int zones) {
+  SimCluster(long seed, GossipOptions options, Profile profile, int zones) {
     this.options = options;
     this.zones = zones;
     random = new SplittableRandom(seed);
@@ -96,7 +96,7 @@ final class SimCluster {
    */
   static SimCluster stable(long seed, int size) {
     boolean large = size > 100;
-    SimCluster cluster = new SimCluster(seed, MemberOptions.defaults(), Profile.LAN, large ? 3 : 1);
+    SimCluster cluster = new SimCluster(seed, GossipOptions.defaults(), Profile.LAN, large ? 3 : 1);
     return large ? cluster.preload(size) : cluster.form(size);
   }
 
@@ -224,7 +224,7 @@ final class SimCluster {
     return verdicts.stream().filter(condition).count();
   }
 
-  void onEvent(SimNode observer, MemberEvent event) {
+  void onEvent(SimNode observer, PeerEvent event) {
     Verdict verdict = new Verdict(time.now(), observer, node(event.node().id()), event);
     log(verdict);
     verdicts.add(verdict);

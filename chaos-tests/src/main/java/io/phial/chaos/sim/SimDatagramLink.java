@@ -10,7 +10,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender.Datagram;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.Tickets;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;

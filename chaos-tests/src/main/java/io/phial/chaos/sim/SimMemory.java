@@ -2,12 +2,12 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
-import io.phial.core.member.MemberState;
 import io.phial.core.memory.Batch;
 import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
-import io.phial.node.gossip.GossipLoop;
+import io.phial.membership.MemberState;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.memory.Disk;
 import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;

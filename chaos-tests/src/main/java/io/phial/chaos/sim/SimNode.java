@@ -4,21 +4,21 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.Endpoint;
-import io.phial.core.member.FrameSizes;
-import io.phial.core.member.MemberEvent;
-import io.phial.core.member.Membership;
-import io.phial.core.member.MembershipActions;
-import io.phial.core.member.ProbeResult;
-import io.phial.core.wire.Frame;
-import io.phial.core.wire.FrameCodec;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.gossip.FrameSizes;
+import io.phial.membership.gossip.GossipActions;
+import io.phial.membership.gossip.GossipProtocol;
+import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.gossip.ProbeResult;
+import io.phial.membership.wire.Frame;
+import io.phial.membership.wire.FrameCodec;
+import io.phial.membership.wire.NodeInfo;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
 import java.util.SplittableRandom;
 
-/** The process, sockets and clock around one real {@link Membership}. */
-final class SimNode extends Network.Host implements MembershipActions {
+/** The process, sockets and clock around one real {@link GossipProtocol}. */
+final class SimNode extends Network.Host implements GossipActions {
   /** A socket buffer of the usual 212,992 bytes holds about this many small datagrams. */
   private static final int QUEUED_MAX = 300;
 
@@ -27,7 +27,7 @@ final class SimNode extends Network.Host implements MembershipActions {
 
   final String id;
   final NodeInfo info;
-  Membership membership;
+  GossipProtocol membership;
 
   /** The process exists, though it may be paused. */
   boolean up;
@@ -78,9 +78,9 @@ final class SimNode extends Network.Host implements MembershipActions {
     membership = newMembership();
   }
 
-  private Membership newMembership() {
+  private GossipProtocol newMembership() {
     SplittableRandom random = new SplittableRandom(cluster.random.nextLong());
-    return new Membership(cluster.options, info, birth, random, this);
+    return new GossipProtocol(cluster.options, info, birth, random, this);
   }
 
   /** Returns the node's monotonic time, with its own offset and drift. */
@@ -308,7 +308,7 @@ final class SimNode extends Network.Host implements MembershipActions {
   }
 
   @Override
-  public void event(MemberEvent event) {
+  public void event(PeerEvent event) {
     cluster.onEvent(this, event);
   }
 

@@ -4,19 +4,19 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.Verdict;
-import io.phial.core.member.MemberEvent;
-import io.phial.core.member.MemberState;
-import io.phial.core.member.Membership;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ServiceCounts;
 import io.phial.core.registry.Shard;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.GossipProtocol;
+import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.events.EventService;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.Mutes;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.SoleSurvivorCheck;
 import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
@@ -77,7 +77,7 @@ final class SimProcess {
   final ServiceCounts services = ServiceCounts.ofOneThread();
   private boolean isInMinority;
   private boolean isCatchingUp;
-  private final List<MemberEvent> memberEvents = new ArrayList<>();
+  private final List<PeerEvent> memberEvents = new ArrayList<>();
   private final SoleSurvivorCheck survivor;
   private GossipLoop.Snapshot heard = GossipLoop.Snapshot.NONE;
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
@@ -231,13 +231,13 @@ final class SimProcess {
     routing.onView(next);
   }
 
-  void onMemberEvent(MemberEvent event) {
+  void onMemberEvent(PeerEvent event) {
     memberEvents.add(event);
   }
 
   /** Passes on what gossip knows, after a change and once a second. */
   void afterGossip() {
-    Membership members = node.membership;
+    GossipProtocol members = node.membership;
     if (memberEvents.isEmpty()
         && members.pausingVersion() == pausingVersion
         && members.isImpaired() == heard.impaired()
@@ -264,7 +264,7 @@ final class SimProcess {
     routing.router.onMembers(gossip.members(), clock());
   }
 
-  private void handle(MemberEvent event) {
+  private void handle(PeerEvent event) {
     if (event.node().id().equals(id) && event.from() == MemberState.DEAD) {
       onOwnDeath();
       return;

@@ -15,7 +15,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
-import io.phial.core.wire.StreamPacket;
+import io.phial.membership.wire.StreamPacket;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.BitSet;

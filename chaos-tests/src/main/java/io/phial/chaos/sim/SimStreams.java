@@ -2,7 +2,7 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
-import io.phial.core.wire.StreamPacket;
+import io.phial.membership.wire.StreamPacket;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,9 +27,9 @@ class BrokenCoreTest {
       delimiter = '|',
       textBlock =
           """
-          no vouching | member/NodeJudge | return best; | return -1; | flip-flop-link | wrongNodeSuspicions
+          no vouching | gossip/NodeJudge | return best; | return -1; | flip-flop-link | wrongNodeSuspicions
           no stall guard for clients | registry/ShardClock | nowNanos - dueNanos > stallNanos | false | frozen-node | wrongClient
-          no stall guard for nodes | member/Membership | gap = nowNanos - lastInputNanos | gap = 0 | frozen-pair | wrongNodeSuspicions
+          no stall guard for nodes | gossip/GossipProtocol | gap = nowNanos - lastInputNanos | gap = 0 | frozen-pair | wrongNodeSuspicions
           """)
   void shouldBeCaught(
       String what,
@@ -88,9 +89,12 @@ class BrokenCoreTest {
 
   private static Tool.Result runBroken(
       String file, String right, String wrong, Path classes, List<String> args) throws Exception {
-    Path inCore = Path.of("../detector/core/src/main/java/io/phial/core", file + ".java");
-    Path inNode = Path.of("../detector/node/src/main/java/io/phial/node", file + ".java");
-    Path source = Files.exists(inCore) ? inCore : inNode;
+    Path source =
+        Stream.of("core", "membership", "node")
+            .map(it -> Path.of("../detector", it, "src/main/java/io/phial", it, file + ".java"))
+            .filter(Files::exists)
+            .findFirst()
+            .orElseThrow();
     assertThat(source).content().containsOnlyOnce(right);
     Path broken = classes.resolve(source.getFileName());
     Files.writeString(broken, Files.readString(source).replace(right, wrong));

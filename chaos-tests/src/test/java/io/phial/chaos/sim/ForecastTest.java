@@ -1,15 +1,15 @@
 package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.core.member.MemberState.SUSPECT;
-import static io.phial.core.member.MemberState.UNREACHABLE;
+import static io.phial.membership.MemberState.SUSPECT;
+import static io.phial.membership.MemberState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.chaos.sim.SimCluster.Detection;
 import io.phial.chaos.sim.SimCluster.Verdict;
-import io.phial.core.member.MemberOptions;
-import io.phial.core.member.PerformanceForecast;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PerformanceForecast;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Compares what {@code phial plan} predicts with simulated clusters. */
 class ForecastTest {
-  private static final MemberOptions DEFAULTS = MemberOptions.defaults();
+  private static final GossipOptions DEFAULTS = GossipOptions.defaults();
   private static final double YEAR_SECONDS = 365.25 * 86_400;
 
   @Test
@@ -79,7 +79,7 @@ class ForecastTest {
   void shouldPredictUnreachable() {
     long tick = DEFAULTS.tickNanos();
     var options =
-        new MemberOptions(
+        new GossipOptions(
             tick, DEFAULTS.intervalNanos(), DEFAULTS.observers(), 1, 2, DEFAULTS.stabilityNanos());
     double seconds = 900;
     int count = 0;
@@ -99,7 +99,7 @@ class ForecastTest {
   }
 
   /** Runs ten nodes. They first learn the loss for an hour, whose verdicts are discarded. */
-  private static SimCluster runWithLoss(MemberOptions options, double loss, double seconds) {
+  private static SimCluster runWithLoss(GossipOptions options, double loss, double seconds) {
     SimCluster cluster = new SimCluster(1L, options, Profile.lan(loss), 1).form(10);
     cluster.run(3_600);
     cluster.verdicts.clear();

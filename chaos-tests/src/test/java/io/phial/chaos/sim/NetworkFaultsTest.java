@@ -3,16 +3,16 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Network.Rule.cut;
 import static io.phial.chaos.sim.Network.Rule.loss;
 import static io.phial.chaos.sim.Scheduler.SECOND;
-import static io.phial.core.member.MemberState.ALIVE;
-import static io.phial.core.member.MemberState.DEAD;
-import static io.phial.core.member.MemberState.SUSPECT;
-import static io.phial.core.member.MemberState.UNREACHABLE;
+import static io.phial.membership.MemberState.ALIVE;
+import static io.phial.membership.MemberState.DEAD;
+import static io.phial.membership.MemberState.SUSPECT;
+import static io.phial.membership.MemberState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.chaos.sim.Network.Rule;
-import io.phial.core.member.MemberOptions;
-import io.phial.core.member.MemberState;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.GossipOptions;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.Example;
@@ -146,7 +146,7 @@ class NetworkFaultsTest extends ScriptedCluster {
   /** Short beats carry a 16-bit sequence number. This gap exceeds half of that range. */
   @Example
   void shouldHearANodeAgainAfterHalfADay() {
-    var coarse = new MemberOptions(SECOND, 4 * SECOND, 4, 2.5, 5, 24 * SECOND);
+    var coarse = new GossipOptions(SECOND, 4 * SECOND, 4, 2.5, 5, 24 * SECOND);
     start(1, 3, coarse, Profile.LAN);
     run(200);
     network(cut((from, to) -> from != n(3) && to != n(3)));

@@ -2,18 +2,18 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Network.Rule.cut;
 import static io.phial.chaos.sim.Scheduler.MILLI;
-import static io.phial.core.member.MemberState.ALIVE;
-import static io.phial.core.member.MemberState.DEAD;
-import static io.phial.core.member.MemberState.LEFT;
-import static io.phial.core.member.MemberState.SUSPECT;
-import static io.phial.core.member.MemberState.UNREACHABLE;
+import static io.phial.membership.MemberState.ALIVE;
+import static io.phial.membership.MemberState.DEAD;
+import static io.phial.membership.MemberState.LEFT;
+import static io.phial.membership.MemberState.SUSPECT;
+import static io.phial.membership.MemberState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
 import io.phial.chaos.sim.Network.Profile;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberOptions;
-import io.phial.core.member.MemberState;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerStatus;
 import java.util.List;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -30,13 +30,13 @@ class NodeFaultsTest extends ScriptedCluster {
   @Property(tries = 12)
   void shouldFormAClusterOfThree(@ForAll long seed) {
     // On a faster network, the drift of the clocks can hide the round trip.
-    start(seed, 3, MemberOptions.defaults(), delay(1));
+    start(seed, 3, GossipOptions.defaults(), delay(1));
     run(4);
     assertConverged();
     assertVerdicts(MemberState.values()).hasSize(6);
     for (SimNode node : allBut()) {
       assertThat(node.subjects.keySet()).hasSize(2);
-      Member other = member(node, allBut(node).get(0));
+      PeerStatus other = member(node, allBut(node).get(0));
       assertThat(other.roundTripNanos()).isBetween(1L, 20 * MILLI);
       assertThat(other.observed()).isTrue();
     }
@@ -128,7 +128,7 @@ class NodeFaultsTest extends ScriptedCluster {
 
   @Property
   void shouldConvictAHungNodeOnABusyMachine(@ForAll long seed) {
-    start(seed, 3, MemberOptions.defaults(), delay(20));
+    start(seed, 3, GossipOptions.defaults(), delay(20));
     allBut().forEach(node -> node.tickJitterNanos = 200 * MILLI);
     run(15);
     hangAndReturn(0);

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.chaos.sim.Network.Profile;
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.chaos.sim.SimCluster.Verdict;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberOptions;
-import io.phial.core.member.MemberState;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerStatus;
 import java.util.List;
 import java.util.StringJoiner;
 import net.jqwik.api.PropertyDefaults;
@@ -26,7 +26,7 @@ abstract class ScriptedCluster {
   private StringJoiner log;
 
   /** Starts nodes n1, n2 and so on at the same time, in a new cluster. */
-  void start(long seed, int size, MemberOptions options, Profile network) {
+  void start(long seed, int size, GossipOptions options, Profile network) {
     log = new StringJoiner("\n").add("\nseed " + seed);
     cluster = new SimCluster(seed, options, network, 1);
     cluster.out = log::add;
@@ -34,7 +34,7 @@ abstract class ScriptedCluster {
   }
 
   void start(long seed, int size) {
-    start(seed, size, MemberOptions.defaults(), Profile.LAN);
+    start(seed, size, GossipOptions.defaults(), Profile.LAN);
   }
 
   /** Starts a cluster and lets it learn its network. */
@@ -66,7 +66,7 @@ abstract class ScriptedCluster {
     cluster.network.rules.clear();
   }
 
-  Member member(SimNode observer, SimNode subject) {
+  PeerStatus member(SimNode observer, SimNode subject) {
     return observer.membership.members(observer.clock()).stream()
         .filter(member -> member.node().id().equals(subject.id))
         .findFirst()

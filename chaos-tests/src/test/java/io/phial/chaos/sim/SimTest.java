@@ -3,9 +3,9 @@ package io.phial.chaos.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.chaos.sim.Network.Profile;
-import io.phial.core.member.MemberEvent;
-import io.phial.core.member.MemberOptions;
-import io.phial.core.member.MemberState;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PeerEvent;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 class SimTest {
-  private final SimCluster cluster = new SimCluster(1, MemberOptions.defaults(), Profile.LAN, 1);
+  private final SimCluster cluster = new SimCluster(1, GossipOptions.defaults(), Profile.LAN, 1);
   private final Invariants invariants = new Invariants(cluster);
 
   private static String run(int expected, String... args) {
@@ -96,8 +96,8 @@ class SimTest {
         .contains("a DEAD node returns only", "incarnations never go back");
   }
 
-  private static MemberEvent event(SimNode about, long incarnation, MemberState to) {
-    return new MemberEvent(about.info, incarnation, null, to, 0, "made up");
+  private static PeerEvent event(SimNode about, long incarnation, MemberState to) {
+    return new PeerEvent(about.info, incarnation, null, to, 0, "made up");
   }
 
   /** The survivor of two nodes can never be sure that the other is dead. */

@@ -1,12 +1,12 @@
 package io.phial.agent;
 
 import io.phial.client.access.Credentials;
-import io.phial.core.DurationText;
-import io.phial.core.Secret;
-import io.phial.core.wire.AddressCharacterException;
-import io.phial.core.wire.BeatLine;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
+import io.phial.common.AddressCharacterException;
+import io.phial.common.DurationText;
+import io.phial.common.Secret;
+import io.phial.protocol.BeatLine;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.phial.agent;
 
-import io.phial.core.wire.FailedCheck;
-import io.phial.core.wire.FailedCheck.State;
+import io.phial.protocol.FailedCheck;
+import io.phial.protocol.FailedCheck.State;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

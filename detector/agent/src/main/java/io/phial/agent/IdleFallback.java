@@ -2,7 +2,7 @@ package io.phial.agent;
 
 import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
-import io.phial.core.wire.FailedCheck;
+import io.phial.protocol.FailedCheck;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.phial.agent;
 
 import io.phial.Endpoint;
-import io.phial.core.wire.AddressCharacterException;
+import io.phial.common.AddressCharacterException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

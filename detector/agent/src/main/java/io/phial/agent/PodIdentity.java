@@ -1,7 +1,7 @@
 package io.phial.agent;
 
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.PodIds;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.PodIds;
 import java.util.List;
 import java.util.Map;
 

@@ -1,6 +1,6 @@
 package io.phial.agent;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

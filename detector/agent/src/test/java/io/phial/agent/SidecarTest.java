@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.phial.core.wire.PodIds;
+import io.phial.protocol.PodIds;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.InetAddress;

@@ -1,14 +1,14 @@
 package io.phial.client;
 
-import static io.phial.core.Bounds.check;
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
-import io.phial.core.DurationText;
-import io.phial.core.phi.PhiModel;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
+import io.phial.common.DurationText;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
 import java.util.List;
 
 /**

@@ -1,11 +1,11 @@
 package io.phial.client;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.phial.core.wire.BeatLine;
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.LineParser;
+import io.phial.protocol.BeatLine;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.LineParser;
 
 /**
  * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not

@@ -1,8 +1,8 @@
 package io.phial.client;
 
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.BeatLine;
-import io.phial.core.wire.LineParser;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.BeatLine;
+import io.phial.protocol.LineParser;
 import java.nio.charset.StandardCharsets;
 
 /** Encodes the lines that a TCP client sends. Callers must not change the arrays. */

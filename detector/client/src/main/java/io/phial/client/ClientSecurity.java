@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
 import io.phial.Transport;
 import io.phial.client.access.Credentials;

@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.wire.FailedCheck;
+import io.phial.protocol.FailedCheck;
 
 /** Lets the agent report the checks of its program. Not part of the supported API. */
 public final class FailedChecks {

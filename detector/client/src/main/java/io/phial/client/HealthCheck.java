@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;

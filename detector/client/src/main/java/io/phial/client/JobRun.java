@@ -1,8 +1,8 @@
 package io.phial.client;
 
 import io.phial.client.Statement.Kind;
-import io.phial.core.Bounds;
-import io.phial.core.wire.LineParser;
+import io.phial.common.Bounds;
+import io.phial.protocol.LineParser;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 

@@ -1,9 +1,9 @@
 package io.phial.client;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
-import io.phial.core.LruMap;
-import io.phial.core.wire.ClientTraits;
+import io.phial.common.LruMap;
+import io.phial.protocol.ClientTraits;
 import java.util.Map;
 
 /**

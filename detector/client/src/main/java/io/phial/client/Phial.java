@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
@@ -8,10 +8,10 @@ import io.phial.client.Statement.Kind;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
-import io.phial.core.DurationText;
-import io.phial.core.wire.BeatLine;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
+import io.phial.common.DurationText;
+import io.phial.protocol.BeatLine;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
 import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.time.Instant;

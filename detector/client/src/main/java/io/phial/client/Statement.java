@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.wire.BeatCodec;
+import io.phial.protocol.BeatCodec;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;

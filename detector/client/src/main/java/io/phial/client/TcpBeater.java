@@ -1,13 +1,13 @@
 package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Endpoint;
 import io.phial.client.Statement.Kind;
 import io.phial.client.access.AccessProblems;
-import io.phial.core.wire.FailedCheck;
-import io.phial.core.wire.IntervalLine;
+import io.phial.protocol.FailedCheck;
+import io.phial.protocol.IntervalLine;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 

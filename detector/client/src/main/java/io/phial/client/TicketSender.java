@@ -1,7 +1,7 @@
 package io.phial.client;
 
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.Tickets;
 import org.jspecify.annotations.Nullable;
 
 /** Sends a session's datagrams, with its ticket wherever a node may lack it. Not thread-safe. */

@@ -1,16 +1,16 @@
 package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.client.Statement.Kind;
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.IntervalCode;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.IntervalCode;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.SessionKey;
+import io.phial.protocol.Tickets;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;

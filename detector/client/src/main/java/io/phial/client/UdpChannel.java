@@ -1,7 +1,7 @@
 package io.phial.client;
 
 import io.phial.client.access.AccessProblems;
-import io.phial.core.wire.RegistrationMessage;
+import io.phial.protocol.RegistrationMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

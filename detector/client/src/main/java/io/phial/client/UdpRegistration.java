@@ -2,17 +2,17 @@ package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 
-import io.phial.core.DurationText;
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.RegistrationMessage.Hello;
-import io.phial.core.wire.RegistrationMessage.Refused;
-import io.phial.core.wire.RegistrationMessage.Welcome;
-import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.SessionRequest;
-import io.phial.core.wire.SignedRegistration;
-import io.phial.core.wire.Tickets;
+import io.phial.common.DurationText;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Refused;
+import io.phial.protocol.RegistrationMessage.Welcome;
+import io.phial.protocol.SessionKey;
+import io.phial.protocol.SessionRequest;
+import io.phial.protocol.SignedRegistration;
+import io.phial.protocol.Tickets;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 

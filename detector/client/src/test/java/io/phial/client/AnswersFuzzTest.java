@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.SessionMasterSecret;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.SessionKey;
+import io.phial.protocol.SessionMasterSecret;
 import io.phial.testkit.Fuzz;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.SessionMasterSecret;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.SessionMasterSecret;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

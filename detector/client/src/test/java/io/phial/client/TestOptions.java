@@ -2,7 +2,7 @@ package io.phial.client;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
-import io.phial.core.wire.ClientTraits;
+import io.phial.protocol.ClientTraits;
 import java.util.List;
 
 /** Builds the options that tests of the state machines need. */

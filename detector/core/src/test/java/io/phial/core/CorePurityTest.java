@@ -14,12 +14,21 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Checks that the core has no clock, sockets, threads, randomness or upward dependencies. */
+/**
+ * Checks that the core and the pure packages below it have no clock, sockets, threads, randomness
+ * or upward dependencies.
+ */
 class CorePurityTest {
   private static final JavaClasses CORE =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-          .importPackages("io.phial.core");
+          .importPackages(
+              "io.phial.core",
+              "io.phial.phi",
+              "io.phial.common",
+              "io.phial.protocol",
+              "io.phial.membership.gossip",
+              "io.phial.membership.wire");
 
   private static final Set<String> BYTE_HELPERS =
       Set.of(
@@ -39,6 +48,7 @@ class CorePurityTest {
     return Stream.of(
         noPackage("io.vertx..", "return what is to be done through an outbox; node does it"),
         noPackage("com.hazelcast..", "the view comes in as a value from node"),
+        noPackage("io.phial.membership.net..", "take what gossip knows as a value"),
         noPackage("java.net..", "use io.phial.Endpoint, which never resolves"),
         noPackage("java.nio.channels..", "frames come in as bytes and leave by an outbox"),
         noPackage("java.util.concurrent..", "core is single writer; node owns the threads"),
@@ -109,15 +119,12 @@ class CorePurityTest {
   @TestFactory
   Stream<DynamicTest> shouldPointOneWay() {
     return Stream.of(
-        layer("wire", "phi", "placement", "registry", "member", "report", "routing", "owner"),
-        layer("phi", "placement", "registry", "member", "report", "routing", "owner"),
-        layer("placement", "phi", "registry", "member", "report", "routing", "owner"),
-        layer("registry", "member", "report", "routing", "owner"),
-        layer("member", "registry", "report", "routing", "owner"),
-        layer("report", "member", "routing", "owner"),
+        layer("placement", "registry", "report", "routing", "owner"),
+        layer("registry", "report", "routing", "owner"),
+        layer("report", "routing", "owner"),
         layer("routing", "owner"),
-        layer("memory", "wire", "registry", "member", "report", "routing", "owner", "alert"),
-        layer("health", "alert", "member", "report", "routing", "owner"));
+        layer("memory", "registry", "report", "routing", "owner", "alert"),
+        layer("health", "alert", "report", "routing", "owner"));
   }
 
   private static DynamicTest layer(String from, String... banned) {
@@ -132,8 +139,7 @@ class CorePurityTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(packages)
-                .because(
-                    "layers are wire <- phi <- registry and member <- report <- routing <- owner")
+                .because("layers are placement <- registry <- report <- routing <- owner")
                 .check(CORE));
   }
 

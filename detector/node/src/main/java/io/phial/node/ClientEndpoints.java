@@ -1,6 +1,6 @@
 package io.phial.node;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;

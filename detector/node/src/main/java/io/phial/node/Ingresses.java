@@ -1,11 +1,10 @@
 package io.phial.node;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
-import io.phial.core.Secret;
-import io.phial.core.wire.SessionMasterSecret;
+import io.phial.common.Secret;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
@@ -35,6 +34,7 @@ import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.phial.node.store.NodeBus;
 import io.phial.node.view.SlotOwners;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,17 +1,19 @@
 package io.phial.node;
 
 import io.netty.channel.Channel;
-import io.phial.core.member.MemberEvent;
-import io.phial.core.member.MemberState;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.events.EventService;
 import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.store.ClusterStore;
 import io.phial.node.view.ViewLifecycle;
+import io.vertx.core.Vertx;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +21,7 @@ import org.slf4j.LoggerFactory;
 final class MembershipEventHandler implements GossipLoop.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipEventHandler.class);
 
+  private final Vertx vertx;
   private final NodeConfig config;
   private final MembershipSource members;
   private final ClusterStore store;
@@ -29,12 +32,14 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   private boolean paused = true;
 
   MembershipEventHandler(
+      Vertx vertx,
       NodeConfig config,
       MembershipSource members,
       ClusterStore store,
       ViewLifecycle view,
       EventService events,
       ClientMonitor clients) {
+    this.vertx = vertx;
     this.config = config;
     this.members = members;
     this.store = store;
@@ -44,7 +49,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   }
 
   @Override
-  public void onMemberEvent(MemberEvent event) {
+  public void onMemberEvent(PeerEvent event) {
     if (event.node().id().equals(config.node().id()) && event.from() == MemberState.DEAD) {
       onOwnDeath(event);
       return;
@@ -69,8 +74,13 @@ final class MembershipEventHandler implements GossipLoop.Listener {
     clients.routing().onStream(channel, unread);
   }
 
+  @Override
+  public void onListening(int port, int room) {
+    OpenFileBudget.of(vertx).acceptInBatches(port, room, channel -> {});
+  }
+
   // Peers declared this node dead and took over its clients, so its state is stale.
-  private void onOwnDeath(MemberEvent event) {
+  private void onOwnDeath(PeerEvent event) {
     LOG.warn("this node was declared dead and is rejoining incarnation={}", event.incarnation());
     if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
       return; // no other node took over its clients

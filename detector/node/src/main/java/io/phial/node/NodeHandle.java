@@ -1,6 +1,6 @@
 package io.phial.node;
 
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.events.EventJournal;
 import io.vertx.core.Future;

@@ -2,8 +2,8 @@ package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
-import io.phial.core.wire.FormatLevels;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.FormatLevels;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.api.AdminApi;
 import io.phial.node.api.BackupApi;
 import io.phial.node.api.HealthApi;
@@ -285,7 +285,7 @@ public final class PhialNode implements NodeHandle {
   private Future<Void> openGossip(NodeInfo self) {
     info = self;
     var handler =
-        new MembershipEventHandler(config, gossip, cluster.store(), view, events, clients);
+        new MembershipEventHandler(vertx, config, gossip, cluster.store(), view, events, clients);
     return gossip.open(self, clients.saved().incarnation(), cluster.keys(), handler);
   }
 

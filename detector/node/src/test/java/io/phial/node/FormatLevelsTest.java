@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.placement.Slots;
-import io.phial.core.wire.FormatLevels;
+import io.phial.membership.wire.FormatLevels;
 import io.phial.node.cli.CommandLineFixture;
 import io.phial.node.config.StartException;
 import io.phial.node.disk.Disks;

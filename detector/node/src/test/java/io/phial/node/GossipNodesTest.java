@@ -9,7 +9,7 @@ import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.phial.core.wire.FrameCodec;
+import io.phial.membership.wire.FrameCodec;
 import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
 import java.net.DatagramPacket;

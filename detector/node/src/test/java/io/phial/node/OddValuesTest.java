@@ -13,8 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.cli.CommandLineFixture;
+import io.phial.protocol.ClientIds;
 import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.member.MemberState;
 import io.phial.core.registry.Evidence;
+import io.phial.membership.MemberState;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.vertx.core.Vertx;

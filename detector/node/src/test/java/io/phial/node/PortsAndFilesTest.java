@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.phial.Transport;
 import io.phial.client.Phial;
 import io.phial.client.access.Credentials;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.config.ConfigOverride;
 import io.vertx.core.json.JsonObject;
 import java.net.InetAddress;

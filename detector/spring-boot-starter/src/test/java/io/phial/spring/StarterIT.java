@@ -300,7 +300,7 @@ class StarterIT {
 
   private static String classPath(String boot) throws IOException {
     return dir
-        + ":target/classes:../client/target/classes:../core/target/classes:"
+        + ":target/classes:../client/target/classes:../protocol/target/classes:../phi/target/classes:"
         + Files.readString(dir.resolve(boot));
   }
 

@@ -1,12 +1,12 @@
 package io.phial.chaos.check.real;
 
 import io.phial.chaos.check.Link;
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.RegistrationMessage.Challenge;
-import io.phial.core.wire.RegistrationMessage.Hello;
-import io.phial.core.wire.RegistrationMessage.Welcome;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.RegistrationMessage.Challenge;
+import io.phial.protocol.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Welcome;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.datagram.DatagramPacket;
 import io.vertx.core.datagram.DatagramSocket;

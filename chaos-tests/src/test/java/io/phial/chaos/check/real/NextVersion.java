@@ -2,7 +2,7 @@ package io.phial.chaos.check.real;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.FormatLevels;
+import io.phial.membership.wire.FormatLevels;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ final class NextVersion {
       public class Field {
         static final java.util.Set<String> SEEN = java.util.concurrent.ConcurrentHashMap.newKeySet();
         public static void write(String name, ByteBuffer out) {
-          io.phial.core.wire.OptionalFields.write(200, name.getBytes(), out);
+          io.phial.common.OptionalFields.write(200, name.getBytes(), out);
         }
         public static byte[] add(byte[] json) {
           return new String(json, java.nio.charset.StandardCharsets.UTF_8)

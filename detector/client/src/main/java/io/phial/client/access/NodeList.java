@@ -1,7 +1,7 @@
 package io.phial.client.access;
 
 import io.phial.Endpoint;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package io.phial.client.access;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

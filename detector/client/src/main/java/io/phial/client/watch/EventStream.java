@@ -3,7 +3,7 @@ package io.phial.client.watch;
 import static java.util.stream.Collectors.joining;
 
 import io.phial.client.access.NodeApi;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;

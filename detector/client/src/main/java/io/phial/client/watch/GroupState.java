@@ -1,6 +1,6 @@
 package io.phial.client.watch;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
 import java.time.Duration;
 import java.util.ArrayList;

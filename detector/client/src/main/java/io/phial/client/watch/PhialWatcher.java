@@ -1,12 +1,12 @@
 package io.phial.client.watch;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
 import io.phial.Verdict;
 import io.phial.client.access.Credentials;
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

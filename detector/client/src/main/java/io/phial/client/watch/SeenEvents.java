@@ -1,6 +1,6 @@
 package io.phial.client.watch;
 
-import io.phial.core.LruMap;
+import io.phial.common.LruMap;
 import java.util.BitSet;
 import java.util.Map;
 

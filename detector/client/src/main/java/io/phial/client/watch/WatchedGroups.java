@@ -1,6 +1,6 @@
 package io.phial.client.watch;
 
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.phial.core.alert;
 
-import io.phial.core.Nanos;
+import io.phial.common.Nanos;
 
 /**
  * The time of the alerts, in milliseconds. It starts at the wall clock and then follows the

@@ -1,14 +1,14 @@
 package io.phial.core.alert;
 
-import io.phial.core.FairShares;
-import io.phial.core.Quota;
+import io.phial.common.FairShares;
+import io.phial.common.Quota;
 import io.phial.core.alert.Alert.Basis;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.Findings.Explanation;
 import io.phial.core.alert.Survey.Coverage;
 import io.phial.core.health.Health;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

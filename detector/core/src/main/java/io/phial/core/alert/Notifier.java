@@ -1,7 +1,7 @@
 package io.phial.core.alert;
 
+import io.phial.common.Xxh64;
 import io.phial.core.alert.Alert.Basis;
-import io.phial.core.wire.Xxh64;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,15 +1,15 @@
 package io.phial.core.alert;
 
-import io.phial.core.DurationText;
-import io.phial.core.Nanos;
+import io.phial.common.DurationText;
+import io.phial.common.Nanos;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.health.Expected;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.memory.MajorityClock;
 import io.phial.core.registry.BlindCause;
 import io.phial.core.registry.Blindness;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -39,7 +39,7 @@ public record Survey(
     List<Answer> answers,
     List<String> silent,
     List<Group> groups,
-    List<Member> nodes,
+    List<PeerStatus> nodes,
     Expected expected,
     Predicate<String> isRemoved,
     Coverage coverage) {
@@ -124,7 +124,7 @@ public record Survey(
     blindByCause(clients.blindness())
         .forEach((cause, postponed) -> conditions.add(blind(cause, postponed)));
     Set<String> wellNodes = new HashSet<>();
-    for (Member node : nodes) {
+    for (PeerStatus node : nodes) {
       MemberState state = node.state();
       if (state == MemberState.DEAD || state == MemberState.UNREACHABLE) {
         String reason = "this node is " + state + ": " + node.reason();

@@ -1,6 +1,6 @@
 package io.phial.core.alert;
 
-import io.phial.core.Quota;
+import io.phial.common.Quota;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

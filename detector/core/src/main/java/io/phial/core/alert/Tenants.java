@@ -1,6 +1,6 @@
 package io.phial.core.alert;
 
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 
 /** Says which ids belong together. */
 final class Tenants {

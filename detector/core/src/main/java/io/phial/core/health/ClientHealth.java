@@ -1,14 +1,14 @@
 package io.phial.core.health;
 
 import io.phial.Verdict;
-import io.phial.core.Nanos;
+import io.phial.common.Nanos;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.VerdictChange;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.phial.core.health;
 
-import io.phial.core.FairShares;
-import io.phial.core.Nanos;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.FairShares;
+import io.phial.common.Nanos;
+import io.phial.protocol.ClientIds;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.phial.core.health;
 
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.phial.core.memory;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.phial.core.memory;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import java.util.ArrayList;
 import java.util.Collection;

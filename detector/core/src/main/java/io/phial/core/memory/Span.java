@@ -1,6 +1,6 @@
 package io.phial.core.memory;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
 /** The rows of one stream from one number to another, both included. */
 public record Span(long stream, long first, long last) {

@@ -1,6 +1,6 @@
 package io.phial.core.owner;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;

@@ -1,7 +1,7 @@
 package io.phial.core.owner;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
 import io.phial.core.placement.Slots;
@@ -24,9 +24,9 @@ import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.SessionMasterSecret;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.Tickets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -1,7 +1,7 @@
 package io.phial.core.owner;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Transport;
 import io.phial.Verdict;
@@ -21,8 +21,8 @@ import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
-import io.phial.core.wire.FailedCheck;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.FailedCheck;
+import io.phial.protocol.Tickets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.phial.core.owner;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
 import io.phial.core.owner.Owner.SlotState;
@@ -16,7 +16,7 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.routing.Router;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;

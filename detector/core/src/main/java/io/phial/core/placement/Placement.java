@@ -1,9 +1,9 @@
 package io.phial.core.placement;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.Xxh64;
+import io.phial.common.Xxh64;
+import io.phial.membership.wire.NodeInfo;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;

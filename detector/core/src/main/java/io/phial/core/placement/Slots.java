@@ -1,6 +1,6 @@
 package io.phial.core.placement;
 
-import io.phial.core.wire.Xxh64;
+import io.phial.common.Xxh64;
 
 /**
  * Maps client ids to slots. A client's slot never changes; only the slot's owner does.

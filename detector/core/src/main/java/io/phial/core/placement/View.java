@@ -1,7 +1,7 @@
 package io.phial.core.placement;
 
-import io.phial.core.wire.FormatLevels;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.FormatLevels;
+import io.phial.membership.wire.NodeInfo;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.phial.core.placement;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeInfoCodec;
-import io.phial.core.wire.OptionalFields;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.OptionalFields;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfoCodec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.phi.PhiModel;
+import io.phial.phi.PhiModel;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.registry.BlindPeriod.Scope;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.registry.Deadlines.earlier;
 import static io.phial.core.registry.Deadlines.later;
 

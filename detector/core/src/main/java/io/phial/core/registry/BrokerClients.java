@@ -1,9 +1,9 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Verdict;
-import io.phial.core.phi.PhiModel;
+import io.phial.phi.PhiModel;
 
 /**
  * Applies what the MQTT broker reports to the clients of one shard. Use it only on the shard's

@@ -1,7 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.phi.PhiModel;
+import io.phial.phi.PhiModel;
 import java.util.List;
 
 /** Answers the queries of a {@link Shard} that depend on the time. Changes no verdict. */

@@ -1,9 +1,9 @@
 package io.phial.core.registry;
 
-import io.phial.core.phi.PhiModel;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.OptionalFields;
-import io.phial.core.wire.WirePrimitives;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.OptionalFields;
+import io.phial.common.WirePrimitives;
+import io.phial.phi.PhiModel;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,17 +1,17 @@
 package io.phial.core.registry;
 
-import static io.phial.core.wire.WirePrimitives.readByte;
-import static io.phial.core.wire.WirePrimitives.readNumber;
-import static io.phial.core.wire.WirePrimitives.readString;
-import static io.phial.core.wire.WirePrimitives.writeNumber;
-import static io.phial.core.wire.WirePrimitives.writeString;
+import static io.phial.common.WirePrimitives.readByte;
+import static io.phial.common.WirePrimitives.readNumber;
+import static io.phial.common.WirePrimitives.readString;
+import static io.phial.common.WirePrimitives.writeNumber;
+import static io.phial.common.WirePrimitives.writeString;
 
 import io.phial.Transport;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.OptionalFields;
-import io.phial.core.wire.WirePrimitives;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.OptionalFields;
+import io.phial.common.WirePrimitives;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

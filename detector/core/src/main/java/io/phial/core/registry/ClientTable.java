@@ -1,11 +1,11 @@
 package io.phial.core.registry;
 
 import io.phial.Transport;
-import io.phial.core.phi.PhiModel;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.ClientTraitsText;
-import io.phial.core.wire.SessionMasterSecret;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.ClientTraitsText;
+import io.phial.protocol.SessionMasterSecret;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

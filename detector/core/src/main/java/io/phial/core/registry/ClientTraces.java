@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 
 /**
  * Records the last five minutes of beats and phi for a bounded number of clients. Use it only on

@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import io.phial.core.wire.SessionMasterSecret;
+import io.phial.protocol.SessionMasterSecret;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

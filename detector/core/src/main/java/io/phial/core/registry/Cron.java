@@ -1,7 +1,7 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Bounds.check;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.SECOND;
 
 import com.cronutils.model.CronType;
 import com.cronutils.model.definition.CronDefinitionBuilder;
@@ -9,8 +9,8 @@ import com.cronutils.model.field.CronField;
 import com.cronutils.model.field.CronFieldName;
 import com.cronutils.model.time.generator.FieldValueGeneratorFactory;
 import com.cronutils.parser.CronParser;
-import io.phial.core.LruMap;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.LruMap;
+import io.phial.protocol.ClientIds;
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalTime;

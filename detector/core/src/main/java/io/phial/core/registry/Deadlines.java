@@ -1,10 +1,10 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
-import io.phial.core.phi.PhiModel;
 import io.phial.core.registry.BlindPeriod.Scope;
+import io.phial.phi.PhiModel;
 import java.util.List;
 
 /**

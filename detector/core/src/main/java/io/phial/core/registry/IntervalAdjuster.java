@@ -1,10 +1,10 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
-import io.phial.core.DurationText;
-import io.phial.core.phi.PhiModel;
-import io.phial.core.wire.IntervalCode;
+import io.phial.common.DurationText;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.IntervalCode;
 import java.time.Duration;
 
 /**

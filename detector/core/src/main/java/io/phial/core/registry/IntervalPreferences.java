@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
 /**
  * The client's inputs to {@link IntervalRule}.

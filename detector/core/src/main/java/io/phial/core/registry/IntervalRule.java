@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import java.util.Locale;
 
 /**

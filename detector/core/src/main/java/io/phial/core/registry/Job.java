@@ -1,8 +1,8 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import org.jspecify.annotations.Nullable;
 
 /**

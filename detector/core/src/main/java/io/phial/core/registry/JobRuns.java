@@ -1,7 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import java.util.Objects;
 
 /**

@@ -1,8 +1,8 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.wire.FailedCheck;
-import io.phial.core.wire.FailedCheck.State;
+import io.phial.protocol.FailedCheck;
+import io.phial.protocol.FailedCheck.State;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntToLongFunction;

@@ -1,10 +1,10 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
-import io.phial.core.phi.PhiModel;
-import io.phial.core.phi.SilenceLimits;
-import io.phial.core.wire.ClientTraits;
+import io.phial.phi.PhiModel;
+import io.phial.phi.SilenceLimits;
+import io.phial.protocol.ClientTraits;
 import java.util.List;
 
 /**

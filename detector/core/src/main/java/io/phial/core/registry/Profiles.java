@@ -1,8 +1,8 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Bounds.check;
+import static io.phial.common.Bounds.check;
 
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.phi.PhiModel;
-import io.phial.core.wire.FailedCheck;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.FailedCheck;
 import java.util.Objects;
 
 /** Adds clients to a shard, on registration or on takeover from a dead node. */

@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import io.phial.core.phi.PhiModel;
+import io.phial.phi.PhiModel;
 import java.util.Arrays;
 
 /**

@@ -1,11 +1,11 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Bounds.check;
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
-import io.phial.core.DurationText;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.DurationText;
+import io.phial.protocol.ClientIds;
 
 /**
  * When a job runs: by a cron expression or at an interval. With neither, a job keeps the schedule

@@ -2,8 +2,8 @@ package io.phial.core.registry;
 
 import io.phial.Verdict;
 import io.phial.core.placement.Slots;
-import io.phial.core.wire.SessionMasterSecret;
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.Tickets;
 import java.util.random.RandomGenerator;
 
 /**

@@ -1,8 +1,8 @@
 package io.phial.core.registry;
 
 import io.phial.Verdict;
-import io.phial.core.phi.PhiModel;
-import io.phial.core.wire.FailedCheck;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.FailedCheck;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Bounds.check;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.SECOND;
 
-import io.phial.core.phi.PhiModel;
-import io.phial.core.phi.SilenceLimits;
+import io.phial.phi.PhiModel;
+import io.phial.phi.SilenceLimits;
 import java.util.List;
 
 /**

@@ -1,10 +1,10 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
-import io.phial.core.Nanos;
-import io.phial.core.TokenBucket;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.Nanos;
+import io.phial.common.TokenBucket;
+import io.phial.protocol.ClientIds;
 import java.util.function.Function;
 
 /**

@@ -1,6 +1,6 @@
 package io.phial.core.registry;
 
-import io.phial.core.FairShares;
+import io.phial.common.FairShares;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;

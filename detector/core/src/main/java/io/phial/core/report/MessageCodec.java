@@ -1,24 +1,24 @@
 package io.phial.core.report;
 
-import static io.phial.core.wire.WirePrimitives.readByte;
-import static io.phial.core.wire.WirePrimitives.readBytes;
-import static io.phial.core.wire.WirePrimitives.readLong;
-import static io.phial.core.wire.WirePrimitives.readNumber;
-import static io.phial.core.wire.WirePrimitives.readString;
-import static io.phial.core.wire.WirePrimitives.writeBytes;
-import static io.phial.core.wire.WirePrimitives.writeNumber;
-import static io.phial.core.wire.WirePrimitives.writeString;
+import static io.phial.common.WirePrimitives.readByte;
+import static io.phial.common.WirePrimitives.readBytes;
+import static io.phial.common.WirePrimitives.readLong;
+import static io.phial.common.WirePrimitives.readNumber;
+import static io.phial.common.WirePrimitives.readString;
+import static io.phial.common.WirePrimitives.writeBytes;
+import static io.phial.common.WirePrimitives.writeNumber;
+import static io.phial.common.WirePrimitives.writeString;
 
+import io.phial.common.MalformedFrameException;
+import io.phial.common.OptionalFields;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.ClientSpecCodec;
 import io.phial.core.report.Message.Answer;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Message.Notice;
 import io.phial.core.report.Report.Closed;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.FailedCheck;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.OptionalFields;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.FailedCheck;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.phial.core.report;
 
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.wire.FailedCheck;
+import io.phial.protocol.FailedCheck;
 
 /**
  * One piece of evidence for a client's owner. Every protocol produces these and nothing else.

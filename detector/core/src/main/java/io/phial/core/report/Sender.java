@@ -1,7 +1,7 @@
 package io.phial.core.report;
 
 import io.phial.core.placement.Slots;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 
 /** Names the client of a report, in the way that its protocol does. Immutable. */
 public sealed interface Sender {

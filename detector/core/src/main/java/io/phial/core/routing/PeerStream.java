@@ -1,13 +1,13 @@
 package io.phial.core.routing;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
+import io.phial.common.MalformedFrameException;
 import io.phial.core.report.Message;
 import io.phial.core.report.MessageCodec;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.StreamPacket;
-import io.phial.core.wire.StreamPacket.Batch;
+import io.phial.membership.wire.StreamPacket;
+import io.phial.membership.wire.StreamPacket.Batch;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

@@ -1,9 +1,9 @@
 package io.phial.core.routing;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.report.Message;
-import io.phial.core.wire.StreamPacket;
+import io.phial.membership.wire.StreamPacket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

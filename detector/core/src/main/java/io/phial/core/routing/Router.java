@@ -1,11 +1,9 @@
 package io.phial.core.routing;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.report.Reply.Refused.Cause.UNDELIVERED;
 
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
@@ -17,8 +15,10 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.StreamPacket;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.StreamPacket;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -153,7 +153,7 @@ public final class Router {
 
   private int connectionsToCheck;
   private @Nullable View view;
-  private List<Member> members = List.of();
+  private List<PeerStatus> members = List.of();
   private long lastRequest;
   private long retryNanos;
   private long tickNanos;
@@ -210,7 +210,7 @@ public final class Router {
   }
 
   /** Updates the nodes that share this node's clients, as gossip sees them. */
-  public void onMembers(List<Member> now, long nowNanos) {
+  public void onMembers(List<PeerStatus> now, long nowNanos) {
     members = now;
     updatePeers(nowNanos);
   }
@@ -218,7 +218,7 @@ public final class Router {
   private void updatePeers(long nowNanos) {
     Set<String> running = new HashSet<>();
     List<String> reached = new ArrayList<>();
-    for (Member member : members) {
+    for (PeerStatus member : members) {
       String id = member.node().id();
       MemberState state = member.state();
       if (id.equals(selfId)) {

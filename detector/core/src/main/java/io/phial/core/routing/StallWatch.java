@@ -1,6 +1,6 @@
 package io.phial.core.routing;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 /**
  * Tells from the ticks of an event loop how long input may have waited in its sockets. One thread

@@ -1,7 +1,7 @@
 package io.phial.core.alert;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
@@ -20,8 +20,8 @@ import io.phial.core.registry.Schedule;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.VerdictChange;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.FailedCheck;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.FailedCheck;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,14 +1,12 @@
 package io.phial.core.owner;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
@@ -32,10 +30,12 @@ import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.SessionMasterSecret;
-import io.phial.core.wire.StreamPacket;
-import io.phial.core.wire.Tickets;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.StreamPacket;
+import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.Tickets;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -198,11 +198,11 @@ final class ClusterFixture {
 
   /** Tells all nodes who is DEAD. */
   void gossip() {
-    List<Member> members =
+    List<PeerStatus> members =
         infos(nodes.keySet().toArray(String[]::new)).stream()
             .map(
                 node ->
-                    new Member(
+                    new PeerStatus(
                         node,
                         1,
                         dead.contains(node.id())

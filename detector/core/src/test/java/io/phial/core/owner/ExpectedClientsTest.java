@@ -2,7 +2,7 @@ package io.phial.core.owner;
 
 import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -7,10 +7,10 @@ import static io.phial.Verdict.SUSPECT;
 import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.tcp;
-import static io.phial.core.wire.FailedCheck.State.CANCELLED;
-import static io.phial.core.wire.FailedCheck.State.FAILED;
-import static io.phial.core.wire.FailedCheck.State.SILENT;
-import static io.phial.core.wire.FailedCheck.State.STARTING;
+import static io.phial.protocol.FailedCheck.State.CANCELLED;
+import static io.phial.protocol.FailedCheck.State.FAILED;
+import static io.phial.protocol.FailedCheck.State.SILENT;
+import static io.phial.protocol.FailedCheck.State.STARTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.health.ClientHealth;
@@ -20,7 +20,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.wire.FailedCheck;
+import io.phial.protocol.FailedCheck;
 import org.junit.jupiter.api.Test;
 
 /** Tests what an agent's failed checks do to a client. */

@@ -4,7 +4,7 @@ import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.LEFT;
 import static io.phial.Verdict.SUSPECT;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;

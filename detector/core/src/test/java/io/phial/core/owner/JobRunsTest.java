@@ -5,7 +5,7 @@ import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.LEFT;
 import static io.phial.Verdict.SUSPECT;
 import static io.phial.Verdict.UNKNOWN;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.report.Report.Run.Step.FAILURE;
 import static io.phial.core.report.Report.Run.Step.LOG;

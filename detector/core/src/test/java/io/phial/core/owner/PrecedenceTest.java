@@ -1,7 +1,7 @@
 package io.phial.core.owner;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.owner.Precedence.Weight;

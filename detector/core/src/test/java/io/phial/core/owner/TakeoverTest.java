@@ -13,7 +13,6 @@ import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.member.MemberState;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Placement;
@@ -23,6 +22,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.report.Reply.Status;
+import io.phial.membership.MemberState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.phial.core.placement;
 
 import io.phial.Endpoint;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import java.util.List;
 import java.util.stream.IntStream;
 

@@ -3,7 +3,7 @@ package io.phial.core.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;

@@ -2,7 +2,7 @@ package io.phial.core.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -2,7 +2,7 @@ package io.phial.core.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.Xxh64;
+import io.phial.common.Xxh64;
 import org.junit.jupiter.api.Test;
 
 final class SlotsTest {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.Endpoint;
-import io.phial.core.wire.FormatLevels;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.NodeInfo;
+import io.phial.common.MalformedFrameException;
+import io.phial.membership.wire.FormatLevels;
+import io.phial.membership.wire.NodeInfo;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.phi.PhiModel;
-import io.phial.core.wire.MalformedFrameException;
+import io.phial.common.MalformedFrameException;
+import io.phial.phi.PhiModel;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;

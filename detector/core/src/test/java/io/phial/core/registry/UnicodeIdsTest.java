@@ -2,7 +2,7 @@ package io.phial.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.Transport;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.OptionalFields;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply.Status;
-import io.phial.core.wire.FailedCheck;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.OptionalFields;
+import io.phial.protocol.FailedCheck;
 import io.phial.testkit.Fuzz;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

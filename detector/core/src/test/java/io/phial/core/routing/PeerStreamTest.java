@@ -1,14 +1,14 @@
 package io.phial.core.routing;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.wire.StreamPacket;
+import io.phial.membership.wire.StreamPacket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

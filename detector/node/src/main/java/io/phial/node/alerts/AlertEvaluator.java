@@ -1,6 +1,6 @@
 package io.phial.node.alerts;
 
-import io.phial.core.Nanos;
+import io.phial.common.Nanos;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertClock;
 import io.phial.core.alert.AlertCopy;

@@ -1,12 +1,12 @@
 package io.phial.node.alerts;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Receiver.Format;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;

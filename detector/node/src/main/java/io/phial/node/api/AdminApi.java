@@ -1,7 +1,6 @@
 package io.phial.node.api;
 
-import io.phial.core.Secret;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.Secret;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
@@ -9,6 +8,7 @@ import io.phial.node.expect.Changes.Author;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.logging.Logging;
 import io.phial.node.view.FormatLevelGuard;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServerRequest;

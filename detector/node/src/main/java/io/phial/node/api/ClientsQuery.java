@@ -1,9 +1,9 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.protocol.ClientIds;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param limit at most this many, 0 to {@value #LIMIT_MAX}
  * @param after only ids that sort after this one; empty for the first page
  * @param local only clients that the queried node monitors
- * @param prefix only ids that match, see {@link io.phial.core.wire.ClientIds#hasPrefix}; empty for
+ * @param prefix only ids that match, see {@link io.phial.protocol.ClientIds#hasPrefix}; empty for
  *     all
  * @param readable only ids that also match one of these prefixes
  */

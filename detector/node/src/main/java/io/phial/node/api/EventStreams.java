@@ -3,7 +3,7 @@ package io.phial.node.api;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.FairShares;
+import io.phial.common.FairShares;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;

@@ -1,10 +1,10 @@
 package io.phial.node.api;
 
-import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Start;
 import io.phial.node.events.VerdictEvent;
+import io.phial.protocol.ClientIds;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
-import io.phial.core.FairShares;
+import io.phial.common.FairShares;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;

@@ -1,6 +1,6 @@
 package io.phial.node.api;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import io.phial.node.disk.SavedHistory;
 import io.phial.node.ingress.Problem;
 import io.vertx.core.Context;

@@ -1,8 +1,8 @@
 package io.phial.node.api;
 
-import io.phial.core.member.Member;
-import io.phial.core.wire.FormatLevels;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.FormatLevels;
+import io.phial.membership.wire.NodeInfo;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -75,7 +75,7 @@ public record NodeRow(
   }
 
   /** The row of a member that owns some slots. */
-  public static NodeRow of(Member member, int slots) {
+  public static NodeRow of(PeerStatus member, int slots) {
     return new NodeRow(
         member.node().id(),
         member.node().zone(),

@@ -1,9 +1,9 @@
 package io.phial.node.api;
 
-import io.phial.core.wire.ClientIds;
 import io.phial.node.api.ApiDocument.Operation;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;

@@ -2,10 +2,10 @@ package io.phial.node.api;
 
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Report.Run.Step;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Expectations;
 import io.phial.node.ingress.http.HttpIngress;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;

@@ -1,8 +1,8 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
-import io.phial.core.member.Member;
 import io.phial.core.registry.BeatStatistics;
+import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -120,7 +120,7 @@ public record SummaryAnswer(
     }
   }
 
-  /** How one node sees another. See {@link Member} for the fields. */
+  /** How one node sees another. See {@link PeerStatus} for the fields. */
   public record Peer(
       String id,
       String state,
@@ -130,7 +130,7 @@ public record SummaryAnswer(
       double roundTripMs,
       boolean heard) {
     /** Converts a member. */
-    public static Peer of(Member member) {
+    public static Peer of(PeerStatus member) {
       NodeRow row = NodeRow.of(member, 0);
       return new Peer(
           row.id(),

@@ -1,7 +1,7 @@
 package io.phial.node.auth;
 
-import io.phial.core.wire.ClientIds;
 import io.phial.node.sockets.ClientAuthorities;
+import io.phial.protocol.ClientIds;
 import java.net.URI;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;

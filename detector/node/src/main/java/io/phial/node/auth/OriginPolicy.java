@@ -1,7 +1,7 @@
 package io.phial.node.auth;
 
 import io.netty.util.NetUtil;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.http.HttpServerRequest;
 import java.net.InetAddress;
 import java.util.ArrayDeque;

@@ -1,8 +1,8 @@
 package io.phial.node.auth;
 
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.PodIds;
 import io.phial.node.events.VerdictEvent;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.PodIds;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

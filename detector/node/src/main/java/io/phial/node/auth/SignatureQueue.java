@@ -2,9 +2,9 @@ package io.phial.node.auth;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.phial.core.Quota;
+import io.phial.common.Quota;
+import io.phial.membership.net.SourceAddress;
 import io.phial.node.sockets.AdmissionBacklog;
-import io.phial.node.sockets.SourceAddress;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayDeque;

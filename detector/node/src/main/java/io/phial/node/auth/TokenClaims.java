@@ -1,7 +1,7 @@
 package io.phial.node.auth;
 
-import io.phial.core.wire.ClientIds;
 import io.phial.node.config.AuthSettings;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;

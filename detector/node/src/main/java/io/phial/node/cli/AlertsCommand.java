@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
-import io.phial.core.DurationText;
-import io.phial.core.Nanos;
+import io.phial.common.DurationText;
+import io.phial.common.Nanos;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;

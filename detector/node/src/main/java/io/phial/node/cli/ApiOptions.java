@@ -3,7 +3,7 @@ package io.phial.node.cli;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
-import io.phial.core.wire.AddressCharacterException;
+import io.phial.common.AddressCharacterException;
 import io.phial.node.config.Url;
 import io.phial.node.ingress.Problem;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import io.phial.client.ConnectionStatusListener;
 import io.phial.client.JobRun;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
-import io.phial.core.wire.AddressCharacterException;
+import io.phial.common.AddressCharacterException;
 import io.phial.node.config.Durations;
 import java.time.Duration;
 import java.util.List;

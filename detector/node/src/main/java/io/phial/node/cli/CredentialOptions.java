@@ -2,7 +2,7 @@ package io.phial.node.cli;
 
 import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;

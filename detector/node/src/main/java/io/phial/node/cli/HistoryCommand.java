@@ -2,9 +2,9 @@ package io.phial.node.cli;
 
 import static io.phial.node.cli.ApiOptions.parameter;
 
-import io.phial.core.DurationText;
-import io.phial.core.Nanos;
-import io.phial.core.wire.BeatLine;
+import io.phial.common.DurationText;
+import io.phial.common.Nanos;
+import io.phial.protocol.BeatLine;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDateTime;

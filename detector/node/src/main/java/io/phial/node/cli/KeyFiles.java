@@ -3,7 +3,7 @@ package io.phial.node.cli;
 import static io.phial.node.config.PrivateFiles.CLIENT_SECRETS_MAX;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.config.PrivateFiles;
 import io.vertx.core.json.JsonArray;

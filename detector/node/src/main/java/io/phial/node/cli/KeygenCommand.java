@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.wire.KeyRing;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
 import io.phial.client.NameCache;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import io.phial.node.NodeHandle;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;

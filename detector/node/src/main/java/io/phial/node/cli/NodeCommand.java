@@ -1,8 +1,8 @@
 package io.phial.node.cli;
 
-import io.phial.core.DurationText;
-import io.phial.core.Secret;
-import io.phial.core.wire.NodeInfo;
+import io.phial.common.DurationText;
+import io.phial.common.Secret;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;

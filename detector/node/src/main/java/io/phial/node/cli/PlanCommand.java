@@ -1,8 +1,8 @@
 package io.phial.node.cli;
 
-import io.phial.core.DurationText;
-import io.phial.core.member.MemberOptions;
-import io.phial.core.member.PerformanceForecast;
+import io.phial.common.DurationText;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.gossip.PerformanceForecast;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.CoreOptionsMapper;
@@ -64,7 +64,7 @@ final class PlanCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws ConfigException {
-    MemberOptions options =
+    GossipOptions options =
         CoreOptionsMapper.member(ConfigLoader.load(null, Map.of(), flags).config());
     double share = share(loss);
     PerformanceForecast plan;
@@ -108,7 +108,7 @@ final class PlanCommand implements Callable<Integer> {
     return String.format(Locale.ROOT, "%.3g", number);
   }
 
-  private Fields data(PerformanceForecast plan, MemberOptions options, double share) {
+  private Fields data(PerformanceForecast plan, GossipOptions options, double share) {
     Map<String, @Nullable Object> all = new LinkedHashMap<>();
     all.put("nodes", nodes);
     all.put("intervalMs", options.intervalNanos() / 1e6);

@@ -4,7 +4,7 @@ import io.phial.Endpoint;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.JobRun;
 import io.phial.client.Phial;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import io.phial.core.registry.Schedule;
 import io.phial.node.config.Settings;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.phial.node.cli;
 
-import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Durations;
+import io.phial.protocol.ClientIds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.membership.wire.SealKind;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
 import io.phial.Endpoint;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.phial.node.config;
 
-import io.phial.core.DurationText;
-import io.phial.core.Secret;
-import io.phial.core.wire.AddressCharacterException;
+import io.phial.common.AddressCharacterException;
+import io.phial.common.DurationText;
+import io.phial.common.Secret;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;

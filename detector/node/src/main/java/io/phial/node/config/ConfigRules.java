@@ -1,9 +1,10 @@
 package io.phial.node.config;
 
 import io.phial.Endpoint;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import io.phial.core.registry.Profile;
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.wire.KeyRing;
+import io.phial.membership.wire.SealKind;
 import io.phial.node.config.ClientProtocolSettings.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.phial.node.config;
 
-import io.phial.core.Nanos;
-import io.phial.core.member.MemberOptions;
+import io.phial.common.Nanos;
 import io.phial.core.registry.ShardOptions;
+import io.phial.membership.gossip.GossipOptions;
 
 /** Converts node settings to the options of the core module. */
 public final class CoreOptionsMapper {
@@ -31,9 +31,9 @@ public final class CoreOptionsMapper {
   }
 
   /** The options of the membership. */
-  public static MemberOptions member(NodeConfig config) {
+  public static GossipOptions member(NodeConfig config) {
     long tickMillis = Math.min(50, config.get(Settings.MEMBER_INTERVAL).toMillis() / 10);
-    return new MemberOptions(
+    return new GossipOptions(
         tickMillis * Nanos.MILLI,
         config.get(Settings.MEMBER_INTERVAL).toNanos(),
         config.get(Settings.MEMBER_OBSERVERS),

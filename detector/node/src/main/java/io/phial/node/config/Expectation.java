@@ -1,9 +1,9 @@
 package io.phial.node.config;
 
-import io.phial.core.DurationText;
-import io.phial.core.Secret;
+import io.phial.common.DurationText;
+import io.phial.common.Secret;
 import io.phial.core.registry.Schedule;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;

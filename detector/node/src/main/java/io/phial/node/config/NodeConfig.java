@@ -1,9 +1,10 @@
 package io.phial.node.config;
 
 import io.phial.Endpoint;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import io.phial.core.registry.Profile;
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.wire.KeyRing;
+import io.phial.membership.wire.SealKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -76,13 +77,7 @@ public record NodeConfig(
       @Nullable KeyRing keys,
       String keysFile,
       Duration keysReload,
-      Duration idleTimeout) {
-
-    /** Maximum number of connections from other nodes. */
-    public int connectionsMax() {
-      return 1024;
-    }
-  }
+      Duration idleTimeout) {}
 
   /**
    * The HTTP API.

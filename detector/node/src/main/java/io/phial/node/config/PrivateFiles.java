@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
-import io.phial.core.Secret;
-import io.phial.core.wire.KeyRing;
+import io.phial.common.Secret;
+import io.phial.membership.wire.KeyRing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;

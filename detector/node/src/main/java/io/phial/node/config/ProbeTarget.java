@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
-import io.phial.core.wire.AddressCharacterException;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.AddressCharacterException;
+import io.phial.protocol.ClientIds;
 import java.net.URI;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
-import io.phial.core.Secret;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.Secret;
+import io.phial.protocol.ClientIds;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 package io.phial.node.config;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
+import io.phial.membership.wire.SealKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
-import io.phial.core.Secret;
-import io.phial.core.wire.AddressCharacterException;
+import io.phial.common.AddressCharacterException;
+import io.phial.common.Secret;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLDecoder;

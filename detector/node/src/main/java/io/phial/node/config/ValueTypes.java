@@ -2,10 +2,10 @@ package io.phial.node.config;
 
 import io.netty.util.NetUtil;
 import io.phial.Endpoint;
-import io.phial.core.Secret;
-import io.phial.core.wire.AddressCharacterException;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.KeyRing;
+import io.phial.common.AddressCharacterException;
+import io.phial.common.Secret;
+import io.phial.membership.wire.KeyRing;
+import io.phial.protocol.ClientIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.phial.node.config;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 
 /**
  * An invalid setting.

@@ -1,6 +1,6 @@
 package io.phial.node.config;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;

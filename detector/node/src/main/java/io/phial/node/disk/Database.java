@@ -2,7 +2,7 @@ package io.phial.node.disk;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.Nanos;
+import io.phial.common.Nanos;
 import io.phial.node.config.StartException;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

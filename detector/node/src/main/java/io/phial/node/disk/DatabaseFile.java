@@ -2,7 +2,7 @@ package io.phial.node.disk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.core.Nanos;
+import io.phial.common.Nanos;
 import io.phial.core.memory.Lane;
 import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.StartException;

@@ -1,10 +1,10 @@
 package io.phial.node.disk;
 
 import io.phial.Endpoint;
-import io.phial.core.member.Member;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeInfoCodec;
+import io.phial.common.MalformedFrameException;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfoCodec;
 import io.vertx.core.Future;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -38,7 +38,7 @@ public record SavedNodeState(long incarnation, String era, int formatLevel, List
    */
   public record Row(NodeInfo node, String state, long incarnation) {
     /** Returns what is saved of a member. */
-    public static Row of(Member member) {
+    public static Row of(PeerStatus member) {
       return new Row(member.node(), member.state().name(), member.incarnation());
     }
   }

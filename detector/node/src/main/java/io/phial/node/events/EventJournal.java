@@ -1,6 +1,6 @@
 package io.phial.node.events;
 
-import io.phial.core.LruMap;
+import io.phial.common.LruMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

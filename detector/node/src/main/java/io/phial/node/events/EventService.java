@@ -1,11 +1,9 @@
 package io.phial.node.events;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Verdict;
 import io.phial.core.health.ClientHealth;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
@@ -15,8 +13,10 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.events.EventJournal.Stamped;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.memory.Memory;
 import io.phial.node.view.SlotOwners;
 import java.util.ArrayList;
@@ -204,7 +204,7 @@ public final class EventService {
     boolean isFirst =
         gossip.get().members().stream()
             .filter(it -> it.state() == MemberState.ALIVE || it.state() == MemberState.SUSPECT)
-            .map(Member::node)
+            .map(PeerStatus::node)
             .filter(node -> !node.id().equals(event.id()))
             .findFirst()
             .map(node -> node.id().equals(slots.selfId()))

@@ -1,6 +1,6 @@
 package io.phial.node.events;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;

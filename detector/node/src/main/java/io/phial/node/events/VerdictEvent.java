@@ -1,8 +1,8 @@
 package io.phial.node.events;
 
-import io.phial.core.member.MemberEvent;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.VerdictChange;
+import io.phial.membership.gossip.PeerEvent;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -107,7 +107,7 @@ public record VerdictEvent(
   }
 
   /** Creates the event for a node's verdict change. */
-  public static VerdictEvent of(MemberEvent event, long atEpochMillis) {
+  public static VerdictEvent of(PeerEvent event, long atEpochMillis) {
     return new VerdictEvent(
         atEpochMillis,
         Kind.NODE,

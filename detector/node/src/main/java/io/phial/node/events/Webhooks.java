@@ -1,8 +1,8 @@
 package io.phial.node.events;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.memory.Memory;
 import io.phial.node.view.SlotOwners;

@@ -1,10 +1,9 @@
 package io.phial.node.expect;
 
-import io.phial.core.Quota;
+import io.phial.common.Quota;
 import io.phial.core.health.Expected;
 import io.phial.core.memory.Row;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Changes.Author;
@@ -13,6 +12,7 @@ import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Memory.Quorum;
 import io.phial.node.memory.NotKeptException;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;

@@ -1,72 +1,65 @@
 package io.phial.node.gossip;
 
-import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
-import io.phial.core.wire.GossipBandwidthLimit.Share;
-import io.phial.core.wire.MalformedFrameException.Kind;
+import io.phial.common.MalformedFrameException.Kind;
+import io.phial.membership.MemberState;
+import io.phial.membership.net.GossipCounts;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.net.MisconfigurationReport;
+import io.phial.membership.net.MisconfigurationReport.Cause;
+import io.phial.membership.wire.CurrentKeyRing;
+import io.phial.membership.wire.GossipBandwidthLimit.Share;
+import io.phial.membership.wire.SealKind;
 import io.phial.node.metrics.Counters;
-import java.util.EnumMap;
-import java.util.List;
-import java.util.Map;
-import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 
-/** Gossip metrics. Thread-safe. */
+/** Shows what the membership library counts as meters. */
 final class GossipMeters extends Counters {
-  /** Headers of IPv4 and UDP; an estimate for IPv6, which has 20 more. */
-  static final int UDP_HEADER_BYTES = 28;
-
-  final Counter framesIn = counter("frames.in");
-  final Counter tcpIn = counter("bytes.in", "transport", "tcp");
-  final Counter refused = counter("connections.refused");
-  private final Counter framesOut = counter("frames.out");
-  private final Counter udpIn = counter("bytes.in", "transport", "udp");
-  private final Counter udpOut = counter("bytes.out", "transport", "udp");
-  private final Counter tcpOut = counter("bytes.out", "transport", "tcp");
-  private final Map<Kind, Counter> dropped = new EnumMap<>(Kind.class);
-  private final Map<Share, Counter> withheld = new EnumMap<>(Share.class);
-
   GossipMeters(MeterRegistry registry) {
-    super(registry, "phial.gossip.");
+    super(registry, "phial.");
+  }
+
+  void show(MisconfigurationReport problems) {
+    gauge("cluster.problems.active", () -> problems.present(System.nanoTime()).size());
+    for (Cause cause : Cause.values()) {
+      total("cluster.problems", () -> problems.count(cause), "cause", tag(cause));
+    }
+  }
+
+  void show(GossipLoop loop, GossipLoop.Setup setup) {
+    GossipCounts counts = loop.counts();
+    total("gossip.frames.in", counts.framesIn::get);
+    total("gossip.frames.out", counts.framesOut::get);
+    total("gossip.bytes.in", counts.udpIn::get, "transport", "udp");
+    total("gossip.bytes.in", counts.tcpIn::get, "transport", "tcp");
+    total("gossip.bytes.out", counts.udpOut::get, "transport", "udp");
+    total("gossip.bytes.out", counts.tcpOut::get, "transport", "tcp");
+    total("gossip.connections.refused", counts.refused::get);
     for (Kind kind : Kind.values()) {
-      dropped.put(kind, counter("frames.dropped", "reason", tag(kind)));
+      total("gossip.frames.dropped", () -> counts.countDropped(kind), "reason", tag(kind));
     }
     for (Share share : Share.values()) {
-      withheld.put(share, counter("frames.withheld", "share", tag(share)));
+      total("gossip.frames.withheld", () -> counts.countWithheld(share), "share", tag(share));
     }
-  }
-
-  /** Registers a gauge for the number of nodes in each state. */
-  void members(Supplier<List<Member>> members) {
     for (MemberState state : MemberState.values()) {
-      gauge("members", () -> count(members.get(), state), "state", tag(state));
+      gauge("gossip.members", () -> loop.snapshot().ids(state).size(), "state", tag(state));
     }
+    gauge("gossip.connections", counts.connections::get);
+    gauge("gossip.impaired", () -> loop.snapshot().impaired() ? 1 : 0);
+    gauge("gossip.incarnation", () -> loop.snapshot().incarnation());
+    gauge("gossip.turned.away", loop::turnedAway);
+    gauge("gossip.replay.forgotten", loop::replaysForgotten);
+    CurrentKeyRing keys = setup.keys();
+    boolean isPlain = setup.seal() == SealKind.PLAIN;
+    gauge("gossip.key.used", () -> keys == null || isPlain ? 0 : keys.ring().usedId());
+    gauge("gossip.keys", () -> keys == null ? 0 : keys.ring().ids().size());
   }
 
-  private static long count(List<Member> members, MemberState state) {
-    return members.stream().filter(member -> member.state() == state).count();
-  }
-
-  void datagramIn(int bytes) {
-    udpIn.increment(bytes + UDP_HEADER_BYTES);
-  }
-
-  void datagramOut(int bytes) {
-    framesOut.increment();
-    udpOut.increment(bytes + UDP_HEADER_BYTES);
-  }
-
-  void streamOut(int bytes) {
-    framesOut.increment();
-    tcpOut.increment(bytes);
-  }
-
-  void dropped(Kind kind) {
-    dropped.get(kind).increment();
-  }
-
-  void withheld(Share share) {
-    withheld.get(share).increment();
+  private void total(String name, LongSupplier count, String... tags) {
+    // A meter holds its object only weakly, so the function keeps the count.
+    FunctionCounter.builder("phial." + name, registry, unused -> (double) count.getAsLong())
+        .tags(tags)
+        .register(registry);
   }
 }

@@ -2,9 +2,15 @@ package io.phial.node.gossip;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Endpoint;
-import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.net.LonelinessCheck;
+import io.phial.membership.net.MisconfigurationReport;
+import io.phial.membership.net.SeedResolver;
+import io.phial.membership.wire.CurrentKeyRing;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.config.ViewStoreKind;
 import io.vertx.core.Future;
@@ -23,7 +29,15 @@ import org.jspecify.annotations.Nullable;
  * #discover}, {@link #confirmId} and {@link #join} in that order. Thread-safe.
  */
 public final class GossipService implements MembershipSource {
-  private static final long LOOKUP_MILLIS = 2_000;
+  static final MisconfigurationReport.Names NAMES =
+      new MisconfigurationReport.Names(
+          "gossip.keys (or gossip.keys-file)",
+          "cluster.name",
+          "gossip.seal",
+          "node.id",
+          "join",
+          "gossip.port");
+
   private static final long JOIN_CHECK_MILLIS = 5_000;
 
   private final Vertx vertx;
@@ -39,7 +53,8 @@ public final class GossipService implements MembershipSource {
     this.vertx = vertx;
     this.config = config;
     this.meters = meters;
-    this.problems = new MisconfigurationReport(meters);
+    this.problems = new MisconfigurationReport(NAMES);
+    new GossipMeters(meters).show(problems);
     this.seedNames = new SeedResolver(config.cluster().join(), InetAddress::getAllByName);
   }
 
@@ -54,10 +69,17 @@ public final class GossipService implements MembershipSource {
       long lastIncarnation,
       @Nullable CurrentKeyRing keys,
       GossipLoop.Listener listener) {
-    // A clock that was set back must not make this start look older than the last one.
-    long incarnation = Math.max(System.currentTimeMillis() / 1_000, lastIncarnation + 1);
-    GossipLoop opening =
-        new GossipLoop(config, self, incarnation, keys, problems, meters, listener);
+    var setup =
+        new GossipLoop.Setup(
+            CoreOptionsMapper.member(config),
+            config.get(Settings.CLUSTER_NAME),
+            config.gossip().seal(),
+            keys,
+            new Endpoint(config.node().bind(), config.gossip().bindPort()),
+            config.gossip().idleTimeout());
+    GossipLoop opening = new GossipLoop(setup, self, lastIncarnation, problems, listener);
+    new GossipMeters(meters).show(opening, setup);
+    new KeyFileWatch(config.gossip(), meters).start(vertx, keys);
     loop = opening;
     int port = config.gossip().bindPort();
     String setting = port == config.gossip().port() ? "gossip.port" : "gossip.bind-port";
@@ -68,23 +90,12 @@ public final class GossipService implements MembershipSource {
   public Future<Void> discover(List<Endpoint> remembered) {
     List<Endpoint> known = isEmbedded() ? List.of() : remembered;
     Future<Void> found = opened().discover(union(seedNames.numeric(), known), seedNames.hasNames());
-    if (seedNames.hasNames()) {
-      lookUp(known);
-    }
-    return found;
+    seedNames.follow(vertx, seeds -> opened().seeds(union(seeds, known)));
+    return found.recover(GossipService::refuseStart);
   }
 
-  // Blocks a worker thread, never an event loop. The next lookup is scheduled when this one ends.
-  private void lookUp(List<Endpoint> remembered) {
-    vertx
-        .executeBlocking(seedNames::resolve, false)
-        .onComplete(
-            done -> {
-              if (done.result() != null) {
-                opened().seeds(union(done.result(), remembered));
-              }
-              vertx.setTimer(LOOKUP_MILLIS, timer -> lookUp(remembered));
-            });
+  private static Future<Void> refuseStart(Throwable cause) {
+    return Future.failedFuture(new StartException(String.valueOf(cause.getMessage())));
   }
 
   private static List<Endpoint> union(List<Endpoint> first, List<Endpoint> second) {
@@ -93,7 +104,7 @@ public final class GossipService implements MembershipSource {
 
   /** Fails if another live node has this node's id. */
   public Future<Void> confirmId() {
-    return opened().confirmId();
+    return opened().confirmId().recover(GossipService::refuseStart);
   }
 
   /**
@@ -105,8 +116,8 @@ public final class GossipService implements MembershipSource {
   public void join(IntSupplier storeSize, Supplier<Set<String>> hazelcastMembers) {
     String id = config.node().id();
     opened().join();
-    JoinFailureCheck check =
-        new JoinFailureCheck(id, this::seeds, hazelcastMembers, problems, System.nanoTime());
+    new LonelinessCheck(id, problems, System.nanoTime()).start(vertx, opened(), seedNames);
+    var check = new SplitStoreCheck(id, hazelcastMembers, problems, System.nanoTime());
     vertx.setPeriodic(JOIN_CHECK_MILLIS, timer -> check.look(heard(), System.nanoTime()));
     SoleSurvivorCheck started = new SoleSurvivorCheck(id, storeSize, this::heard);
     soleSurvivor = started;
@@ -154,10 +165,6 @@ public final class GossipService implements MembershipSource {
   private GossipLoop.Snapshot heard() {
     GossipLoop open = loop;
     return open == null ? GossipLoop.Snapshot.NONE : open.snapshot();
-  }
-
-  private List<Endpoint> seeds() {
-    return Stream.concat(opened().otherSeeds().stream(), seedNames.unresolved().stream()).toList();
   }
 
   private boolean isEmbedded() {

@@ -1,5 +1,7 @@
 package io.phial.node.gossip;
 
+import io.phial.membership.net.GossipLoop;
+
 /** What gossip knows about the nodes right now. Thread-safe; never blocks. */
 public interface MembershipSource {
   /** All nodes. */

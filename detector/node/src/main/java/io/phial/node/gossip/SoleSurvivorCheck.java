@@ -1,5 +1,6 @@
 package io.phial.node.gossip;
 
+import io.phial.membership.net.GossipLoop;
 import io.vertx.core.Vertx;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;

@@ -1,3 +1,3 @@
-/** Runs the membership protocol over the network. */
+/** Runs the membership library with the node's settings, keys and meters. */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.gossip;

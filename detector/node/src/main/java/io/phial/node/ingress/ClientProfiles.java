@@ -1,11 +1,10 @@
 package io.phial.node.ingress;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.DurationText;
-import io.phial.core.phi.PhiModel;
+import io.phial.common.DurationText;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
@@ -13,11 +12,12 @@ import io.phial.core.registry.PhaseSpreader;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.Profiles;
 import io.phial.core.report.Reply.Refused;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 

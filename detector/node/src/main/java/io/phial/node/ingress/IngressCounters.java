@@ -2,9 +2,9 @@ package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.metrics.Counters;
+import io.phial.protocol.ClientIds;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,7 @@
 package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.Counter;
-import io.phial.core.TokenBucket;
+import io.phial.common.TokenBucket;
 import java.util.function.Function;
 
 /**

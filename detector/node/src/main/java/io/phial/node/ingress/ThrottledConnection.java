@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.phial.core.TokenBucket;
+import io.phial.common.TokenBucket;
 import io.phial.node.sockets.ConnectionCloser;
 import java.util.concurrent.TimeUnit;
 

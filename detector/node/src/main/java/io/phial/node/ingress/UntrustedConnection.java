@@ -9,11 +9,11 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
-import io.phial.core.TokenBucket;
+import io.phial.common.TokenBucket;
+import io.phial.membership.net.SourceAddress;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.ConnectionCloser;
-import io.phial.node.sockets.SourceAddress;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,8 +2,8 @@ package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.EventLoop;
-import io.phial.core.Quota;
-import io.phial.core.TokenBucket;
+import io.phial.common.Quota;
+import io.phial.common.TokenBucket;
 import io.phial.node.sockets.AdmissionBacklog;
 import java.util.Comparator;
 import java.util.HashMap;

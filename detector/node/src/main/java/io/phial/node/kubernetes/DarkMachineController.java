@@ -1,7 +1,7 @@
 package io.phial.node.kubernetes;
 
 import static io.phial.core.machine.DarkMachineRules.WINDOW_MILLIS;
-import static io.phial.core.wire.ClientIds.MACHINES;
+import static io.phial.protocol.ClientIds.MACHINES;
 
 import io.phial.Verdict;
 import io.phial.core.alert.Alert;

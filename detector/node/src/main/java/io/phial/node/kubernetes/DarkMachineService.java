@@ -1,6 +1,6 @@
 package io.phial.node.kubernetes;
 
-import static io.phial.core.wire.ClientIds.MACHINES;
+import static io.phial.protocol.ClientIds.MACHINES;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.phial.Verdict;

@@ -2,7 +2,7 @@ package io.phial.node.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.wire.KeyRing;
 import io.phial.node.auth.TokenIssuer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

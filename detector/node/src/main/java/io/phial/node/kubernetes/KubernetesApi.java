@@ -1,7 +1,7 @@
 package io.phial.node.kubernetes;
 
 import io.phial.client.access.TlsContexts;
-import io.phial.core.wire.ClientIds;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;

@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.status.NopStatusListener;
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 
 /**
  * Sends warnings to stderr until {@link Logging} has read the settings. Logback finds this class as

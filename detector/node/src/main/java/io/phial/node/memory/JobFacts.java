@@ -1,6 +1,6 @@
 package io.phial.node.memory;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Verdict;
 import io.phial.core.PayloadText;

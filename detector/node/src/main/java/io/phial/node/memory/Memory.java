@@ -1,7 +1,7 @@
 package io.phial.node.memory;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.alert.Problem;
 import io.phial.core.memory.Batch;

@@ -1,6 +1,6 @@
 package io.phial.node.memory;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.memory.Row;
 import java.util.Collection;

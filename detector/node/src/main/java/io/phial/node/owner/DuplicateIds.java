@@ -2,11 +2,11 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.FairShares;
+import io.phial.common.FairShares;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.logging.RateLimitedLog;
+import io.phial.protocol.ClientIds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.FairShares;
-import io.phial.core.wire.ClientIds;
+import io.phial.common.FairShares;
+import io.phial.protocol.ClientIds;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.phial.node.owner;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -18,12 +18,12 @@ import io.phial.core.registry.VerdictChange;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.logging.RateLimitedLog;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.EnumMap;

@@ -2,11 +2,11 @@ package io.phial.node.owner;
 
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.disk.Database;
 import io.phial.node.disk.SavedClients;
 import io.phial.node.disk.SavedNodeState;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

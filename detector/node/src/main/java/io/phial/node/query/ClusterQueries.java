@@ -1,12 +1,13 @@
 package io.phial.node.query;
 
 import io.phial.Verdict;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.Shard;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
@@ -22,7 +23,6 @@ import io.phial.node.api.ViewAnswer;
 import io.phial.node.auth.Rights;
 import io.phial.node.disk.SavedNodeState;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -138,7 +138,7 @@ public final class ClusterQueries implements NodeQueries {
     View view = slotOwners.view();
     int[] slots = slotCounts(view);
     List<NodeRow> rows = new ArrayList<>();
-    for (Member member : members.all().members()) {
+    for (PeerStatus member : members.all().members()) {
       rows.add(NodeRow.of(member, slotsOf(view, slots, member.node().id())));
     }
     addRemembered(rows);

@@ -1,6 +1,6 @@
 package io.phial.node.query;
 
-import io.phial.core.Nanos;
+import io.phial.common.Nanos;
 import io.phial.node.api.GroupsAnswer;
 import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;

@@ -1,9 +1,9 @@
 package io.phial.node.query;
 
 import io.phial.Verdict;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
+import io.phial.protocol.ClientIds;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.phial.node.query;
 
 import io.phial.Verdict;
-import io.phial.core.member.Member;
 import io.phial.core.registry.BeatStatistics;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.api.SummaryAnswer;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.Shards;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ record NodeReport(
     GossipLoop.Snapshot gossip = members.all();
     String reason = "this node has not joined the cluster yet";
     List<SummaryAnswer.Peer> peers = new ArrayList<>();
-    for (Member member : gossip.members()) {
+    for (PeerStatus member : gossip.members()) {
       if (member.node().id().equals(selfId)) {
         reason = member.reason();
       } else {

@@ -1,7 +1,7 @@
 package io.phial.node.query;
 
 import io.phial.Verdict;
-import io.phial.core.LruMap;
+import io.phial.common.LruMap;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
 import io.phial.node.api.Json;

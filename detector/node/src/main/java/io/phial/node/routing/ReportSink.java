@@ -5,7 +5,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.function.Function;

@@ -1,7 +1,7 @@
 package io.phial.node.routing;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -10,7 +10,6 @@ import io.netty.channel.Channel;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.core.alert.Problem;
-import io.phial.core.member.Member;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Slots;
@@ -27,8 +26,9 @@ import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.StreamPacket;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.StreamPacket;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -349,7 +349,7 @@ public final class Routing implements ReportSink {
   }
 
   /** Updates the nodes that share clients with this one. */
-  public void onMembers(List<Member> members) {
+  public void onMembers(List<PeerStatus> members) {
     Map<String, Endpoint> addresses = new HashMap<>();
     members.forEach(member -> addresses.put(member.node().id(), member.node().gossip()));
     loop.runOnContext(onLoop -> connections.onPeers(addresses));

@@ -1,7 +1,7 @@
 package io.phial.node.routing;
 
-import static io.phial.core.Nanos.MILLI;
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -17,17 +17,18 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.timeout.ReadTimeoutException;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.phial.Endpoint;
-import io.phial.core.wire.AesGcmSeal;
-import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.Frame;
-import io.phial.core.wire.FrameCodec;
-import io.phial.core.wire.KeyRing;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.ReplayGuard;
-import io.phial.core.wire.StreamPacket;
+import io.phial.common.MalformedFrameException;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.net.GossipSeal;
+import io.phial.membership.wire.AesGcmSeal;
+import io.phial.membership.wire.CurrentKeyRing;
+import io.phial.membership.wire.Frame;
+import io.phial.membership.wire.FrameCodec;
+import io.phial.membership.wire.KeyRing;
+import io.phial.membership.wire.ReplayGuard;
+import io.phial.membership.wire.StreamPacket;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
-import io.phial.node.gossip.GossipSeal;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.net.NetSocketInternal;
@@ -97,7 +98,7 @@ final class StreamConnections {
     client =
         vertx.createNetClient(
             new NetClientOptions().setConnectTimeout(CONNECT_MILLIS).setTcpNoDelay(true));
-    inboundMax = config.gossip().connectionsMax();
+    inboundMax = GossipLoop.CONNECTIONS_MAX;
     bytesOut = meters.counter("phial.stream.bytes.out");
     refused = meters.counter("phial.stream.connections.refused");
   }

@@ -1,6 +1,7 @@
 package io.phial.node.sockets;
 
-import io.phial.core.FairShares;
+import io.phial.common.FairShares;
+import io.phial.membership.net.SourceAddress;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.SocketAddress;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.phial.node.store;
 
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.MalformedFrameException.Kind;
-import io.phial.core.wire.ReplayGuard;
-import io.phial.core.wire.ValueSeal;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.MalformedFrameException.Kind;
+import io.phial.membership.wire.ReplayGuard;
+import io.phial.membership.wire.ValueSeal;
 import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 

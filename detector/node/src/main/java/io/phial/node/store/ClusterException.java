@@ -1,6 +1,6 @@
 package io.phial.node.store;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import java.time.Duration;
 
 /**

@@ -3,7 +3,7 @@ package io.phial.node.store;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.phial.core.wire.MalformedFrameException.Kind;
+import io.phial.common.MalformedFrameException.Kind;
 import io.phial.node.metrics.Counters;
 
 /** Metrics of the store and the bus, all prefixed {@code phial_cluster_}. Thread-safe. */

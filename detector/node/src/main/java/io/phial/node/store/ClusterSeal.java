@@ -1,12 +1,12 @@
 package io.phial.node.store;
 
+import io.phial.common.MalformedFrameException;
 import io.phial.core.placement.View;
 import io.phial.core.placement.ViewCodec;
 import io.phial.core.registry.ClientRecord;
-import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.KeyRing;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.ValueSeal;
+import io.phial.membership.wire.CurrentKeyRing;
+import io.phial.membership.wire.KeyRing;
+import io.phial.membership.wire.ValueSeal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;

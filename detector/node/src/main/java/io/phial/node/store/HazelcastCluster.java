@@ -9,7 +9,7 @@ import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.TenantRateLimit;
-import io.phial.core.wire.CurrentKeyRing;
+import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,12 +1,12 @@
 package io.phial.node.store;
 
 import io.netty.util.NetUtil;
-import io.phial.core.FairShares;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.ReplayGuard;
-import io.phial.core.wire.ValueSeal;
+import io.phial.common.FairShares;
+import io.phial.common.MalformedFrameException;
+import io.phial.membership.net.SourceAddress;
+import io.phial.membership.wire.ReplayGuard;
+import io.phial.membership.wire.ValueSeal;
 import io.phial.node.logging.RateLimitedLog;
-import io.phial.node.sockets.SourceAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,11 +1,11 @@
 package io.phial.node.store;
 
 import io.phial.Verdict;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.WirePrimitives;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.WirePrimitives;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.phial.node.store;
 
 import com.hazelcast.map.IMap;
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.wire.KeyRing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,12 +1,12 @@
 package io.phial.node.view;
 
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
-import io.phial.core.wire.FormatLevels;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.wire.FormatLevels;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.config.StartException;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -123,7 +123,7 @@ public final class FormatLevelGuard {
     Stream<NodeInfo> running =
         now.members().stream()
             .filter(member -> member.state() == MemberState.ALIVE)
-            .map(Member::node);
+            .map(PeerStatus::node);
     List<String> unable =
         Stream.concat(stored.nodes().stream(), running)
             .filter(node -> !node.formats().reads(level))

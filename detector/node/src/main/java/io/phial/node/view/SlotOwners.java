@@ -1,11 +1,11 @@
 package io.phial.node.view;
 
-import io.phial.core.member.Footing;
-import io.phial.core.member.MemberState;
+import io.phial.core.placement.Footing;
 import io.phial.core.placement.View;
-import io.phial.core.wire.FormatLevels;
-import io.phial.core.wire.NodeInfo;
-import io.phial.node.gossip.GossipLoop;
+import io.phial.membership.MemberState;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.wire.FormatLevels;
+import io.phial.membership.wire.NodeInfo;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,12 @@
 package io.phial.node.view;
 
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.wire.NodeInfo;
-import io.phial.node.gossip.GossipLoop;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -289,7 +289,7 @@ public final class ViewCoordinator extends VerticleBase {
     if (now.impaired() || !now.majority()) {
       return heirs;
     }
-    for (Member member : now.members()) {
+    for (PeerStatus member : now.members()) {
       if (member.state() == MemberState.ALIVE) {
         heirs.add(member.node().id());
       }
@@ -419,7 +419,7 @@ public final class ViewCoordinator extends VerticleBase {
    * True if other nodes share the store but gossip reaches none of them. This node must not
    * overwrite their view.
    */
-  private boolean isStranger(List<Member> members) {
+  private boolean isStranger(List<PeerStatus> members) {
     Set<String> others = new HashSet<>(store.memberIds());
     others.remove(slotOwners.selfId());
     return !others.isEmpty()
@@ -450,9 +450,9 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /** Number of ALIVE nodes with a lower id than this one; -1 if this node is not ALIVE. */
-  private int rank(List<Member> members) {
+  private int rank(List<PeerStatus> members) {
     int rank = 0;
-    for (Member member : members) {
+    for (PeerStatus member : members) {
       if (member.node().id().equals(slotOwners.selfId())) {
         return member.state() == MemberState.ALIVE ? rank : -1;
       }
@@ -463,8 +463,8 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /** The lowest id among ALIVE nodes, or null if there is none. */
-  public static @Nullable String coordinator(List<Member> members) {
-    for (Member member : members) {
+  public static @Nullable String coordinator(List<PeerStatus> members) {
+    for (PeerStatus member : members) {
       if (member.state() == MemberState.ALIVE) {
         return member.node().id();
       }
@@ -482,14 +482,14 @@ public final class ViewCoordinator extends VerticleBase {
   // A silent node keeps its slots until it is DEAD. Just after startup, gossip may not know every
   // node in the view yet. Those nodes keep their slots for a while, counted from when this node
   // first found them missing.
-  private List<NodeInfo> wanted(List<Member> members, @Nullable View current) {
+  private List<NodeInfo> wanted(List<PeerStatus> members, @Nullable View current) {
     Map<String, NodeInfo> before = new HashMap<>();
     if (current != null) {
       current.nodes().forEach(node -> before.put(node.id(), node));
     }
     TreeMap<String, NodeInfo> wanted = new TreeMap<>();
     long now = clock.getAsLong();
-    for (Member member : members) {
+    for (PeerStatus member : members) {
       NodeInfo known = before.remove(member.node().id());
       if (member.pausing()) {
         continue;

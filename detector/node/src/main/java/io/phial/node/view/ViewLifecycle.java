@@ -1,7 +1,7 @@
 package io.phial.node.view;
 
 import io.phial.core.placement.View;
-import io.phial.core.wire.FormatLevels;
+import io.phial.membership.wire.FormatLevels;
 import io.phial.node.config.StartException;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.store.ClusterStore;

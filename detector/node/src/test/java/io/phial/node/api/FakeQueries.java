@@ -4,12 +4,12 @@ import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.health.Health;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.auth.Rights;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -100,7 +100,7 @@ final class FakeQueries implements NodeQueries {
             new Endpoint("::1", 4),
             100);
     return NodeRow.of(
-        new Member(
+        new PeerStatus(
             node,
             1764000000L,
             state,

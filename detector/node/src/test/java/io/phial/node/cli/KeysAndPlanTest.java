@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.wire.KeyRing;
 import io.phial.node.config.ConfigLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;

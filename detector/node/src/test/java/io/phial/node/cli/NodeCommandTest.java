@@ -2,7 +2,7 @@ package io.phial.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventLine;

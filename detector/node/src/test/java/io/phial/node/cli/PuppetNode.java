@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
 import io.phial.Endpoint;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Stamped;

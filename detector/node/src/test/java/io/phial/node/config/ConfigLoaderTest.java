@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.phial.Endpoint;
-import io.phial.core.Secret;
-import io.phial.core.member.MemberOptions;
+import io.phial.common.Secret;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.gossip.GossipOptions;
+import io.phial.membership.wire.KeyRing;
+import io.phial.membership.wire.SealKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -152,7 +153,7 @@ class ConfigLoaderTest {
         .usingRecursiveComparison()
         .ignoringFields("profiles")
         .isEqualTo(ShardOptions.defaults());
-    assertThat(CoreOptionsMapper.member(config)).isEqualTo(MemberOptions.defaults());
+    assertThat(CoreOptionsMapper.member(config)).isEqualTo(GossipOptions.defaults());
   }
 
   @ParameterizedTest

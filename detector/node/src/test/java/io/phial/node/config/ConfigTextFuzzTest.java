@@ -2,7 +2,7 @@ package io.phial.node.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import io.phial.testkit.Fuzz;
 import java.util.List;
 import net.jqwik.api.ForAll;

@@ -2,7 +2,7 @@ package io.phial.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import java.time.Duration;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

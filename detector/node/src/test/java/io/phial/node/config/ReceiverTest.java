@@ -3,7 +3,7 @@ package io.phial.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

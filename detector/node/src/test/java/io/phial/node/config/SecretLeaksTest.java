@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.core.Secret;
+import io.phial.common.Secret;
 import io.phial.node.cli.CommandLineFixture;
 import io.phial.node.cli.Main;
 import java.io.IOException;

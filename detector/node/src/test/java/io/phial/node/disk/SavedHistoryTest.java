@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.memory.Row;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.disk.SavedHistory.Page;
 import io.phial.node.disk.SavedHistory.Position;
 import io.phial.node.disk.SavedHistory.Search;
 import io.phial.node.disk.SavedHistory.Step;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.sql.Statement;

@@ -7,11 +7,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.phial.Endpoint;
 import io.phial.Verdict;
-import io.phial.core.member.MemberEvent;
-import io.phial.core.member.MemberState;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.VerdictChange;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerEvent;
+import io.phial.membership.wire.NodeInfo;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
@@ -81,8 +81,7 @@ class EventLineTest {
     Endpoint endpoint = new Endpoint("10.0.0.1", 1);
     NodeInfo node = new NodeInfo("n2", "", endpoint, endpoint, endpoint, endpoint, 100);
     assertThat(
-            VerdictEvent.of(
-                new MemberEvent(node, 4, null, MemberState.ALIVE, 0, "first heard"), 11))
+            VerdictEvent.of(new PeerEvent(node, 4, null, MemberState.ALIVE, 0, "first heard"), 11))
         .isEqualTo(
             new VerdictEvent(
                 11, VerdictEvent.Kind.NODE, "n2", "UNKNOWN", "ALIVE", "first heard", 0, 4));

@@ -2,13 +2,13 @@ package io.phial.node.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.placement.View;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.events.EventJournal.Start;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.store.RecordingStore;
@@ -51,14 +51,14 @@ class EventServiceTest {
     }
 
     private GossipLoop.Snapshot gossip() {
-      List<Member> members = Stream.of("n1", "n2", "n3").map(this::member).toList();
+      List<PeerStatus> members = Stream.of("n1", "n2", "n3").map(this::member).toList();
       return new GossipLoop.Snapshot(members, false, !process.ids().isEmpty(), 1);
     }
 
-    private Member member(String id) {
+    private PeerStatus member(String id) {
       boolean isHeard = id.equals(process.id) || process.ids().contains(id);
       MemberState state = isHeard ? MemberState.ALIVE : MemberState.UNREACHABLE;
-      return new Member(ShardsFixture.node(id), 1, state, 0, 0, 0, true, isHeard, false, "");
+      return new PeerStatus(ShardsFixture.node(id), 1, state, 0, 0, 0, true, isHeard, false, "");
     }
 
     void say(String client, String to) {

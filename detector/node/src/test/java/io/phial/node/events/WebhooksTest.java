@@ -2,10 +2,10 @@ package io.phial.node.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
-import io.phial.node.gossip.GossipLoop;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.view.SlotOwners;
 import java.util.List;
@@ -21,9 +21,9 @@ class WebhooksTest {
   }
 
   private static GossipLoop.Snapshot sees(MemberState n1, boolean impaired, boolean majority) {
-    List<Member> members =
+    List<PeerStatus> members =
         List.of(
-            new Member(
+            new PeerStatus(
                 ShardsFixture.node("n1"),
                 1,
                 n1,
@@ -34,9 +34,9 @@ class WebhooksTest {
                 n1 == MemberState.ALIVE,
                 false,
                 ""),
-            new Member(
+            new PeerStatus(
                 ShardsFixture.node("n2"), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""),
-            new Member(
+            new PeerStatus(
                 ShardsFixture.node("n3"), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, ""));
     return new GossipLoop.Snapshot(members, impaired, majority, 1);
   }

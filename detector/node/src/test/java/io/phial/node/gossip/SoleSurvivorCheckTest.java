@@ -2,8 +2,9 @@ package io.phial.node.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.owner.ShardsFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,8 +20,8 @@ class SoleSurvivorCheckTest {
   private final SoleSurvivorCheck soleSurvivor =
       new SoleSurvivorCheck("n1", () -> members, () -> deaf);
 
-  private static Member member(String id) {
-    return new Member(
+  private static PeerStatus member(String id) {
+    return new PeerStatus(
         ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, true, false, "");
   }
 
@@ -44,7 +45,7 @@ class SoleSurvivorCheckTest {
     assertThat(isFit()).isTrue();
     assertThat(soleSurvivor.seen(deaf).majority()).isFalse();
     assertThat(soleSurvivor.seen(deaf).members())
-        .extracting(Member::state)
+        .extracting(PeerStatus::state)
         .containsExactly(MemberState.ALIVE, MemberState.UNREACHABLE, MemberState.UNREACHABLE);
   }
 

@@ -4,7 +4,6 @@ import static io.phial.node.auth.Authenticator.OPEN;
 import static io.phial.node.config.ClientProtocolSettings.OFF;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.ingress.mqtt.MqttIngress;
 import io.phial.node.ingress.mqtt.MqttIngressOptions;
@@ -16,6 +15,7 @@ import io.phial.node.ingress.udp.UdpIngressOptions;
 import io.phial.node.ingress.websocket.WebSocketIngress;
 import io.phial.node.ingress.websocket.WebSocketIngressOptions;
 import io.phial.node.sockets.ServerSocketSetup;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Vertx;
 import java.util.List;
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.ingress.udp.UdpIngress;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Vertx;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
-import io.phial.core.wire.NodeInfo;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;

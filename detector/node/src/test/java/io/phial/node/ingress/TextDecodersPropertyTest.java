@@ -3,9 +3,9 @@ package io.phial.node.ingress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
-import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
+import io.phial.protocol.ClientTraits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

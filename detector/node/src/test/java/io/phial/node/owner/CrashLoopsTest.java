@@ -3,15 +3,15 @@ package io.phial.node.owner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
-import io.phial.core.Nanos;
+import io.phial.common.Nanos;
 import io.phial.core.health.Health;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Schedule;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.wire.FailedCheck;
 import io.phial.node.store.RecordingStore;
+import io.phial.protocol.FailedCheck;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

@@ -4,10 +4,10 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.disk.Database;
 import io.phial.node.disk.Disks;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -4,9 +4,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.Nanos;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
+import io.phial.common.Nanos;
 import io.phial.core.owner.JobReport;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
@@ -25,21 +23,23 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
-import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.SessionMasterSecret;
-import io.phial.core.wire.StreamPacket;
-import io.phial.core.wire.Tickets;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.StreamPacket;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.store.RecordingBus;
 import io.phial.node.store.RecordingStore;
 import io.phial.node.view.SlotOwners;
+import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.Tickets;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -94,7 +94,8 @@ public final class ShardsFixture {
         Stream.of("n1", "n2", "n3", "n4")
             .map(
                 other ->
-                    new Member(node(other), 1, MemberState.LEFT, 0, 0, 0, true, false, false, ""))
+                    new PeerStatus(
+                        node(other), 1, MemberState.LEFT, 0, 0, 0, true, false, false, ""))
             .toList(),
         nowNanos);
     takeover = new Takeover(id, shards.all().size(), 0, router, wiring);

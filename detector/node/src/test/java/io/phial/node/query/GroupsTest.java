@@ -3,23 +3,23 @@ package io.phial.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
-import io.phial.core.wire.FailedCheck;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.GroupsAnswer.Group;
 import io.phial.node.auth.Rights;
 import io.phial.node.disk.SavedNodeState;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingStore;
+import io.phial.protocol.FailedCheck;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
@@ -41,11 +41,11 @@ class GroupsTest {
   private boolean isStarted;
 
   private ClusterQueries queries(ShardsFixture parts) {
-    List<Member> members =
+    List<PeerStatus> members =
         Stream.of("n1", "n2")
             .map(
                 id ->
-                    new Member(
+                    new PeerStatus(
                         ShardsFixture.node(id),
                         1,
                         MemberState.ALIVE,

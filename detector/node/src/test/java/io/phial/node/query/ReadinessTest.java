@@ -2,9 +2,9 @@ package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
 import io.phial.node.disk.SavedNodeState;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingStore;

@@ -3,15 +3,15 @@ package io.phial.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.api.TraceAnswer;
 import io.phial.node.auth.Rights;
 import io.phial.node.disk.SavedNodeState;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.store.ClusterBackend;
@@ -47,11 +47,11 @@ class SummaryAndTracesTest {
           () -> NodeReport.of("n1", first.shards, members(first), List.of()));
 
   private static MembershipSource members(ShardsFixture node) {
-    List<Member> all =
+    List<PeerStatus> all =
         Stream.of("n1", "n2", "n3")
             .map(
                 id ->
-                    new Member(
+                    new PeerStatus(
                         ShardsFixture.node(id),
                         1,
                         MemberState.ALIVE,

@@ -4,9 +4,10 @@ import static io.phial.node.owner.ShardsFixture.idOf;
 import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.NodeQueries.UndecidedException;
@@ -19,7 +20,6 @@ import io.phial.node.events.StatusFeed;
 import io.phial.node.events.StatusFeed.Present;
 import io.phial.node.events.StatusFeed.Status;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.gossip.GossipLoop;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingStore;
@@ -43,7 +43,7 @@ class WholeAnswersTest {
   private final ShardsFixture second = new ShardsFixture("n2", store);
   private final View view = ShardsFixture.view("n1", "n2");
   private final String theirs = idOf(view, "n2", 0);
-  private List<Member> members = List.of();
+  private List<PeerStatus> members = List.of();
   private final ClusterQueries queries = queries(first);
   private final EventJournal journal = new EventJournal(8);
   private final ClusterStatusFeed status = new ClusterStatusFeed(journal, queries);
@@ -72,7 +72,9 @@ class WholeAnswersTest {
   private void join() {
     members =
         Stream.of("n1", "n2")
-            .map(id -> new Member(node(id), 1, MemberState.ALIVE, 0, 0, 0, true, true, false, ""))
+            .map(
+                id ->
+                    new PeerStatus(node(id), 1, MemberState.ALIVE, 0, 0, 0, true, true, false, ""))
             .toList();
   }
 

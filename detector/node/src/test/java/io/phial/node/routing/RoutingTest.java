@@ -1,6 +1,6 @@
 package io.phial.node.routing;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.report.Reply.APPLIED;
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
@@ -19,7 +19,6 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.Router;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
@@ -30,6 +29,7 @@ import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingBus;
 import io.phial.node.store.RecordingStore;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.ValueSeal;
+import io.phial.membership.wire.CurrentKeyRing;
+import io.phial.membership.wire.ValueSeal;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
 import java.util.Arrays;

@@ -10,8 +10,8 @@ import com.hazelcast.internal.serialization.impl.DefaultSerializationServiceBuil
 import com.hazelcast.version.MemberVersion;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.util.NetUtil;
-import io.phial.core.wire.CurrentKeyRing;
-import io.phial.core.wire.KeyRing;
+import io.phial.membership.wire.CurrentKeyRing;
+import io.phial.membership.wire.KeyRing;
 import io.phial.testkit.Frozen;
 import io.vertx.core.buffer.Buffer;
 import java.net.InetSocketAddress;

@@ -3,7 +3,7 @@ package io.phial.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.wire.ValueSeal;
+import io.phial.membership.wire.ValueSeal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -4,13 +4,13 @@ import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Endpoint;
-import io.phial.core.member.Member;
-import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.wire.FormatLevels;
-import io.phial.core.wire.NodeInfo;
-import io.phial.node.gossip.GossipLoop;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.net.GossipLoop;
+import io.phial.membership.wire.FormatLevels;
+import io.phial.membership.wire.NodeInfo;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.store.RecordingStore;
 import io.vertx.core.Promise;
@@ -41,11 +41,12 @@ class ViewCoordinatorTest {
         () -> nowNanos);
   }
 
-  private static Member member(String id, MemberState state) {
-    return new Member(node(id), 1, state, 0, 0, 0, false, state == MemberState.ALIVE, false, "");
+  private static PeerStatus member(String id, MemberState state) {
+    return new PeerStatus(
+        node(id), 1, state, 0, 0, 0, false, state == MemberState.ALIVE, false, "");
   }
 
-  private static GossipLoop.Snapshot sees(Member... members) {
+  private static GossipLoop.Snapshot sees(PeerStatus... members) {
     return new GossipLoop.Snapshot(List.of(members), false, true, 1);
   }
 
@@ -95,8 +96,8 @@ class ViewCoordinatorTest {
   @Test
   void shouldGiveANodeThatKeepsPausingNoSlotsThoughItHasTheLowestId() {
     store.view = ShardsFixture.view("n1", "n2", "n3");
-    Member pausing =
-        new Member(node("n1"), 1, MemberState.UNREACHABLE, 0, 0, 0, false, true, true, "");
+    PeerStatus pausing =
+        new PeerStatus(node("n1"), 1, MemberState.UNREACHABLE, 0, 0, 0, false, true, true, "");
     gossip = sees(pausing, member("n2", MemberState.ALIVE), member("n3", MemberState.ALIVE));
     pass(viewCoordinator("n1"));
     assertThat(store.written).isEmpty();
@@ -329,7 +330,7 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldWriteNothingWhileImpairedOrInAMinorityOrTheStoreIsAway() {
-    List<Member> members = List.of(member("n1", MemberState.ALIVE));
+    List<PeerStatus> members = List.of(member("n1", MemberState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     gossip = new GossipLoop.Snapshot(members, true, true, 1);
     pass(viewCoordinator);
@@ -457,8 +458,8 @@ class ViewCoordinatorTest {
   @Test
   void shouldGoOnAloneOnTheSmallerSideAndComeBack() {
     store.view = ShardsFixture.view("n1", "n2", "n3", "n4", "n5");
-    Member[] all = new Member[5];
-    Member[] split = new Member[5];
+    PeerStatus[] all = new PeerStatus[5];
+    PeerStatus[] split = new PeerStatus[5];
     for (int i = 0; i < 5; i++) {
       all[i] = member("n" + (i + 1), MemberState.ALIVE);
       split[i] = member("n" + (i + 1), i < 3 ? MemberState.UNREACHABLE : MemberState.ALIVE);
@@ -498,10 +499,10 @@ class ViewCoordinatorTest {
     assertThat(store.view.formatLevel()).isEqualTo(2);
   }
 
-  private static Member reading(String id, int lowest, int highest) {
+  private static PeerStatus reading(String id, int lowest, int highest) {
     Endpoint at = node(id).gossip();
     NodeInfo node = new NodeInfo(id, "", at, at, at, at, 0, 1, new FormatLevels(lowest, highest));
-    return new Member(node, 1, MemberState.ALIVE, 0, 0, 0, false, true, false, "");
+    return new PeerStatus(node, 1, MemberState.ALIVE, 0, 0, 0, false, true, false, "");
   }
 
   @Test

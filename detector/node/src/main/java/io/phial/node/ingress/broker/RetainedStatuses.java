@@ -1,9 +1,9 @@
 package io.phial.node.ingress.broker;
 
 import io.micrometer.core.instrument.Counter;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Rights;
 import io.phial.node.events.StatusFeed;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;

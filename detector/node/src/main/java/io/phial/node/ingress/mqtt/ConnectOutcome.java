@@ -1,6 +1,6 @@
 package io.phial.node.ingress.mqtt;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
 import io.netty.handler.codec.mqtt.MqttConnectMessage;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
@@ -13,12 +13,12 @@ import io.netty.handler.codec.mqtt.MqttProperties.UserProperty;
 import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Reply.Refused;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.ClientTraitsText;
 import io.phial.node.ingress.ClientConnection;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.Denial;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.ClientTraitsText;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;

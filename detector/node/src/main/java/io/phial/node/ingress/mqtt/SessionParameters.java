@@ -1,6 +1,6 @@
 package io.phial.node.ingress.mqtt;
 
-import static io.phial.core.Nanos.SECOND;
+import static io.phial.common.Nanos.SECOND;
 
 /**
  * The negotiated parameters of a connection. Most clients have the same values and share an

@@ -1,22 +1,22 @@
 package io.phial.node.ingress.probe;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.resolver.dns.DnsNameResolver;
 import io.phial.Transport;
-import io.phial.core.DurationText;
+import io.phial.common.DurationText;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.ingress.ConnectionTimingWheel;
 import io.phial.node.routing.ReportSink;
-import io.phial.node.sockets.ConnectFailures;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.UnpooledRequest;
 import io.vertx.core.Context;

@@ -1,7 +1,7 @@
 package io.phial.node.ingress.tcp;
 
-import io.phial.core.FairShares;
-import io.phial.core.TokenBucket;
+import io.phial.common.FairShares;
+import io.phial.common.TokenBucket;
 import io.phial.node.ingress.Denial;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

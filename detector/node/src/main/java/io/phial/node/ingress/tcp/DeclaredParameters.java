@@ -2,10 +2,10 @@ package io.phial.node.ingress.tcp;
 
 import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.wire.BeatLine;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientTraits;
 import io.phial.node.ingress.ClientProfiles;
+import io.phial.protocol.BeatLine;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
 import org.jspecify.annotations.Nullable;
 
 /** Compares a beat line with the values that the client has already declared. */

@@ -1,11 +1,12 @@
 package io.phial.node.ingress.tcp;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.phial.membership.net.SourceAddress;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.ingress.AlternativeEndpoints;
@@ -14,7 +15,6 @@ import io.phial.node.ingress.ConnectionIngress;
 import io.phial.node.ingress.Denial;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ServerSocketSetup;
-import io.phial.node.sockets.SourceAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import org.jspecify.annotations.Nullable;

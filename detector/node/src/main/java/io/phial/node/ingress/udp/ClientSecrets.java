@@ -2,11 +2,11 @@ package io.phial.node.ingress.udp;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.Secret;
-import io.phial.core.wire.SessionMasterSecret;
+import io.phial.common.Secret;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.PrivateFiles;
 import io.phial.node.sockets.Reloader;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.phial.node.ingress.udp;
 
-import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Hello;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.HashSet;

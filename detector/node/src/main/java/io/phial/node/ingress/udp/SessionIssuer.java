@@ -1,20 +1,20 @@
 package io.phial.node.ingress.udp;
 
-import static io.phial.core.Nanos.MILLI;
+import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Transport;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.RegistrationMessage.Hello;
-import io.phial.core.wire.RegistrationMessage.Refused;
-import io.phial.core.wire.RegistrationMessage.Welcome;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.routing.ReportSink;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Refused;
+import io.phial.protocol.RegistrationMessage.Welcome;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.phial.node.ingress.udp;
 
-import io.phial.core.wire.SipHash;
+import io.phial.protocol.SipHash;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.BitSet;

@@ -1,6 +1,6 @@
 package io.phial.node.ingress.udp;
 
-import io.phial.core.wire.Tickets;
+import io.phial.protocol.Tickets;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**

@@ -1,17 +1,17 @@
 package io.phial.node.ingress.udp;
 
 import io.netty.util.NetUtil;
-import io.phial.core.TokenBucket;
-import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.RegistrationMessage.Challenge;
-import io.phial.core.wire.RegistrationMessage.Hello;
-import io.phial.core.wire.RegistrationMessage.Refused;
-import io.phial.core.wire.RegistrationMessage.Welcome;
-import io.phial.core.wire.SessionMasterSecret;
-import io.phial.core.wire.SignedRegistration;
+import io.phial.common.TokenBucket;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.sockets.EventLoopYield;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.RegistrationMessage.Challenge;
+import io.phial.protocol.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Refused;
+import io.phial.protocol.RegistrationMessage.Welcome;
+import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.SignedRegistration;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package io.phial.node.ingress.udp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.protocol.RegistrationMessage.Hello;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;

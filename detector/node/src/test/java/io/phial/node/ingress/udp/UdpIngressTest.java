@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.report.Reply;
-import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.RegistrationMessage;
-import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.RegistrationMessage;
+import io.phial.protocol.SessionKey;
+import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -1,0 +1,3 @@
+/** A service that uses {@code phial-membership} and no Phial node. */
+@org.jspecify.annotations.NullMarked
+package io.phial.demo.example;

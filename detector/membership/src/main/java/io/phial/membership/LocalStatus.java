@@ -1,0 +1,14 @@
+package io.phial.membership;
+
+/** How this member stands in its cluster. */
+public enum LocalStatus {
+  /** It reaches more than half of the members that are neither DEAD nor LEFT, itself included. */
+  MAJORITY,
+  /** It reaches half of them or fewer. The others may be running, and may have taken its keys. */
+  MINORITY,
+  /**
+   * The others had declared it DEAD, for example during a long pause, so they took its keys. It has
+   * already joined again: only handlers see this status, and the next one follows at once.
+   */
+  DECLARED_DEAD
+}

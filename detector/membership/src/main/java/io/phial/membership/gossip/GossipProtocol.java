@@ -1,0 +1,536 @@
+package io.phial.membership.gossip;
+
+import static io.phial.common.Bounds.check;
+
+import io.phial.Endpoint;
+import io.phial.membership.MemberState;
+import io.phial.membership.wire.Announcement;
+import io.phial.membership.wire.Frame;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.RosterSyncEntry;
+import io.phial.membership.wire.Rumour;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node's gossip membership, as a deterministic state machine. Not thread-safe.
+ *
+ * <p>Inputs are frames, probe results, lost connections and ticks, each with a monotonic timestamp.
+ * Outputs go to {@link GossipActions}. See {@code docs/how-it-works/membership.md} for the
+ * protocol.
+ */
+public final class GossipProtocol {
+  private static final int GREETINGS_MAX = 16;
+
+  private final GossipOptions options;
+  private final RandomGenerator random;
+  private final GossipActions outbox;
+  private final JoinProtocol joining;
+  private final Roster roster;
+  private final GossipSender gossipSender;
+  private final ObserverAssignments assignments;
+  private final LocalHealth health;
+  private final ReachabilityCheck reachability;
+  private final ReachableShare reach;
+  private final NodeJudge judge;
+  private final LossyPeerDetector lossyPeers;
+  private final PausingNodeDetector pauses;
+  private final RumourHandler news;
+  private final HeartbeatExchange heartbeats;
+  private final AntiEntropy antiEntropy;
+  private boolean running;
+  private boolean left;
+  private long lastInputNanos;
+  private int greetings;
+
+  /** Creates the state machine without starting it. */
+  public GossipProtocol(
+      GossipOptions options,
+      NodeInfo self,
+      long incarnation,
+      RandomGenerator random,
+      GossipActions outbox) {
+    check(incarnation >= 0, "incarnation", "0 or more", incarnation);
+    this.options = options;
+    this.random = random;
+    this.outbox = outbox;
+    roster = new Roster(options, self, incarnation, outbox);
+    assignments = new ObserverAssignments(options, roster, outbox);
+    gossipSender = new GossipSender(options, self, incarnation, roster, random, outbox);
+    health = new LocalHealth(options, assignments);
+    reachability = new ReachabilityCheck(options, roster, gossipSender, random);
+    reach = new ReachableShare(options, roster, reachability);
+    judge = new NodeJudge(options, roster, gossipSender, health, reach, outbox);
+    lossyPeers = new LossyPeerDetector(options, roster, gossipSender, health, judge);
+    pauses = new PausingNodeDetector(options, roster, gossipSender, health);
+    news = new RumourHandler(options, roster, gossipSender, judge, lossyPeers, pauses, outbox);
+    heartbeats = new HeartbeatExchange(options, roster, assignments, gossipSender, health);
+    antiEntropy = new AntiEntropy(options, roster, gossipSender, random);
+    joining = new JoinProtocol(options, roster, gossipSender, random);
+  }
+
+  /** Starts joining through the seeds, ignoring this node's own address. */
+  public void start(Collection<Endpoint> seeds, long nowNanos) {
+    start(seeds, false, nowNanos);
+  }
+
+  /**
+   * Starts joining through the seeds.
+   *
+   * @param more true if more addresses will follow through {@link #seeds}, so this node must not
+   *     assume it is alone
+   */
+  public void start(Collection<Endpoint> seeds, boolean more, long nowNanos) {
+    seeds(seeds);
+    running = true;
+    lastInputNanos = nowNanos;
+    health.start(!joining.hasSeeds() && !more, nowNanos);
+    gossipSender.health(health.ill().code);
+    heartbeats.start(nowNanos + random.nextLong(options.intervalNanos()));
+    antiEntropy.start(nowNanos);
+    joining.start(nowNanos);
+  }
+
+  /** Replaces the seeds, for example after a DNS change. Ignores this node's own address. */
+  public void seeds(Collection<Endpoint> now) {
+    joining.seeds(now);
+  }
+
+  /** Handles a verified frame. Ignores frames that are not about membership. */
+  public void onFrame(Endpoint from, Frame frame, long nowNanos) {
+    if (!running) {
+      return;
+    }
+    advance(nowNanos);
+    if (frame instanceof Frame.ShortBeat shortBeat) {
+      Frame.Beat beat = heartbeats.expand(shortBeat, nowNanos);
+      if (beat == null) {
+        greet(from);
+      } else {
+        onSpoken(from, beat, shortBeat.wanted(), nowNanos);
+      }
+    } else if (frame instanceof Frame.Spoken spoken) {
+      onSpoken(from, spoken, frame instanceof Frame.Beat, nowNanos);
+    }
+    gossipSender.flush(nowNanos);
+  }
+
+  private void onSpoken(Endpoint from, Frame.Spoken frame, boolean echoWanted, long nowNanos) {
+    Frame.Speaker by = frame.from();
+    if (frame instanceof Frame.Inquiry inquiry) {
+      onInquiry(from, inquiry);
+      return;
+    }
+    if (by.id().equals(gossipSender.self().id())) {
+      if (frame instanceof Frame.Join join
+          && !join.node().gossip().equals(gossipSender.self().gossip())) {
+        outbox.idTaken(gossipSender.self(), join.node());
+      }
+      return;
+    }
+    if (frame instanceof Frame.InquiryReply) {
+      return;
+    }
+    if (frame instanceof Frame.Join join) {
+      onJoin(from, join, nowNanos);
+      return;
+    }
+    if (frame instanceof Frame.JoinReply reply) {
+      onStates(by, reply.states(), nowNanos);
+    } else if (frame instanceof Frame.Sync sync) {
+      onStates(by, sync.states(), nowNanos);
+    }
+    RosterEntry peer = recognise(from, by, nowNanos);
+    if (peer == null) {
+      return;
+    }
+    if (peer.state == MemberState.UNREACHABLE && !peer.observed && !peer.isLossyOnly()) {
+      // This node may have missed an update from the peer's observers. Let the peer refute the
+      // verdict.
+      tellOff(peer, from, nowNanos);
+    }
+    if (frame instanceof Frame.Beat beat) {
+      onBeat(peer, from, beat, echoWanted, nowNanos);
+    } else {
+      onOther(peer, frame, nowNanos);
+    }
+    if (frame instanceof Frame.Gossiping gossiping && !gossiping.rumours().isEmpty()) {
+      for (Rumour rumour : gossiping.rumours()) {
+        news.onRumour(by, from, rumour, nowNanos);
+      }
+      assignments.update(nowNanos);
+    }
+  }
+
+  /** Answers a starting node's inquiry, and reports whether a live node already has its id. */
+  private void onInquiry(Endpoint from, Frame.Inquiry inquiry) {
+    NodeInfo owner = null;
+    if (inquiry.from().id().equals(gossipSender.self().id())) {
+      owner = gossipSender.self();
+    } else {
+      RosterEntry known = roster.get(inquiry.from().id());
+      boolean lives =
+          known != null && (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT);
+      // An impaired node makes no accusations, so it may list crashed nodes as alive indefinitely.
+      owner = lives && !isImpaired() ? known.node : null;
+    }
+    Frame.InquiryReply reply =
+        PreJoinDiscovery.answer(gossipSender.speaker(), gossipSender.self(), inquiry, owner);
+    if (reply.holder() != null) {
+      outbox.idTaken(reply.holder(), inquiry.node());
+    }
+    gossipSender.send(from, reply);
+  }
+
+  private void onJoin(Endpoint from, Frame.Join join, long nowNanos) {
+    Frame.Speaker by = join.from();
+    RosterEntry known = roster.get(by.id());
+    boolean stranger = known == null || by.birth() > known.birth;
+    RosterEntry peer = news.onJoin(join.node(), by.birth(), by.incarnation(), nowNanos);
+    if (peer != null && peer.watch != null) {
+      // A join means the peer knows no other nodes, or lacks this node's short name.
+      peer.watch.acquainted = false;
+      peer.watch.introducedSequence = -1;
+    }
+    if (stranger || peer == null) {
+      gossipSender.reply(peer == null ? from : peer.node.gossip(), by.id(), nowNanos);
+    } else {
+      // Do not use the stored address: the peer may have moved and had its clock set back.
+      gossipSender.replyShort(join.node().gossip(), peer);
+    }
+    assignments.update(nowNanos);
+  }
+
+  private void onStates(Frame.Speaker by, List<RosterSyncEntry> states, long nowNanos) {
+    long before = antiEntropy.digest();
+    for (RosterSyncEntry state : states) {
+      news.onState(by, state, nowNanos);
+    }
+    antiEntropy.onStates(before, nowNanos);
+    assignments.update(nowNanos);
+  }
+
+  /**
+   * Updates and returns the sender's roster entry, or returns null if the frame must be ignored.
+   */
+  private @Nullable RosterEntry recognise(Endpoint from, Frame.Speaker by, long nowNanos) {
+    RosterEntry peer = roster.get(by.id());
+    if (peer == null) {
+      greet(from);
+      return null;
+    }
+    if (by.incarnation() < peer.incarnation && by.birth() < peer.birth) {
+      // The sender is an earlier process with this id, or its clock was set back.
+      gossipSender.tell(from, new Rumour.Alive(peer.node, peer.birth, peer.incarnation));
+      return null;
+    }
+    if (by.birth() > peer.birth) {
+      // The sender is a new process with this id. Its reply will carry its addresses.
+      greet(from);
+      return null;
+    }
+    news.onAlive(peer.node, by.birth(), by.incarnation(), nowNanos);
+    if (peer.isGone()) {
+      tellOff(peer, from, nowNanos);
+      return null;
+    }
+    peer.heard = true;
+    peer.heardNanos = nowNanos;
+    peer.missedCall = false;
+    return peer;
+  }
+
+  /** Sends a join to an unknown node, which replies with its roster. */
+  private void greet(Endpoint to) {
+    if (greetings < GREETINGS_MAX) {
+      greetings++;
+      gossipSender.send(to, new Frame.Join(gossipSender.speaker(), gossipSender.self()));
+    }
+  }
+
+  /** Sends a peer the verdict against it, so that it can refute it. */
+  private void tellOff(RosterEntry peer, Endpoint to, long nowNanos) {
+    PeerObservation watch = roster.watch(peer);
+    if (!watch.told || nowNanos - watch.toldNanos >= options.intervalNanos() / 2) {
+      watch.told = true;
+      watch.toldNanos = nowNanos;
+      gossipSender.tell(to, RumourHandler.gone(peer));
+    }
+  }
+
+  private void onOther(RosterEntry peer, Frame.Spoken frame, long nowNanos) {
+    if (frame instanceof Frame.Echo echo) {
+      peer.health = (byte) echo.health();
+      heartbeats.onEcho(peer, echo.echoSequence(), echo.echoHoldNanos(), nowNanos);
+    } else if (frame instanceof Frame.Gossip gossip) {
+      peer.health = (byte) gossip.health();
+    } else if (frame instanceof Frame.Call call) {
+      reachability.onCall(peer, call.answer(), nowNanos);
+    } else if (frame instanceof Frame.Digest digest) {
+      antiEntropy.onDigest(peer, digest.digest(), nowNanos);
+    } else if (frame instanceof Frame.Sync sync && sync.answer()) {
+      gossipSender.sync(peer.node.gossip(), false);
+    } else if (frame instanceof Frame.Leave) {
+      onLeave(peer, nowNanos);
+    }
+  }
+
+  private void onBeat(
+      RosterEntry peer, Endpoint from, Frame.Beat beat, boolean echoWanted, long nowNanos) {
+    peer.health = (byte) beat.health();
+    PeerObservation watch = roster.watch(peer);
+    heartbeats.onEcho(peer, beat.echoSequence(), beat.echoHoldNanos(), nowNanos);
+    heartbeats.learn(peer, beat.from());
+    if (beat.sequence() <= watch.sequence) {
+      return;
+    }
+    assignments.lookAtOnce(peer, nowNanos);
+    long silence = peer.silenceNanos(nowNanos);
+    // A pause at either end says nothing about the network. Learning it would hide the next one.
+    boolean paused =
+        health.isDraining(nowNanos) || beat.health() == LocalHealth.Ill.RECOVERING.code;
+    // Neither does an outage, such as a partition that has healed.
+    boolean wasAway = peer.phi(nowNanos) >= options.outagePhi();
+    watch.onBeat(beat.sequence(), nowNanos, paused || wasAway);
+    heartbeats.echo(peer, echoWanted);
+    news.tellEpitaph(peer);
+    if (!peer.observed) {
+      return;
+    }
+    judge.withdraw(peer);
+    if (peer.state == MemberState.UNREACHABLE && !peer.isLossyOnly()) {
+      // This prompts the peer to announce its return to all nodes, not only its observers.
+      gossipSender.tell(from, RumourHandler.gone(peer));
+    }
+    if (peer.state != MemberState.ALIVE) {
+      roster.relent(peer, peer.phi(nowNanos), NodeReasonText.beatsAgain(silence), nowNanos);
+    }
+  }
+
+  private void onLeave(RosterEntry peer, long nowNanos) {
+    roster.move(peer, MemberState.LEFT, 0, NodeReasonText.goodbye(), nowNanos);
+    gossipSender.passOn(RumourHandler.gone(peer));
+    assignments.update(nowNanos);
+  }
+
+  /** Handles the result of a probe. */
+  public void onProbe(String nodeId, ProbeResult result, long nowNanos) {
+    if (!running) {
+      return;
+    }
+    advance(nowNanos);
+    RosterEntry peer = roster.get(nodeId);
+    if (peer == null || peer.isGone() || !peer.observed) {
+      return;
+    }
+    if (result == ProbeResult.ACCEPTED) {
+      onAccepted(peer, nowNanos);
+    } else if (result == ProbeResult.REFUSED && mayAccuseOfRefusal()) {
+      judge.onRefused(peer, nowNanos);
+      assignments.update(nowNanos);
+    }
+    gossipSender.flush(nowNanos);
+  }
+
+  private boolean mayAccuseOfRefusal() {
+    // A refused connection is reliable evidence even if this node is deaf or lossy, but not after a
+    // stall.
+    LocalHealth.Ill ill = health.ill();
+    return ill != LocalHealth.Ill.STARTING && ill != LocalHealth.Ill.RECOVERING;
+  }
+
+  private void onAccepted(RosterEntry peer, long nowNanos) {
+    PeerObservation watch = roster.watch(peer);
+    watch.closed = false;
+    ObserverVote own = watch.votes.get(gossipSender.self().id());
+    if (own != null && own.isRefused()) {
+      judge.withdraw(peer);
+      judge.judge(peer, nowNanos);
+    }
+  }
+
+  /**
+   * Handles the loss of the connection to an observed node. This is a hint, not proof of failure.
+   *
+   * @param closed true for a clean close, as on process exit; false for a reset or error, which a
+   *     firewall can also cause
+   */
+  public void onConnectionLost(String nodeId, boolean closed, long nowNanos) {
+    if (!running) {
+      return;
+    }
+    advance(nowNanos);
+    RosterEntry peer = roster.get(nodeId);
+    if (peer == null || peer.isGone() || !peer.observed) {
+      return;
+    }
+    PeerObservation watch = roster.watch(peer);
+    // If the peer was already silent, this may only be an idle timeout during a partition.
+    watch.closed = closed && watch.silenceNanos(nowNanos) < options.suspectSilenceNanosMin();
+    watch.closedNanos = nowNanos;
+    judge.probe(peer, nowNanos);
+    judge.toOtherObservers(
+        peer, new Rumour.ProbeRequest(peer.id(), peer.incarnation, gossipSender.self().id()));
+  }
+
+  /** Runs periodic work. Call every {@link GossipOptions#tickNanos}. */
+  public void onTick(long nowNanos) {
+    if (!running) {
+      return;
+    }
+    advance(nowNanos);
+    greetings = 0;
+    assignments.update(nowNanos);
+    boolean wasImpaired = health.isImpaired();
+    health.update(heartbeats.nextSequence(), nowNanos);
+    gossipSender.health(health.ill().code);
+    if (wasImpaired && !health.isImpaired()) {
+      antiEntropy.hurry(nowNanos);
+    }
+    // Iterate by index: a verdict may append to the list.
+    for (int i = 0; i < roster.watches().size(); i++) {
+      RosterEntry peer = roster.watches().get(i).peer;
+      judge.judge(peer, nowNanos);
+      lossyPeers.judge(peer, nowNanos);
+      pauses.judge(roster.watch(peer), nowNanos);
+    }
+    pauses.onTick(nowNanos);
+    assignments.update(nowNanos);
+    reachability.onTick(nowNanos);
+    heartbeats.beat(nowNanos);
+    joining.onTick(nowNanos);
+    antiEntropy.onTick(nowNanos);
+    gossipSender.flush(nowNanos);
+  }
+
+  /** Detects whether this node has stalled since its last input. */
+  private void advance(long nowNanos) {
+    long gap = nowNanos - lastInputNanos;
+    lastInputNanos = nowNanos;
+    if (gap > options.stallNanos()) {
+      health.recover(heartbeats.nextSequence(), nowNanos);
+      pauses.onResumed(nowNanos);
+      gossipSender.health(health.ill().code);
+      for (RosterEntry peer : roster.peers()) {
+        peer.shift(gap - options.tickNanos());
+        if (peer.watch != null) {
+          peer.watch.votes.clear();
+          peer.watch.accused = false;
+        }
+      }
+    } else if (gap > options.intervalNanos()) {
+      health.hiccup(nowNanos);
+    }
+  }
+
+  /**
+   * Declares a silent node DEAD on an operator's word, which needs no majority. If it returns after
+   * all, it learns of that like any other node.
+   */
+  public void declareGone(String nodeId, String reason, long nowNanos) {
+    RosterEntry peer = roster.get(nodeId);
+    if (running
+        && peer != null
+        && !peer.isGone()
+        && (peer.state != MemberState.ALIVE || isDeaf())) {
+      roster.move(peer, MemberState.DEAD, peer.fusedPhi, reason, nowNanos);
+    }
+  }
+
+  /** Returns what this node says about itself. */
+  public Announcement announcement() {
+    return gossipSender.self().announcement();
+  }
+
+  /** Replaces that with a later revision. The next tick sends it. */
+  public void announce(Announcement next) {
+    check(next.revision() > announcement().revision(), "revision", "higher", next.revision());
+    gossipSender.announce(next);
+  }
+
+  /** Sends a goodbye to all peers and stops. */
+  public void leave(long nowNanos) {
+    if (!running) {
+      return;
+    }
+    for (RosterEntry peer : roster.peers()) {
+      if (!peer.isGone()) {
+        gossipSender.send(peer.node.gossip(), new Frame.Leave(gossipSender.speaker()));
+      }
+    }
+    running = false;
+    left = true;
+  }
+
+  /** All known nodes, including this one, sorted by id. */
+  public List<PeerStatus> members(long nowNanos) {
+    List<PeerStatus> members = new ArrayList<>();
+    boolean pausing = !left && pauses.isPausing();
+    MemberState state = pausing ? MemberState.UNREACHABLE : MemberState.ALIVE;
+    members.add(
+        new PeerStatus(
+            gossipSender.self(),
+            gossipSender.incarnation(),
+            left ? MemberState.LEFT : state,
+            0,
+            0,
+            0,
+            false,
+            !left,
+            pausing,
+            pausing && !isImpaired() ? pauses.reason() : health.ill().reason));
+    for (RosterEntry peer : roster.peers()) {
+      members.add(peer.toMember(options.intervalNanos(), pauses.reason(), nowNanos));
+    }
+    members.sort(Comparator.comparing(member -> member.node().id()));
+    return members;
+  }
+
+  /** This node's incarnation, which increases with each refutation. */
+  public long incarnation() {
+    return gossipSender.incarnation();
+  }
+
+  /** True while this node must not accuse others, for example during startup or after a stall. */
+  public boolean isImpaired() {
+    return health.isImpaired();
+  }
+
+  /** True while this node observes several peers and hears none of them. */
+  public boolean isDeaf() {
+    return health.ill() == LocalHealth.Ill.DEAF;
+  }
+
+  /** Increases when {@link PeerStatus#pausing} may have changed without a {@link PeerEvent}. */
+  public long pausingVersion() {
+    return pauses.version();
+  }
+
+  /** True if a majority of the roster is reachable. */
+  public boolean hasMajority() {
+    return reach.hasMajority(lastInputNanos);
+  }
+
+  /** Number of nodes rejected because the roster was full. */
+  public long turnedAway() {
+    return roster.turnedAway();
+  }
+
+  /** Returns the current table sizes. */
+  public MembershipTableSizes tables() {
+    int votes = 0;
+    for (int i = 0; i < roster.watches().size(); i++) {
+      votes = Math.max(votes, roster.watches().get(i).votes.size());
+    }
+    return new MembershipTableSizes(
+        roster.peers().size(),
+        roster.gone(),
+        gossipSender.rumours(),
+        roster.watches().size(),
+        votes);
+  }
+}

@@ -1,0 +1,295 @@
+package io.phial.membership.gossip;
+
+import io.phial.Endpoint;
+import io.phial.membership.MemberState;
+import io.phial.membership.wire.GossipedNodeState;
+import io.phial.membership.wire.NodeInfo;
+import io.phial.membership.wire.RosterSyncEntry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** All known nodes, in order of discovery. */
+final class Roster {
+  private final GossipOptions options;
+  private final GossipActions outbox;
+  private final RosterEntry self;
+  private final Map<String, RosterEntry> byId = new HashMap<>();
+  private final Map<Endpoint, RosterEntry> byAddress = new HashMap<>();
+
+  /** All entries, starting with this node's. */
+  private final List<RosterEntry> all = new ArrayList<>();
+
+  /** Observation state for the peers that need it. */
+  private final List<PeerObservation> watches = new ArrayList<>();
+
+  private int expected = 1;
+  private int gone;
+  private long version;
+  private long turnedAway;
+
+  Roster(GossipOptions options, NodeInfo node, long incarnation, GossipActions outbox) {
+    this.options = options;
+    this.outbox = outbox;
+    self = new RosterEntry(node, incarnation, incarnation, 0);
+    all.add(self);
+  }
+
+  /** This node's entry, used only for observer selection. */
+  RosterEntry self() {
+    return self;
+  }
+
+  /** All entries, starting with this node's. */
+  List<RosterEntry> all() {
+    return all;
+  }
+
+  /** All entries except this node's. */
+  List<RosterEntry> peers() {
+    return all.subList(1, all.size());
+  }
+
+  List<PeerObservation> watches() {
+    return watches;
+  }
+
+  @Nullable RosterEntry get(String id) {
+    return byId.get(id);
+  }
+
+  /** Number of nodes that are neither DEAD nor LEFT, including this one. */
+  int expected() {
+    return expected;
+  }
+
+  int gone() {
+    return gone;
+  }
+
+  /** Increases whenever a node joins, departs or changes address. */
+  long version() {
+    return version;
+  }
+
+  /** Number of nodes rejected because the roster was full. */
+  long turnedAway() {
+    return turnedAway;
+  }
+
+  /** Adds an entry, or returns null if the roster is full. */
+  @Nullable RosterEntry add(NodeInfo node, long birth, long incarnation, long nowNanos) {
+    if (all.size() >= GossipOptions.NODES_MAX) {
+      turnedAway++;
+      return null;
+    }
+    RosterEntry peer = new RosterEntry(node, birth, incarnation, nowNanos);
+    byId.put(node.id(), peer);
+    all.add(peer);
+    expected++;
+    version++;
+    return peer;
+  }
+
+  /** Publishes the event for a newly discovered node. */
+  void introduce(RosterEntry peer) {
+    outbox.event(
+        new PeerEvent(peer.node, peer.incarnation, null, MemberState.ALIVE, 0, peer.reason()));
+  }
+
+  /** Marks a peer that is no longer silent as ALIVE, unless it is lossy or keeps pausing. */
+  void relent(RosterEntry peer, double phi, String reason, long nowNanos) {
+    PeerObservation watch = peer.watch;
+    if (peer.state == MemberState.UNREACHABLE && watch != null && watch.lossState.isHeld()) {
+      watch.lossState.sole = true;
+    } else {
+      move(peer, MemberState.ALIVE, phi, reason, nowNanos);
+    }
+  }
+
+  /** Makes a peer UNREACHABLE although it is not silent. */
+  void hold(RosterEntry peer, String reason, long nowNanos) {
+    if (peer.state == MemberState.ALIVE || peer.state == MemberState.SUSPECT) {
+      watch(peer).lossState.sole = true;
+      move(peer, MemberState.UNREACHABLE, 0, reason, nowNanos);
+    }
+  }
+
+  /** Makes a held peer ALIVE, unless it is silent or another report still holds it. */
+  void release(RosterEntry peer, String reason, long nowNanos) {
+    PeerLossState lossState = watch(peer).lossState;
+    if (lossState.sole && !lossState.isHeld()) {
+      lossState.sole = false;
+      move(peer, MemberState.ALIVE, 0, reason, nowNanos);
+    }
+  }
+
+  /** Marks a newly discovered node as already gone, without publishing an event. */
+  void bury(RosterEntry peer, MemberState as, String reason) {
+    peer.state = as;
+    peer.reason = reason;
+    expected--;
+    gone++;
+    version++;
+    forgetOldestBut(peer);
+  }
+
+  /** All transitions go through here. */
+  void move(RosterEntry peer, MemberState to, double phi, String reason, long nowNanos) {
+    MemberState from = peer.state;
+    if (from == to || (peer.isGone() && to != MemberState.ALIVE)) {
+      throw new IllegalStateException("node=" + peer.id() + " from=" + from + " to=" + to);
+    }
+    boolean wasGone = peer.isGone();
+    peer.state = to;
+    peer.stateNanos = nowNanos;
+    peer.reason = reason;
+    peer.fusedPhi = (float) phi;
+    if (wasGone != peer.isGone()) {
+      peer.acquit();
+      expected += wasGone ? 1 : -1;
+      gone += wasGone ? -1 : 1;
+      version++;
+      forgetOldestBut(peer);
+    }
+    outbox.event(new PeerEvent(peer.node, peer.incarnation, from, to, phi, reason));
+  }
+
+  /**
+   * Records the peer as the holder of its gossip address.
+   *
+   * @return another entry that still has the same address, or null
+   */
+  @Nullable RosterEntry settle(RosterEntry peer) {
+    RosterEntry before = byAddress.put(peer.node.gossip(), peer);
+    boolean same = before == peer || before == null;
+    return same || !before.node.gossip().equals(peer.node.gossip()) ? null : before;
+  }
+
+  /** Updates a peer's addresses. */
+  void moveTo(RosterEntry peer, NodeInfo node) {
+    if (byAddress.get(peer.node.gossip()) == peer) {
+      byAddress.remove(peer.node.gossip());
+    }
+    peer.node = node;
+    version++;
+  }
+
+  /** Returns the peer's observation state, creating it if needed. */
+  PeerObservation watch(RosterEntry peer) {
+    PeerObservation current = peer.watch;
+    if (current == null) {
+      current = new PeerObservation(peer);
+      peer.watch = current;
+      watches.add(current);
+    }
+    return current;
+  }
+
+  /** The observers of a node; computed again only when the roster has changed. */
+  List<RosterEntry> observersOf(RosterEntry subject) {
+    PeerObservation watch = subject == self ? selfWatch() : watch(subject);
+    if (watch.observersVersion != version) {
+      watch.observersVersion = version;
+      watch.observers = ObserverSelection.of(subject, all, options.observers());
+    }
+    return watch.observers;
+  }
+
+  private PeerObservation selfWatch() {
+    PeerObservation own = self.watch;
+    if (own == null) {
+      own = new PeerObservation(self);
+      self.watch = own;
+    }
+    return own;
+  }
+
+  /** Discards idle observation state. */
+  void tidy() {
+    watches.removeIf(
+        watch -> {
+          boolean idle = watch.isIdle();
+          if (idle) {
+            watch.peer.watch = null;
+          }
+          return idle;
+        });
+  }
+
+  /** Converts an entry to the form sent to other nodes. */
+  static RosterSyncEntry state(RosterEntry peer) {
+    GossipedNodeState standing =
+        switch (peer.state) {
+          case ALIVE, SUSPECT -> GossipedNodeState.ALIVE;
+          case UNREACHABLE -> GossipedNodeState.UNREACHABLE;
+          case DEAD -> GossipedNodeState.DEAD;
+          case LEFT -> GossipedNodeState.LEFT;
+        };
+    return new RosterSyncEntry(peer.node, peer.birth, peer.incarnation, standing, peer.evidence);
+  }
+
+  /** An order-independent digest of the active nodes, their incarnations and announcements. */
+  long digest(long ownIncarnation) {
+    long sum = mix(self, ownIncarnation);
+    for (int i = 1; i < all.size(); i++) {
+      RosterEntry peer = all.get(i);
+      if (!peer.isGone()) {
+        sum += mix(peer, peer.incarnation);
+      }
+    }
+    return sum;
+  }
+
+  private static long mix(RosterEntry entry, long incarnation) {
+    return ObserverSelection.draw(entry.hash + entry.node.announcement().revision(), incarnation);
+  }
+
+  /** Removes DEAD and LEFT nodes after their retention time. */
+  void forget(long nowNanos) {
+    for (RosterEntry peer : List.copyOf(peers())) {
+      long keep =
+          peer.state == MemberState.DEAD
+              ? GossipOptions.deadNanosMax()
+              : GossipOptions.leftNanosMax();
+      if (peer.isGone() && nowNanos - peer.stateNanos > keep) {
+        remove(peer);
+      }
+    }
+  }
+
+  /**
+   * Evicts the oldest DEAD or LEFT entry when over the limit. Keeps {@code latest}, which is still
+   * in use.
+   */
+  private void forgetOldestBut(RosterEntry latest) {
+    if (gone <= GossipOptions.GONE_MAX) {
+      return;
+    }
+    RosterEntry oldest = null;
+    for (int i = 1; i < all.size(); i++) {
+      RosterEntry peer = all.get(i);
+      boolean older = oldest == null || peer.stateNanos - oldest.stateNanos < 0;
+      oldest = peer.isGone() && peer != latest && older ? peer : oldest;
+    }
+    if (oldest == null) {
+      throw new IllegalStateException("gone=" + gone + " but no entry is DEAD or LEFT");
+    }
+    remove(oldest);
+  }
+
+  private void remove(RosterEntry peer) {
+    byId.remove(peer.id());
+    all.remove(peer);
+    byAddress.remove(peer.node.gossip(), peer);
+    PeerObservation watch = peer.watch;
+    if (watch != null) {
+      watches.remove(watch);
+      peer.watch = null;
+    }
+    gone--;
+    version++;
+  }
+}

@@ -1,0 +1,216 @@
+package io.phial.membership.net;
+
+import io.netty.channel.Channel;
+import io.netty.util.NetUtil;
+import io.phial.Endpoint;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.MalformedFrameException.Kind;
+import io.phial.membership.gossip.ProbeResult;
+import io.phial.membership.wire.Frame;
+import io.phial.membership.wire.FrameCodec;
+import io.phial.membership.wire.GossipBandwidthLimit;
+import io.phial.membership.wire.GossipBandwidthLimit.Share;
+import io.phial.membership.wire.GossipRefusalReply;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.logging.Logger;
+import io.vertx.core.internal.logging.LoggerFactory;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends and receives sealed frames within the bandwidth budget, over UDP and TCP ({@link
+ * GossipStreams}) on the same port number. Confined to one context.
+ */
+final class GossipTransport {
+  private static final Logger LOG = LoggerFactory.getLogger(GossipTransport.class);
+
+  /** Budget of membership traffic; heartbeats are never held back. */
+  private static final int BYTES_PER_SECOND_MAX = 262_144;
+
+  /** Minimum time between refusal replies, to limit the cost of a flood. */
+  private static final long REFUSAL_NANOS = 20_000_000L;
+
+  /** Receives transport events on the transport's context. */
+  interface Listener {
+    /** A valid frame arrived from this cluster. */
+    void onFrame(Endpoint from, Frame frame);
+
+    /** As {@link GossipLoop.Listener#onStream}. */
+    void onStream(Channel channel, byte[] unread);
+
+    /** As {@link GossipLoop.Listener#onListening}. */
+    default void onListening(int port, int room) {}
+
+    /** The connection to an observed node ended. {@code closed} is true for a clean close. */
+    void onConnectionLost(String nodeId, boolean closed);
+
+    /**
+     * This node rejected a peer's datagram or, if {@code byOther}, the peer rejected this node's.
+     */
+    void onRefused(Endpoint from, Kind reason, boolean byOther);
+  }
+
+  private final Context context;
+  private final FrameCodec codec;
+  private final Listener listener;
+  private final GossipCounts counts;
+  private final GossipBandwidthLimit budget;
+  private final GossipStreams streams;
+
+  private final ByteBuffer out = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
+
+  private @Nullable GossipSocket port;
+  private boolean stopped;
+  private long refusedNanos = System.nanoTime() - REFUSAL_NANOS;
+
+  /** Creates the transport without opening the port. Must be called on {@code context}. */
+  GossipTransport(
+      Vertx vertx,
+      Context context,
+      long idleMillis,
+      GossipSeal seal,
+      GossipCounts counts,
+      Listener listener) {
+    this.context = context;
+    this.codec = seal.datagrams();
+    this.listener = listener;
+    this.counts = counts;
+    this.budget = new GossipBandwidthLimit(BYTES_PER_SECOND_MAX);
+
+    this.streams =
+        new GossipStreams(
+            vertx,
+            GossipLoop.CONNECTIONS_MAX,
+            idleMillis,
+            seal.streams(),
+            counts,
+            this::deliver,
+            listener);
+  }
+
+  /** Opens the datagram socket and the server on the same port number. */
+  Future<Void> start(Endpoint bind) {
+    return GossipSocket.open(context, address(bind), this::onDatagram)
+        .compose(
+            opened -> {
+              port = opened;
+              return streams.start(bind).onFailure(e -> opened.close());
+            })
+        .mapEmpty();
+  }
+
+  Future<Void> stop() {
+    if (stopped) {
+      return Future.succeededFuture();
+    }
+    stopped = true;
+    return Future.join(port == null ? Future.succeededFuture() : port.close(), streams.stop())
+        .mapEmpty();
+  }
+
+  /** Sends a datagram. Throws if the frame is too large, which is a bug in the caller. */
+  void send(Endpoint to, Frame frame) {
+    GossipSocket open = port;
+    if (open == null || stopped) {
+      return;
+    }
+    out.clear();
+    int length = codec.encode(frame, out);
+    Share share = GossipBandwidthLimit.shareOf(frame);
+    if (!budget.take(share, length + GossipCounts.UDP_HEADER_BYTES, System.nanoTime())) {
+      counts.withheld(share);
+      return;
+    }
+    counts.datagramOut(length);
+    write(open, Arrays.copyOf(out.array(), length), to);
+  }
+
+  private static void write(GossipSocket open, byte[] datagram, Endpoint to) {
+    InetSocketAddress address = address(to);
+    if (!address.isUnresolved()) {
+      open.send(datagram, address);
+    }
+  }
+
+  // Never resolves host names, which would block the event loop.
+  private static InetSocketAddress address(Endpoint endpoint) {
+    InetAddress host = NetUtil.createInetAddressFromIpAddressString(endpoint.host());
+    return host == null
+        ? InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port())
+        : new InetSocketAddress(host, endpoint.port());
+  }
+
+  /** Sends a frame over a new connection, best effort. */
+  void stream(Endpoint to, Frame frame) {
+    Buffer bytes = streams.encode(frame);
+    Share share = GossipBandwidthLimit.shareOf(frame);
+    if (!budget.take(share, bytes.length(), System.nanoTime()) || !streams.send(to, bytes)) {
+      counts.withheld(share);
+    }
+  }
+
+  /** Tries to connect and reports the result. */
+  void probe(String nodeId, Endpoint to, BiConsumer<String, ProbeResult> answer) {
+    streams.probe(nodeId, to, answer);
+  }
+
+  /** Keeps a connection open to each of these nodes and to no others. */
+  void observe(Map<String, Endpoint> subjects) {
+    streams.observe(subjects);
+  }
+
+  private void onDatagram(InetSocketAddress sender, byte[] data) {
+    counts.datagramIn(data.length);
+    if (data.length > FrameCodec.DATAGRAM_BYTES_MAX) {
+      counts.dropped(Kind.TOO_BIG);
+    } else {
+      onPacket(new Endpoint(NetUtil.toAddressString(sender.getAddress()), sender.getPort()), data);
+    }
+  }
+
+  private void onPacket(Endpoint from, byte[] bytes) {
+    Kind refusal = GossipRefusalReply.decode(bytes);
+    if (refusal != null) {
+      listener.onRefused(from, refusal, true);
+      return;
+    }
+    try {
+      deliver(from, codec.decode(ByteBuffer.wrap(bytes)));
+    } catch (MalformedFrameException e) {
+      counts.dropped(e.kind());
+      refuse(from, bytes.length, e.kind());
+    }
+  }
+
+  // Without a readable reply, a misconfiguration would look like a network fault.
+  private void refuse(Endpoint to, int length, Kind reason) {
+    byte[] refusal = GossipRefusalReply.encode(reason);
+    long now = System.nanoTime();
+    if (refusal == null || length < GossipRefusalReply.BYTES || stopped) {
+      return;
+    }
+    listener.onRefused(to, reason, false);
+    GossipSocket open = port;
+    if (open != null && now - refusedNanos >= REFUSAL_NANOS) {
+      refusedNanos = now;
+      write(open, refusal, to);
+    }
+  }
+
+  private void deliver(Endpoint from, Frame frame) {
+    counts.framesIn.incrementAndGet();
+    try {
+      listener.onFrame(from, frame);
+    } catch (RuntimeException e) {
+      LOG.error("failed to handle a frame from " + from + "; dropped", e);
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package io.phial.membership.net;
+
+import io.netty.util.NetUtil;
+import io.phial.Endpoint;
+import io.vertx.core.Vertx;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves each configured seed to all of its addresses. Names need repeated lookups, because the
+ * pods behind them change. Thread-safe; {@link #resolve} blocks.
+ */
+public final class SeedResolver {
+  /** Maximum number of addresses across all names. */
+  static final int ADDRESSES_MAX = 64;
+
+  private static final long LOOKUP_MILLIS = 2_000;
+
+  /** Finds all addresses of a name. */
+  @FunctionalInterface
+  public interface Lookup {
+    /** Blocks for as long as the system's resolver does. */
+    InetAddress[] of(String name) throws UnknownHostException;
+  }
+
+  private final List<Endpoint> numeric = new ArrayList<>();
+  private final List<Endpoint> names = new ArrayList<>();
+  private final Lookup lookup;
+  private @Nullable List<Endpoint> last;
+  private volatile List<Endpoint> unresolved = List.of();
+
+  /** Creates the resolver without looking anything up. */
+  public SeedResolver(List<Endpoint> configured, Lookup lookup) {
+    this.lookup = lookup;
+    for (Endpoint seed : configured) {
+      boolean known =
+          NetUtil.isValidIpV4Address(seed.host()) || NetUtil.isValidIpV6Address(seed.host());
+      (known ? numeric : names).add(seed);
+    }
+  }
+
+  /** The seeds that need no DNS lookup. */
+  public List<Endpoint> numeric() {
+    return List.copyOf(numeric);
+  }
+
+  /** The names that had no address at the last look-up. */
+  List<Endpoint> unresolved() {
+    return unresolved;
+  }
+
+  /** True when there is something to look up. */
+  public boolean hasNames() {
+    return !names.isEmpty();
+  }
+
+  /**
+   * Resolves all names, skipping unknown ones.
+   *
+   * @return all seeds, or null if they are unchanged since the last call
+   */
+  synchronized @Nullable List<Endpoint> resolve() {
+    Set<Endpoint> found = new LinkedHashSet<>(numeric);
+    List<Endpoint> unknown = new ArrayList<>();
+    for (Endpoint name : names) {
+      InetAddress[] addresses = addresses(name.host());
+      if (addresses.length == 0) {
+        unknown.add(name);
+      }
+      for (InetAddress address : addresses) {
+        if (found.size() < ADDRESSES_MAX) {
+          found.add(new Endpoint(NetUtil.toAddressString(address), name.port()));
+        }
+      }
+    }
+    unresolved = List.copyOf(unknown);
+    List<Endpoint> now = List.copyOf(found);
+    boolean same = now.equals(last);
+    last = now;
+    return same ? null : now;
+  }
+
+  /** Looks all names up, and returns all seeds. Blocks. */
+  public synchronized List<Endpoint> current() {
+    var unused = resolve();
+    return Objects.requireNonNull(last);
+  }
+
+  /** Keeps looking the names up on a worker thread, and reports each change of the seeds. */
+  public void follow(Vertx vertx, Consumer<List<Endpoint>> onChange) {
+    if (hasNames()) {
+      vertx
+          .executeBlocking(this::resolve, false)
+          .onComplete(
+              done -> {
+                if (done.result() != null) {
+                  onChange.accept(done.result());
+                }
+                vertx.setTimer(LOOKUP_MILLIS, timer -> follow(vertx, onChange));
+              });
+    }
+  }
+
+  private InetAddress[] addresses(String name) {
+    try {
+      return lookup.of(name);
+    } catch (UnknownHostException e) {
+      // The name may resolve on a later lookup.
+      return new InetAddress[0];
+    }
+  }
+}

@@ -1,0 +1,23 @@
+package io.phial.membership.wire;
+
+/**
+ * The format levels that a node reads and writes. A change that other nodes cannot skip needs a new
+ * level, and a node may write it only once the view has that level.
+ *
+ * @param lowest 1 or more
+ * @param highest {@code lowest} to 255
+ */
+public record FormatLevels(int lowest, int highest) {
+  /** The levels of this version. Neighbouring releases after 0.1.0 must have one in common. */
+  public static final FormatLevels SUPPORTED = new FormatLevels(2, 2);
+
+  /** Whether the level is in this range. */
+  public boolean reads(int level) {
+    return level >= lowest && level <= highest;
+  }
+
+  @Override
+  public String toString() {
+    return lowest == highest ? "level " + lowest : "levels " + lowest + " to " + highest;
+  }
+}

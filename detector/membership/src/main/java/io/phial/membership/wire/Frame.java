@@ -1,0 +1,145 @@
+package io.phial.membership.wire;
+
+import io.phial.common.Xxh64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A message between nodes. */
+public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello, StreamPacket {
+  /** Maximum rumours per frame. */
+  int RUMOURS_MAX = 64;
+
+  /** Maximum roster entries per frame. */
+  int STATES_MAX = 1024;
+
+  /** A membership frame that carries its sender's full identity. */
+  sealed interface Spoken extends Frame {
+    /** The sender. */
+    Speaker from();
+  }
+
+  /** A frame that carries rumours. */
+  sealed interface Gossiping extends Spoken {
+    /** The piggybacked rumours, at most {@value #RUMOURS_MAX}. */
+    List<Rumour> rumours();
+  }
+
+  /**
+   * The identity of a frame's sender.
+   *
+   * @param id the node's name
+   * @param birth the incarnation with which its process started
+   * @param incarnation its incarnation now, at least its birth
+   */
+  record Speaker(String id, long birth, long incarnation) {}
+
+  /**
+   * A heartbeat from a node to one of its observers.
+   *
+   * @param sequence increases by one with each beat from this process; the same for all observers
+   * @param intervalNanos time until the next beat, encoded in milliseconds
+   * @param echoSequence the last beat heard from the receiver, -1 for none
+   * @param echoHoldNanos time since that beat arrived, encoded in microseconds
+   * @param health the sender's impairment code, 0 (healthy) to 15; accusations from impaired nodes
+   *     are ignored
+   */
+  record Beat(
+      Speaker from,
+      long sequence,
+      long intervalNanos,
+      long echoSequence,
+      long echoHoldNanos,
+      int health,
+      List<Rumour> rumours)
+      implements Gossiping {}
+
+  /**
+   * A compact heartbeat for a receiver that already knows the sender's short name.
+   *
+   * @param life the sender's short name: a hash of its id, birth and incarnation
+   * @param sequence the low 16 bits
+   * @param echoSequence the low 8 bits of the last beat heard from the receiver, -1 for none
+   * @param echoHoldNanos time since that beat arrived, encoded in units of 64 microseconds, up to 4
+   *     s
+   * @param health as in {@link Beat}
+   * @param wanted true when the sender wants each beat echoed for now
+   */
+  record ShortBeat(
+      int life,
+      int sequence,
+      int echoSequence,
+      long echoHoldNanos,
+      int health,
+      boolean wanted,
+      List<Rumour> rumours)
+      implements Frame {
+    /** Maximum encodable hold time. Longer times are clamped. */
+    public static final long HOLD_NANOS_MAX = 0xFFFFL * 64_000;
+
+    /** Returns the short name for a node's incarnation. */
+    public static int life(Speaker speaker) {
+      long seed = speaker.birth() * 31 + speaker.incarnation();
+      return (int) Xxh64.hash(speaker.id(), seed);
+    }
+  }
+
+  /** Acknowledges a beat when there is no beat in the other direction to carry the echo. */
+  record Echo(Speaker from, long echoSequence, long echoHoldNanos, int health, List<Rumour> rumours)
+      implements Gossiping {}
+
+  /** Rumours that cannot wait for the next beat. */
+  record Gossip(Speaker from, int health, List<Rumour> rumours) implements Gossiping {}
+
+  /**
+   * A reachability request or its answer.
+   *
+   * @param answer true for the answer
+   */
+  record Call(Speaker from, boolean answer) implements Spoken {}
+
+  /**
+   * A digest of the sender's roster, used to avoid exchanging identical rosters.
+   *
+   * @param digest covers every active node and its incarnation
+   */
+  record Digest(Speaker from, long digest) implements Spoken {}
+
+  /** Discovers nodes before joining. Does not add the sender to any roster. */
+  record Inquiry(Speaker from, NodeInfo node) implements Spoken {}
+
+  /**
+   * Answers an inquiry.
+   *
+   * @param node the node that answers
+   * @param holder the live node that has the requested id at another address; null if the id is
+   *     free
+   */
+  record InquiryReply(Speaker from, NodeInfo node, @Nullable NodeInfo holder) implements Spoken {}
+
+  /** Makes the sender known, and asks for the receiver's roster. */
+  record Join(Speaker from, NodeInfo node) implements Spoken {}
+
+  /**
+   * Answers a join.
+   *
+   * @param states the sender first, then as many rows as fit
+   */
+  record JoinReply(Speaker from, List<RosterSyncEntry> states) implements Spoken {}
+
+  /**
+   * The sender's whole roster, over a connection.
+   *
+   * @param answer true when the receiver's roster is wanted in return
+   */
+  record Sync(Speaker from, boolean answer, List<RosterSyncEntry> states) implements Spoken {}
+
+  /**
+   * Shows that a connection comes from a node of this cluster, and keeps it open.
+   *
+   * @param carriesStream true if only {@link StreamPacket}s follow
+   */
+  record Hello(boolean carriesStream) implements Frame {}
+
+  /** The sender's goodbye. */
+  record Leave(Speaker from) implements Spoken {}
+}

@@ -1,0 +1,247 @@
+package io.phial.membership;
+
+import static io.phial.membership.MemberState.ALIVE;
+import static io.phial.membership.MemberState.LEFT;
+import static io.phial.membership.MemberState.UNREACHABLE;
+import static io.phial.membership.net.Fixtures.await;
+import static io.phial.membership.net.Fixtures.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.phial.testkit.Ports;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the public API with real sockets. */
+class MembershipTest {
+  static final String KEY = "a key that only this test knows";
+
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
+  private final int seedPort = Ports.freePort();
+  private final Semaphore blocker = new Semaphore(0);
+
+  @AfterEach
+  void close() throws Exception {
+    blocker.release(1_000);
+    await(vertx.close());
+  }
+
+  /** The member "a" is the seed. */
+  private MembershipOptions options(String id) {
+    return new MembershipOptions()
+        .setId(id)
+        .setKey(KEY)
+        .setPort(id.equals("a") ? seedPort : Ports.freePort())
+        .addSeed("127.0.0.1:" + seedPort);
+  }
+
+  private Membership join(MembershipOptions options) throws Exception {
+    return await(Membership.join(vertx, options));
+  }
+
+  private static boolean sees(Membership observer, String id, MemberState state) {
+    return observer.members().stream().anyMatch(it -> it.id().equals(id) && it.state() == state);
+  }
+
+  @Test
+  void shouldTellThePresentMembersAndThenEachChangeOnTheListenersContext() throws Exception {
+    Membership a = join(options("a"));
+    Membership b = join(options("b").setMetadata(Map.of("role", "reader")));
+    until("a to see b", () -> sees(a, "b", ALIVE));
+    List<String> told = new CopyOnWriteArrayList<>();
+    Context context = vertx.getOrCreateContext();
+    context.runOnContext(
+        v ->
+            a.listen(
+                event -> {
+                  Member member = event.member();
+                  if (context.equals(Vertx.currentContext())
+                      && member.state() != MemberState.SUSPECT) {
+                    told.add(member.id() + " " + member.state() + " " + member.metadata());
+                  }
+                }));
+    until("the present members", () -> told.size() >= 2);
+    b.updateMetadata(Map.of("role", "writer"));
+    until("the new role", () -> told.contains("b ALIVE {role=writer}"));
+    await(b.close());
+    until("the goodbye", () -> told.contains("b LEFT {role=writer}"));
+    assertThat(told)
+        .startsWith("a ALIVE {}", "b ALIVE {role=reader}")
+        .endsWith("b LEFT {role=writer}");
+    assertThat(b.self().state()).isEqualTo(LEFT);
+    assertThat(b.ownerOf("any")).isEmpty();
+  }
+
+  @Test
+  void shouldGiveALateMemberTheLatestMetadataOfTheLargestSize() throws Exception {
+    Membership a = join(options("a"));
+    Map<String, String> large = Map.of("k", "é".repeat(98));
+    a.updateMetadata(large);
+    Membership b = join(options("b"));
+    until("the metadata", () -> b.members().get(0).metadata().equals(large));
+    assertThatThrownBy(() -> a.updateMetadata(Map.of("k", "é".repeat(99))))
+        .hasMessage("metadata must be at most 200 bytes, was 201");
+  }
+
+  @Test
+  void shouldMoveOnlyTheKeysOfAMemberThatGoes() throws Exception {
+    Membership a = join(options("a"));
+    Membership b = join(options("b"));
+    Membership c = join(options("c"));
+    until("agreement", () -> owners(a).equals(owners(b)) && owners(a).contains("c"));
+    List<String> before = owners(a);
+    for (String id : List.of("a", "b", "c")) {
+      assertThat(before.stream().filter(id::equals).count()).isBetween(250L, 420L);
+    }
+    await(c.close());
+    until("the move", () -> owners(a).equals(owners(b)) && !owners(a).contains("c"));
+    List<String> after = owners(a);
+    assertThat(IntStream.range(0, before.size()))
+        .allMatch(i -> before.get(i).equals("c") || before.get(i).equals(after.get(i)));
+  }
+
+  private static List<String> owners(Membership member) {
+    return IntStream.range(0, 1_000)
+        .mapToObj(i -> member.ownerOf("key" + i).orElseThrow().id())
+        .toList();
+  }
+
+  @Test
+  void shouldGoOnBesideASlowAndAFailingListener() throws Exception {
+    Membership a = join(options("a"));
+    List<String> told = new CopyOnWriteArrayList<>();
+    a.listen(event -> blocker.acquireUninterruptibly());
+    a.listen(
+        event -> {
+          told.add(event.member().id());
+          throw new IllegalStateException("a listener's own fault");
+        });
+    join(options("b"));
+    until("both events", () -> told.containsAll(List.of("a", "b")));
+  }
+
+  @Test
+  void shouldAvoidAMemberWhileItsCheckFails() throws Exception {
+    AtomicBoolean isWell = new AtomicBoolean();
+    Membership a = join(options("a"));
+    Membership b =
+        join(
+            options("b")
+                .setHealthCheck(
+                    () ->
+                        isWell.get()
+                            ? Future.succeededFuture()
+                            : Future.failedFuture("not ready")));
+    until("a to list b", () -> sees(a, "b", UNREACHABLE));
+    assertThat(a.members().get(1).reason()).contains("health check");
+    assertThat(owners(b)).containsOnly("a");
+    isWell.set(true);
+    until("its return", () -> sees(a, "b", ALIVE) && owners(b).contains("b"));
+  }
+
+  @Test
+  void shouldAvoidAMemberWhileAnEventLoopIsBlocked() throws Exception {
+    Membership a = join(options("a"));
+    join(options("b").setHealthCheck(Future::succeededFuture));
+    until("a to see b", () -> sees(a, "b", ALIVE));
+    vertx.runOnContext(v -> blocker.acquireUninterruptibly());
+    until("the report", () -> a.members().get(1).reason().contains("health check"));
+    assertThat(a.self().state()).as("the member without a check").isEqualTo(ALIVE);
+    blocker.release();
+    until("its return", () -> sees(a, "b", ALIVE));
+  }
+
+  @Test
+  void shouldWorkWithoutVertxAndFindSeedsByName() throws Exception {
+    Membership a = join(options("a"));
+    var options = new MembershipOptions().setKey(KEY).setPort(Ports.freePort());
+    Membership plain = await(Membership.join(options.addSeed("localhost:" + seedPort)));
+    String id = "127.0.0.1-" + options.getPort();
+    until("a to see it", () -> sees(a, id, ALIVE));
+    await(plain.close());
+    await(plain.close());
+    until("the goodbye", () -> sees(a, id, LEFT));
+  }
+
+  @Test
+  void shouldLeaveWhenItsVertxCloses() throws Exception {
+    Membership a = join(options("a"));
+    Vertx other = Vertx.vertx();
+    await(Membership.join(other, options("b")).mapEmpty());
+    until("a to see b", () -> sees(a, "b", ALIVE));
+    System.gc();
+    await(other.close());
+    until("the goodbye", () -> sees(a, "b", LEFT));
+  }
+
+  @Test
+  void shouldSayWhatToDoAboutAWrongKey() throws Exception {
+    Membership a = join(options("a"));
+    MembershipOptions wrong = options("b").setKey("a key of another cluster");
+    assertRefused(wrong, "127.0.0.1:" + seedPort + " has different gossip keys: compare the key");
+    assertThat(a.problems()).singleElement().asString().contains(":" + wrong.getPort());
+  }
+
+  @Test
+  void shouldSayWhatToDoAboutATakenId() throws Exception {
+    Membership a = join(options("a"));
+    until("the end of its start", () -> a.self().reason().equals("this node"));
+    assertRefused(options("b").setId("a"), "give every node a unique id");
+  }
+
+  @Test
+  void shouldSayWhatToDoAboutASilentSeed() {
+    assertRefused(options("b").setJoinTimeout(Duration.ofSeconds(1)), "check that one runs");
+  }
+
+  @Test
+  void shouldSayWhatToDoAboutABadAddress() throws Exception {
+    assertRefused(options("a").setHost("0.0.0.0"), "set one address");
+    assertRefused(options("a").setHost("192.0.2.1"), "an address of this machine");
+    try (var taken = new ServerSocket(seedPort, 1, InetAddress.getLoopbackAddress())) {
+      assertRefused(options("a").setPort(taken.getLocalPort()), "choose another port");
+    }
+    assertThat(Ports.isFree(seedPort)).isTrue();
+  }
+
+  @Test
+  void shouldRefuseOptionsWithoutQuotingTheKey() {
+    assertThatThrownBy(() -> Membership.join(vertx, new MembershipOptions()))
+        .hasMessageContaining("setKey");
+    assertThatThrownBy(() -> new MembershipOptions().setKey("hunter2"))
+        .hasMessage("the key's length must be 16 or more, was 7");
+  }
+
+  private void assertRefused(MembershipOptions options, String advice) {
+    assertThatThrownBy(() -> join(options))
+        .isInstanceOf(JoinException.class)
+        .hasMessageContaining(advice);
+  }
+
+  @Test
+  void shouldSkipToThePresentForAHandlerThatIsFarBehind() throws Exception {
+    List<Integer> told = new CopyOnWriteArrayList<>();
+    List<Integer> present = new ArrayList<>(List.of(-1));
+    Context context = vertx.getOrCreateContext();
+    context.runOnContext(v -> blocker.acquireUninterruptibly());
+    Mailbox<Integer> mailbox = new Mailbox<>(context, told::add, () -> present);
+    IntStream.range(0, Mailbox.WAITING_MAX + 2).forEach(mailbox::offer);
+    blocker.release();
+    until("two values", () -> told.size() >= 2);
+    assertThat(told).containsExactly(-1, Mailbox.WAITING_MAX + 1);
+  }
+}

@@ -1,0 +1,37 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.phial</groupId>
+    <artifactId>phial-parent</artifactId>
+    <version>0.1.0</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>phial-protocol</artifactId>
+  <name>Phial protocol</name>
+  <description>The bytes between Phial's clients and nodes. It has no supported API.</description>
+
+  <properties>
+    <module.name>io.phial.protocol</module.name>
+    <module.internal>false</module.internal>
+  </properties>
+  <dependencies>
+    <dependency>
+      <!-- Annotations only. -->
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-phi</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,228 @@
+package io.phial.protocol;
+
+import static io.phial.protocol.ClientTraits.Mode.BACKGROUND;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The arguments of a {@code HEARTBEAT} line: {@code <id> [interval=30s] [incarnation=7]
+ * [payload=text] [can=ping,moved,interval] [quiet=5m] [key=value …]}. Unknown keys and {@code can}
+ * values are ignored for forward compatibility.
+ *
+ * @param id a valid client id, or empty: the connection stays anonymous
+ * @param intervalMillis the declared interval, or 0 if absent
+ * @param incarnation the declared incarnation, or 0 if absent
+ * @param payload the client's status, 1 to {@value #PAYLOAD_CHARACTERS_MAX} printable ASCII
+ *     characters without spaces; empty if absent
+ * @param canPing true when the client answers {@code PING} with {@code PONG}
+ * @param canMove true when the client understands {@code MOVED}
+ * @param canFollow true when the client obeys an {@link IntervalLine}
+ * @param usage the client's traits
+ * @param silenceMillis the announced silence, or 0 if absent
+ */
+public record BeatLine(
+    String id,
+    long intervalMillis,
+    long incarnation,
+    String payload,
+    boolean canPing,
+    boolean canMove,
+    boolean canFollow,
+    ClientTraits usage,
+    int silenceMillis) {
+  /** Maximum payload length in characters: {@value}. */
+  public static final int PAYLOAD_CHARACTERS_MAX = 64;
+
+  /** Creates a line with no payload, capabilities or traits. */
+  public BeatLine(String id, long intervalMillis, long incarnation) {
+    this(id, intervalMillis, incarnation, "", false, false, false, ClientTraits.NONE, 0);
+  }
+
+  /** True if the text is a valid payload or empty. */
+  public static boolean isPayload(String text) {
+    return text.length() <= PAYLOAD_CHARACTERS_MAX
+        && text.chars().allMatch(c -> c > ' ' && c < 127);
+  }
+
+  /** Makes a payload of any text: its end, with an underscore for each forbidden character. */
+  public static String toPayload(String text) {
+    return shortened(text).replaceAll("[^!-~]", "_");
+  }
+
+  private static String shortened(String text) {
+    return text.substring(Math.max(0, text.length() - PAYLOAD_CHARACTERS_MAX));
+  }
+
+  /** Maximum number of words in a line: {@value}. */
+  public static final int WORDS_MAX = 16;
+
+  /** Encodes the line without a line terminator. */
+  public String encode() {
+    StringBuilder line = new StringBuilder("HEARTBEAT");
+    if (!id.isEmpty()) {
+      line.append(' ').append(id);
+    }
+    if (intervalMillis > 0) {
+      line.append(" interval=").append(intervalMillis).append("ms");
+    }
+    if (incarnation > 0) {
+      line.append(" incarnation=").append(incarnation);
+    }
+    if (!payload.isEmpty()) {
+      line.append(" payload=").append(payload);
+    }
+    if (canPing || canMove || canFollow) {
+      String can =
+          (canPing ? ",ping" : "") + (canMove ? ",moved" : "") + (canFollow ? ",interval" : "");
+      line.append(" can=").append(can.substring(1));
+    }
+    if (!usage.profile().isEmpty()) {
+      line.append(" profile=").append(usage.profile());
+    }
+    if (usage.mode() != ClientTraits.Mode.UNSAID) {
+      line.append(" mode=").append(usage.mode() == BACKGROUND ? "background" : "foreground");
+    }
+    if (usage.natLimitSeconds() != ClientTraits.UNSAID) {
+      line.append(" nat=").append(usage.natLimitSeconds()).append('s');
+    }
+    if (silenceMillis > 0) {
+      line.append(" quiet=").append(silenceMillis).append("ms");
+    }
+    if (!usage.zone().isEmpty()) {
+      line.append(" zone=").append(usage.zone());
+    }
+    if (!usage.machine().isEmpty()) {
+      line.append(" machine=").append(usage.machine());
+    }
+    if (usage.graceMillis() > 0) {
+      line.append(" grace=").append(usage.graceMillis()).append("ms");
+    }
+    return line.toString();
+  }
+
+  /** The parsed arguments or an error message. */
+  record Parsed(@Nullable BeatLine line, String error) {}
+
+  static final String BAD_ID = ClientIds.ASCII_WORD_RULE + ", and come first";
+
+  private static final Pattern DURATION_PART =
+      Pattern.compile("([0-9]{1,10})(?:\\.([0-9]{1,3}))?(ms|s|m|h|d)");
+
+  /** One for each unit. The sum of so few parts cannot overflow. */
+  private static final int DURATION_PARTS_MAX = 5;
+
+  private static final Pattern BLANKS = Pattern.compile(" +");
+  private static final Pattern INCARNATION = Pattern.compile("incarnation=[0-9]{1,18}");
+  private static final Parsed BAD_INTERVAL =
+      bad("interval must be 10ms to 31d, as in 500ms, 30s, 5m or 1h");
+
+  private static final Parsed BAD_SILENCE =
+      bad("quiet must be 10ms to 24h, as in 500ms, 30s, 5m or 1h");
+
+  /** Parses the trimmed text after {@code HEARTBEAT}. */
+  static Parsed parse(String arguments) {
+    String[] words = BLANKS.split(arguments, WORDS_MAX + 1);
+    if (words.length > WORDS_MAX) {
+      return bad("a line must have at most " + WORDS_MAX + " words");
+    }
+    String id = "";
+    long intervalMillis = 0;
+    long incarnation = 0;
+    String payload = "";
+    List<String> can = List.of();
+    ClientTraits usage = ClientTraits.NONE;
+    long silenceMillis = 0;
+    for (int i = 0; i < words.length; i++) {
+      String word = words[i];
+      int equals = word.indexOf('=');
+      if (equals < 0) {
+        if (i > 0 || !ClientIds.isAsciiWord(word)) {
+          return bad(BAD_ID);
+        }
+        id = word;
+      } else if (word.startsWith("interval=")) {
+        intervalMillis = millis(word.substring(equals + 1));
+        if (!ClientIds.isJobTime(intervalMillis)) {
+          return BAD_INTERVAL;
+        }
+      } else if (word.startsWith("quiet=")) {
+        silenceMillis = millis(word.substring(equals + 1));
+        if (silenceMillis <= 0 || !ClientIds.isInterval(silenceMillis)) {
+          return BAD_SILENCE;
+        }
+      } else if (word.startsWith("incarnation=")) {
+        if (!INCARNATION.matcher(word).matches()) {
+          return bad("incarnation must be 0 to 999999999999999999");
+        }
+        incarnation = Long.parseLong(word.substring(equals + 1));
+      } else if (word.startsWith("payload=")) {
+        payload = shortened(word.substring(equals + 1));
+        if (payload.isEmpty() || !isPayload(payload)) {
+          return bad("payload must be printable ASCII, and not empty");
+        }
+      } else if (word.startsWith("can=")) {
+        can = List.of(word.substring(equals + 1).split(",", -1));
+      } else if (ClientTraitsText.isKey(word.substring(0, equals))) {
+        String value = word.substring(equals + 1);
+        ClientTraits said = ClientTraitsText.parse(word.substring(0, equals), value);
+        if (said == null) {
+          return bad(ClientTraitsText.bound(word.substring(0, equals)));
+        }
+        usage = said.after(usage);
+      } else if (equals == 0) {
+        return bad("a key must not be empty");
+      }
+    }
+    BeatLine line =
+        new BeatLine(
+            id,
+            intervalMillis,
+            incarnation,
+            payload,
+            can.contains("ping"),
+            can.contains("moved"),
+            can.contains("interval"),
+            usage,
+            (int) silenceMillis);
+    return new Parsed(line, "");
+  }
+
+  private static Parsed bad(String error) {
+    return new Parsed(null, error);
+  }
+
+  /**
+   * Parses a duration such as 500ms, 1.5s or 2h30m into whole milliseconds; negative if invalid.
+   */
+  public static long millis(String text) {
+    Matcher part = DURATION_PART.matcher(text);
+    long millis = 0;
+    for (int i = 0; i < DURATION_PARTS_MAX && part.lookingAt(); i++) {
+      long unit = unitMillis(part.group(3));
+      long micros =
+          part.group(2) == null ? 0 : Long.parseLong((part.group(2) + "00").substring(0, 3)) * unit;
+      if (micros % 1000 != 0) {
+        return -1;
+      }
+      millis += Long.parseLong(part.group(1)) * unit + micros / 1000;
+      if (part.end() == text.length()) {
+        return millis;
+      }
+      part.region(part.end(), text.length());
+    }
+    return -1;
+  }
+
+  private static long unitMillis(String unit) {
+    return switch (unit) {
+      case "s" -> 1_000;
+      case "m" -> 60_000;
+      case "h" -> 3_600_000;
+      case "d" -> 86_400_000;
+      default -> 1;
+    };
+  }
+}

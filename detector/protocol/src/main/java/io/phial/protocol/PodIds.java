@@ -1,0 +1,57 @@
+package io.phial.protocol;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+
+/**
+ * The ids of Kubernetes pods, {@code NAMESPACE/WORKLOAD/POD}. Agents and nodes must agree on them.
+ */
+public final class PodIds {
+  private static final int NAME_CHARS_MIN = 16;
+  private static final int HASH_BYTES = 6;
+
+  private PodIds() {}
+
+  /** Returns a workload's group, which leaves room for the name of any pod. */
+  public static String group(String namespace, String workload) {
+    return shortened(namespace + "/" + workload, ClientIds.LENGTH_MAX - 1 - NAME_CHARS_MIN);
+  }
+
+  /** Returns the last part of a pod's id: its name, shortened if the id would be too long. */
+  public static String name(String group, String pod) {
+    return shortened(pod, Math.max(NAME_CHARS_MIN, ClientIds.LENGTH_MAX - 1 - group.length()));
+  }
+
+  /** True if the id has three parts. */
+  public static boolean hasWorkload(String id) {
+    int second = id.indexOf('/', id.indexOf('/') + 2);
+    return second > 0 && second == id.lastIndexOf('/');
+  }
+
+  /** True if the id names this pod, under any namespace and workload. */
+  public static boolean isOf(String id, String pod) {
+    int last = id.lastIndexOf('/');
+    return hasWorkload(id) && id.substring(last + 1).equals(name(id.substring(0, last), pod));
+  }
+
+  /**
+   * Replaces the end of a long name with a hash. The underscore before it is in no Kubernetes name.
+   *
+   * @param charsMax 16 or more
+   */
+  public static String shortened(String name, int charsMax) {
+    if (name.length() <= charsMax) {
+      return name;
+    }
+    try {
+      byte[] hash =
+          MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8));
+      String end = "_" + HexFormat.of().formatHex(hash, 0, HASH_BYTES);
+      return name.substring(0, charsMax - end.length()) + end;
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+}
