@@ -6,7 +6,7 @@ import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
 import io.phial.chaos.sim.ClientRun;
 import io.phial.chaos.sim.ClientRun.Outcome;
-import io.phial.core.registry.ShardOptions;
+import io.phial.core.shard.ShardOptions;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.CoreOptionsMapper;
 import java.util.List;

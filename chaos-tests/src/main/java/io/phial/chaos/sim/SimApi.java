@@ -5,10 +5,10 @@ import static io.phial.chaos.sim.SimExpectations.OPERATOR;
 
 import io.phial.chaos.check.Api;
 import io.phial.chaos.check.Backend;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.Mutes.Mute;

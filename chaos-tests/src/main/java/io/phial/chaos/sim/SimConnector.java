@@ -4,11 +4,11 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 
 import io.phial.Transport;
 import io.phial.chaos.check.Story;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.IntervalPreferences;
 import io.phial.node.ingress.broker.BrokerConnector;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -5,11 +5,11 @@ import static io.phial.chaos.sim.SimConnection.WAY_NANOS;
 
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Link;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender.Datagram;
+import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.Tickets;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;

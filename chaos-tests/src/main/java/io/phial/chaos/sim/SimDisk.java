@@ -5,7 +5,7 @@ import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.phial.node.memory.NotKeptException;
 import io.vertx.core.Future;
 import java.util.Collection;

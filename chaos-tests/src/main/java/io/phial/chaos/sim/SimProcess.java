@@ -4,11 +4,11 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.Verdict;
+import io.phial.core.blind.ServiceCounts;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.registry.ServiceCounts;
-import io.phial.core.registry.Shard;
+import io.phial.core.shard.Shard;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;

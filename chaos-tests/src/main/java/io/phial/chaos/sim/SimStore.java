@@ -5,9 +5,9 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientRecordCodec;
-import io.phial.core.registry.MalformedRecordException;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.saved.MalformedRecordException;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

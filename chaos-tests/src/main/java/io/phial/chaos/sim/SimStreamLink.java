@@ -5,7 +5,7 @@ import static io.phial.chaos.sim.SimConnection.WAY_NANOS;
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.Protocol;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;

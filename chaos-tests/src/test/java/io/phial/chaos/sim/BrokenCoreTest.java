@@ -28,7 +28,7 @@ class BrokenCoreTest {
       textBlock =
           """
           no vouching | gossip/NodeJudge | return best; | return -1; | flip-flop-link | wrongNodeSuspicions
-          no stall guard for clients | registry/ShardClock | nowNanos - dueNanos > stallNanos | false | frozen-node | wrongClient
+          no stall guard for clients | shard/ShardClock | nowNanos - dueNanos > stallNanos | false | frozen-node | wrongClient
           no stall guard for nodes | gossip/GossipProtocol | gap = nowNanos - lastInputNanos | gap = 0 | frozen-pair | wrongNodeSuspicions
           """)
   void shouldBeCaught(
@@ -57,10 +57,10 @@ class BrokenCoreTest {
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s --faults none | completeness
           counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --gap 1s --faults kill | groups
           counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --gap 1s --faults none | groups
-          ignores blind time | registry/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutCrowds() | none | --seed 1 --gap 5s --faults freeze,broker-away | accuracy
-          gives no grace after a takeover | registry/Deadlines | add(row, own); | {} | --seed 4 --gap 5s --faults freeze | accuracy
+          ignores blind time | shard/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutCrowds() | none | --seed 1 --gap 5s --faults freeze,broker-away | accuracy
+          gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | --seed 4 --gap 5s --faults freeze | accuracy
           never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --gap 5s --faults broker-down | promise
-          alerts only about long blind periods | registry/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 2 --gap 20s --faults broker-flaps | promise
+          alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 2 --gap 20s --faults broker-flaps | promise
           takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --gap 5s --faults none | delivery
           acknowledges before any disk has it | memory/Memory | return request.kept().future(); | return Future.succeededFuture(); | --seed 1 --gap 20s --faults full-disk | memory
           forgets removals | memory/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | --seed 1 --gap 20s --faults kill-all | removals

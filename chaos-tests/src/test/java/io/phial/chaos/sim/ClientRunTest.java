@@ -2,7 +2,7 @@ package io.phial.chaos.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.ShardOptions;
+import io.phial.core.shard.ShardOptions;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.CoreOptionsMapper;

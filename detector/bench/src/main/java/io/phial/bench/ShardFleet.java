@@ -2,11 +2,11 @@ package io.phial.bench;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Shard;
-import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.VerdictChange;
-import io.phial.core.registry.VerdictSink;
+import io.phial.core.shard.Shard;
+import io.phial.core.shard.ShardOptions;
+import io.phial.core.shard.VerdictChange;
+import io.phial.core.shard.VerdictSink;
+import io.phial.core.spec.ClientSpec;
 import java.util.Arrays;
 
 /** A Phial shard. */

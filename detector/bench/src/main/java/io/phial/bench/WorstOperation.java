@@ -1,7 +1,7 @@
 package io.phial.bench;
 
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Shard;
+import io.phial.core.shard.Shard;
+import io.phial.core.spec.ClientSpec;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.Locale;

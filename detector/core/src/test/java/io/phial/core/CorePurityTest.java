@@ -119,11 +119,11 @@ class CorePurityTest {
   @TestFactory
   Stream<DynamicTest> shouldPointOneWay() {
     return Stream.of(
-        layer("placement", "registry", "report", "routing", "owner"),
-        layer("registry", "report", "routing", "owner"),
+        layer("placement", "shard", "report", "routing", "owner"),
+        layer("shard", "report", "routing", "owner"),
         layer("report", "routing", "owner"),
         layer("routing", "owner"),
-        layer("memory", "registry", "report", "routing", "owner", "alert"),
+        layer("memory", "shard", "report", "routing", "owner", "alert"),
         layer("health", "alert", "report", "routing", "owner"));
   }
 
@@ -139,7 +139,7 @@ class CorePurityTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(packages)
-                .because("layers are placement <- registry <- report <- routing <- owner")
+                .because("layers are placement <- shard <- report <- routing <- owner")
                 .check(CORE));
   }
 

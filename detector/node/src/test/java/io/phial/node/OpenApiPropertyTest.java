@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.registry.Evidence;
+import io.phial.core.saved.Evidence;
 import io.phial.membership.MemberState;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.ingress.BeatUrlParameters;

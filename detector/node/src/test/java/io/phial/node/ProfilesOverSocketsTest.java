@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.client.Phial;
-import io.phial.core.registry.BlindCause;
+import io.phial.core.blind.BlindCause;
 import io.phial.node.config.NodeConfig;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.RegistrationMessage;

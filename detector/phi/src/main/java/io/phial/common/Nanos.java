@@ -1,6 +1,6 @@
 package io.phial.common;
 
-/** Units of time, in nanoseconds. */
+/** Units and instants of time, in nanoseconds. */
 public final class Nanos {
   /** One millisecond. */
   public static final long MILLI = 1_000_000L;
@@ -9,4 +9,14 @@ public final class Nanos {
   public static final long SECOND = 1_000 * MILLI;
 
   private Nanos() {}
+
+  /** Returns the earlier of two instants of a monotonic clock, which may overflow. */
+  public static long earlier(long aNanos, long bNanos) {
+    return aNanos - bNanos < 0 ? aNanos : bNanos;
+  }
+
+  /** Returns the later of two such instants. */
+  public static long later(long aNanos, long bNanos) {
+    return aNanos - bNanos > 0 ? aNanos : bNanos;
+  }
 }

@@ -1,7 +1,7 @@
 package io.phial.core.alert;
 
+import io.phial.core.blind.Blindness;
 import io.phial.core.health.Health;
-import io.phial.core.registry.Blindness;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

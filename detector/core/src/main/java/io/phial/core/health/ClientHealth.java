@@ -2,12 +2,12 @@ package io.phial.core.health;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.registry.ClientSnapshot;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Evidence;
-import io.phial.core.registry.PastVerdict;
-import io.phial.core.registry.Shard;
-import io.phial.core.registry.VerdictChange;
+import io.phial.core.saved.Evidence;
+import io.phial.core.saved.PastVerdict;
+import io.phial.core.shard.ClientSnapshot;
+import io.phial.core.shard.Shard;
+import io.phial.core.shard.VerdictChange;
+import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.ClientIds;
 import java.util.HashMap;
 import java.util.List;

@@ -11,12 +11,12 @@ import static io.phial.common.WirePrimitives.writeString;
 
 import io.phial.common.MalformedFrameException;
 import io.phial.common.OptionalFields;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.ClientSpecCodec;
 import io.phial.core.report.Message.Answer;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Message.Notice;
 import io.phial.core.report.Report.Closed;
+import io.phial.core.saved.ClientSpecCodec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
 import java.nio.BufferOverflowException;

@@ -1,6 +1,6 @@
 package io.phial.core.report;
 
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.FailedCheck;
 
 /**

@@ -1,8 +1,8 @@
 package io.phial.core.routing;
 
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.ConnectionDetails;
 import io.phial.core.report.Reply;
+import io.phial.core.spec.ClientSpec;
 
 /** Callbacks from the node to a client's connection. They run on any thread and must not block. */
 public interface ConnectionListener extends ConnectionDetails {

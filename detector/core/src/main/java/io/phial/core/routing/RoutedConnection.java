@@ -1,7 +1,7 @@
 package io.phial.core.routing;
 
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Sender;
+import io.phial.core.spec.ClientSpec;
 
 /**
  * A client's connection to this node, as the {@link Router} knows it. There is one for each

@@ -6,7 +6,6 @@ import static io.phial.core.report.Reply.Refused.Cause.UNDELIVERED;
 
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Answer;
 import io.phial.core.report.Message.Delivery;
@@ -15,6 +14,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.spec.ClientSpec;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;

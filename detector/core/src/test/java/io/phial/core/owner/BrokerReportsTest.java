@@ -15,12 +15,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.core.owner.ClusterFixture.Store;
-import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalPreferences;
-import io.phial.core.registry.Schedule;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.IntervalPreferences;
+import io.phial.core.spec.Schedule;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

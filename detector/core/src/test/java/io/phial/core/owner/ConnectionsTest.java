@@ -16,13 +16,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
 import io.phial.core.owner.ClusterFixture.Connection;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Shard;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.shard.Shard;
+import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.ClientIds;
 import java.util.List;
 import java.util.stream.IntStream;

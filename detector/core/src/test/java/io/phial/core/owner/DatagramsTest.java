@@ -13,10 +13,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Slots;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.Tickets;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;

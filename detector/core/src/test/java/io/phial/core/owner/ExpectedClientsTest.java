@@ -7,13 +7,13 @@ import static io.phial.core.owner.ClusterFixture.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
-import io.phial.core.registry.BlindCause;
-import io.phial.core.registry.Blindness;
-import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.Shard;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.Blindness;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.shard.Shard;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

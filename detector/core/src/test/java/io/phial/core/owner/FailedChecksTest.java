@@ -15,11 +15,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.health.ClientHealth;
 import io.phial.core.health.Health;
-import io.phial.core.registry.Shard;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.shard.Shard;
 import io.phial.protocol.FailedCheck;
 import org.junit.jupiter.api.Test;
 

@@ -11,9 +11,9 @@ import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.Blindness;
 import io.phial.core.owner.ClusterFixture.Connection;
-import io.phial.core.registry.BlindCause;
-import io.phial.core.registry.Blindness;
 import io.phial.core.report.Reply;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;

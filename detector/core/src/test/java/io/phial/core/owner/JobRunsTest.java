@@ -13,14 +13,14 @@ import static io.phial.core.report.Report.Run.Step.START;
 import static io.phial.core.report.Report.Run.Step.SUCCESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientRecordCodec;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Schedule;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -18,13 +18,13 @@ import static io.phial.core.report.Reply.Refused.IS_JOB;
 import static io.phial.core.report.Reply.Refused.IS_SERVICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Schedule;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
 import io.phial.protocol.FailedCheck;
 import java.util.List;
 import java.util.Map;

@@ -11,11 +11,11 @@ import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.owner.ClusterFixture.Connection;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.IntervalPreferences;
 import org.junit.jupiter.api.Test;
 
 /** Tests the intervals and refusals with which a busy owner slows its clients down. */

@@ -2,10 +2,10 @@ package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.Transport;
+import io.phial.core.blind.BlindCause;
 import io.phial.core.health.Health;
-import io.phial.core.registry.BlindCause;
-import io.phial.core.registry.ClientSnapshot;
-import io.phial.core.registry.PastVerdict;
+import io.phial.core.saved.PastVerdict;
+import io.phial.core.shard.ClientSnapshot;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;

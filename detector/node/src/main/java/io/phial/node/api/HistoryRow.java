@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.core.memory.Row;
-import io.phial.core.registry.PastVerdict;
+import io.phial.core.saved.PastVerdict;
 import io.phial.node.memory.Details;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Report.Run.Step;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Expectations;
 import io.phial.node.ingress.http.HttpIngress;

@@ -2,7 +2,7 @@ package io.phial.node.api;
 
 import io.netty.util.NetUtil;
 import io.phial.Transport;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters;

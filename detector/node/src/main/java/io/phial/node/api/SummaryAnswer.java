@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
-import io.phial.core.registry.BeatStatistics;
+import io.phial.core.shard.BeatStatistics;
 import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -1,9 +1,9 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
-import io.phial.core.registry.ClientSnapshot;
-import io.phial.core.registry.ClientTrace;
-import io.phial.core.registry.Profile;
+import io.phial.core.shard.ClientSnapshot;
+import io.phial.core.shard.ClientTrace;
+import io.phial.core.spec.Profile;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

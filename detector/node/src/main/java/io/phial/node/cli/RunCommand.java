@@ -5,7 +5,7 @@ import io.phial.client.ConnectionStatusListener;
 import io.phial.client.JobRun;
 import io.phial.client.Phial;
 import io.phial.common.Secret;
-import io.phial.core.registry.Schedule;
+import io.phial.core.spec.Schedule;
 import io.phial.node.config.Settings;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.phial.node.config;
 
 import io.phial.Endpoint;
 import io.phial.common.Secret;
-import io.phial.core.registry.Profile;
+import io.phial.core.spec.Profile;
 import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.SealKind;
 import io.phial.node.config.ClientProtocolSettings.Ports;

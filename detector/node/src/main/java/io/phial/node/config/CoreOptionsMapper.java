@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
 import io.phial.common.Nanos;
-import io.phial.core.registry.ShardOptions;
+import io.phial.core.shard.ShardOptions;
 import io.phial.membership.gossip.GossipOptions;
 
 /** Converts node settings to the options of the core module. */

@@ -2,7 +2,7 @@ package io.phial.node.config;
 
 import io.phial.common.DurationText;
 import io.phial.common.Secret;
-import io.phial.core.registry.Schedule;
+import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
 import java.util.Collections;
 import java.util.HashMap;

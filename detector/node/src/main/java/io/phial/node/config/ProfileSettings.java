@@ -1,7 +1,7 @@
 package io.phial.node.config;
 
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Profile;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Profile;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

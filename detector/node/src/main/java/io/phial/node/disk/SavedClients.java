@@ -1,8 +1,8 @@
 package io.phial.node.disk;
 
-import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientRecordCodec;
-import io.phial.core.registry.MalformedRecordException;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.saved.MalformedRecordException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -2,9 +2,9 @@ package io.phial.node.events;
 
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.core.blind.BlindCause;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
-import io.phial.core.registry.BlindCause;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.vertx.core.json.JsonObject;

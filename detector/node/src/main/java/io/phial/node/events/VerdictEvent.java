@@ -1,7 +1,7 @@
 package io.phial.node.events;
 
-import io.phial.core.registry.Evidence;
-import io.phial.core.registry.VerdictChange;
+import io.phial.core.saved.Evidence;
+import io.phial.core.shard.VerdictChange;
 import io.phial.membership.gossip.PeerEvent;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

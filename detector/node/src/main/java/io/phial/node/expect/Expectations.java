@@ -3,7 +3,7 @@ package io.phial.node.expect;
 import io.phial.common.Quota;
 import io.phial.core.health.Expected;
 import io.phial.core.memory.Row;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Changes.Author;

@@ -2,7 +2,7 @@ package io.phial.node.expect;
 
 import io.phial.core.health.Expected;
 import io.phial.core.placement.Slots;
-import io.phial.core.registry.Schedule;
+import io.phial.core.spec.Schedule;
 import io.phial.node.config.Expectation;
 import io.phial.node.events.EventService.Owners.Task;
 import io.phial.node.memory.Loop;

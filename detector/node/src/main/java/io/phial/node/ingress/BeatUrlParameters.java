@@ -2,11 +2,11 @@ package io.phial.node.ingress;
 
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.phial.Transport;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Schedule;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
 import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;

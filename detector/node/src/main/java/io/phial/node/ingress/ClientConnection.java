@@ -1,7 +1,6 @@
 package io.phial.node.ingress;
 
 import io.netty.channel.Channel;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Refused;
@@ -9,6 +8,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.FailedCheck;
 import io.vertx.core.Future;

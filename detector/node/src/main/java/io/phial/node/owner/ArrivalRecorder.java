@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.registry.ArrivalListener;
+import io.phial.core.shard.ArrivalListener;
 import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.StartException;
 import io.vertx.core.Future;

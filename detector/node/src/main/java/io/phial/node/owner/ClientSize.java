@@ -1,7 +1,7 @@
 package io.phial.node.owner;
 
 import io.netty.buffer.ByteBufUtil;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 
 /**
  * How much of {@code clients.max} a client takes. Only its names count. Verdicts and payloads have

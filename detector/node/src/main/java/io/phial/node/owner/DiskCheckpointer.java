@@ -1,6 +1,6 @@
 package io.phial.node.owner;
 
-import io.phial.core.registry.Shard;
+import io.phial.core.shard.Shard;
 import io.phial.node.disk.SavedClients;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,6 +1,6 @@
 package io.phial.node.owner;
 
-import io.phial.core.registry.OverloadTracker;
+import io.phial.core.limits.OverloadTracker;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;

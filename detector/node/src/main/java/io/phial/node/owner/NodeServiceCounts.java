@@ -1,6 +1,6 @@
 package io.phial.node.owner;
 
-import io.phial.core.registry.ServiceCounts;
+import io.phial.core.blind.ServiceCounts;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Counts the services of all shards of this node. Thread-safe. */

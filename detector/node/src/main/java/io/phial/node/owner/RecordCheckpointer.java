@@ -1,7 +1,7 @@
 package io.phial.node.owner;
 
 import io.phial.core.placement.Slots;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

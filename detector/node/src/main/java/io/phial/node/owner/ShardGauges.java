@@ -1,11 +1,12 @@
 package io.phial.node.owner;
 
 import io.phial.Verdict;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.BlindPeriods;
+import io.phial.core.blind.Blindness;
 import io.phial.core.owner.Owner;
-import io.phial.core.registry.BeatStatistics;
-import io.phial.core.registry.BlindCause;
-import io.phial.core.registry.Blindness;
-import io.phial.core.registry.Shard;
+import io.phial.core.shard.BeatStatistics;
+import io.phial.core.shard.Shard;
 import io.phial.node.events.UptimeRecorder.Blind;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -99,7 +100,7 @@ final class ShardGauges {
     // Reports that are still missing have no lasting period.
     if (blindnessSeen.stream()
         .anyMatch(it -> it.isOngoing() && it.cause() == BlindCause.LATE_REPORTS)) {
-      sinceNanos.putIfAbsent(BlindCause.LATE_REPORTS, nowNanos - Shard.PATIENCE_NANOS);
+      sinceNanos.putIfAbsent(BlindCause.LATE_REPORTS, nowNanos - BlindPeriods.PATIENCE_NANOS);
     }
     sinceNanos.forEach(
         (cause, since) -> blindTimes.merge(cause, new Blind(cause, since, nowNanos), Blind::with));

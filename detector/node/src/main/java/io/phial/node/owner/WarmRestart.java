@@ -1,7 +1,7 @@
 package io.phial.node.owner;
 
 import io.phial.core.placement.Slots;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.disk.Database;

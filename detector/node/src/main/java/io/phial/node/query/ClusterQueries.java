@@ -3,7 +3,7 @@ package io.phial.node.query;
 import io.phial.Verdict;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.registry.Shard;
+import io.phial.core.shard.Shard;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;

@@ -1,7 +1,7 @@
 package io.phial.node.query;
 
 import io.phial.Verdict;
-import io.phial.core.registry.BeatStatistics;
+import io.phial.core.shard.BeatStatistics;
 import io.phial.node.api.Json;
 import io.phial.node.api.NodeRow;
 import io.phial.node.api.NodesAnswer;

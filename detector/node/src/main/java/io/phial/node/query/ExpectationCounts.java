@@ -3,7 +3,7 @@ package io.phial.node.query;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
-import io.phial.core.registry.Shard;
+import io.phial.core.shard.Shard;
 import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.Json;

@@ -1,7 +1,7 @@
 package io.phial.node.query;
 
 import io.phial.Verdict;
-import io.phial.core.registry.BeatStatistics;
+import io.phial.core.shard.BeatStatistics;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.api.SummaryAnswer;

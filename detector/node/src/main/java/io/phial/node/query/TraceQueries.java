@@ -1,8 +1,8 @@
 package io.phial.node.query;
 
-import io.phial.core.registry.ClientSnapshot;
-import io.phial.core.registry.Profile;
-import io.phial.core.registry.Shard;
+import io.phial.core.shard.ClientSnapshot;
+import io.phial.core.shard.Shard;
+import io.phial.core.spec.Profile;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.Json;
 import io.phial.node.api.TraceAnswer;

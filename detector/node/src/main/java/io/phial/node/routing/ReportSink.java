@@ -1,10 +1,10 @@
 package io.phial.node.routing;
 
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
+import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.NodeInfo;
 import io.vertx.core.Context;
 import io.vertx.core.Future;

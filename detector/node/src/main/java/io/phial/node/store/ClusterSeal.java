@@ -3,7 +3,7 @@ package io.phial.node.store;
 import io.phial.common.MalformedFrameException;
 import io.phial.core.placement.View;
 import io.phial.core.placement.ViewCodec;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.ValueSeal;

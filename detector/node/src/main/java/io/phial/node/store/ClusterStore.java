@@ -1,7 +1,7 @@
 package io.phial.node.store;
 
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.vertx.core.Future;
 import java.util.BitSet;
 import java.util.Collection;

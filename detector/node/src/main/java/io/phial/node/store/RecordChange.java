@@ -1,6 +1,6 @@
 package io.phial.node.store;
 
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import java.util.Optional;
 
 /**

@@ -2,7 +2,7 @@ package io.phial.node.store;
 
 import com.hazelcast.cluster.Cluster;
 import com.hazelcast.map.IMap;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,7 +1,7 @@
 package io.phial.node.store;
 
 import com.hazelcast.map.IMap;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.phial.node.store;
 import io.phial.common.MalformedFrameException;
 import io.phial.core.placement.View;
 import io.phial.core.placement.ViewCodec;
-import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientRecordCodec;
-import io.phial.core.registry.MalformedRecordException;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.saved.MalformedRecordException;
 
 /** Decodes values from other nodes. Malformed input throws {@link IllegalArgumentException}. */
 public final class SharedValueDecoder {

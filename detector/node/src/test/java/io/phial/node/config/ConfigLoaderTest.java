@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.phial.Endpoint;
 import io.phial.common.Secret;
-import io.phial.core.registry.ShardOptions;
+import io.phial.core.shard.ShardOptions;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.SealKind;
@@ -465,7 +465,7 @@ class ConfigLoaderTest {
                     "profiles.game.dead-phi", "7"))
             .config();
     assertThat(config.clients().profiles())
-        .extracting(io.phial.core.registry.Profile::name)
+        .extracting(io.phial.core.spec.Profile::name)
         .containsExactly("game", "service", "im", "iot", "taxi");
     assertThat(config.clients().profiles().get(0).deadPhi()).isEqualTo(7);
     var taxi = config.clients().profiles().get(4);

@@ -13,7 +13,7 @@ import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
 import io.phial.core.memory.SpanSet;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.phial.node.config.StartException;
 import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;

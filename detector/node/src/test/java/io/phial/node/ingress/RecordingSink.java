@@ -2,11 +2,11 @@ package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Endpoint;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
+import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;

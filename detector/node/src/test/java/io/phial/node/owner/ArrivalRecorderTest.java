@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Transport;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Shard;
-import io.phial.core.registry.ShardOptions;
+import io.phial.core.shard.Shard;
+import io.phial.core.shard.ShardOptions;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.StartException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
 import io.phial.Verdict;
-import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Schedule;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
 import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import java.time.Duration;

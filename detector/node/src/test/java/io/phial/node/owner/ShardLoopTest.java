@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

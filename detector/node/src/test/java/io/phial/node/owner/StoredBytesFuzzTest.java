@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.Verdict;
 import io.phial.core.placement.ViewCodec;
-import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ClientRecordCodec;
 import io.phial.node.ClientEndpoints;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;

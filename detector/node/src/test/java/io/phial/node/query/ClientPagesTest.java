@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Verdict;
 import io.phial.core.PayloadText;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;

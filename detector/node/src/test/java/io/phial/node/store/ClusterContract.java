@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Context;
 import io.vertx.core.Future;

@@ -9,7 +9,7 @@ import static io.phial.node.store.ClusterFixture.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.hazelcast.core.HazelcastInstance;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -16,7 +16,7 @@ import com.hazelcast.map.IMap;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.membership.wire.KeyRing;
 import io.vertx.core.Future;

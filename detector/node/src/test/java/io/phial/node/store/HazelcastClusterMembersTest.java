@@ -14,7 +14,7 @@ import com.hazelcast.map.IMap;
 import com.hazelcast.query.Predicates;
 import com.hazelcast.query.QueryException;
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -2,7 +2,7 @@ package io.phial.node.store;
 
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.registry.ClientRecord;
+import io.phial.core.saved.ClientRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package io.phial.node.ingress.tcp;
 
 import io.phial.Transport;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientIds;

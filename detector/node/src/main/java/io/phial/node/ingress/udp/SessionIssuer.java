@@ -3,10 +3,10 @@ package io.phial.node.ingress.udp;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.Transport;
-import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.ClientIds;

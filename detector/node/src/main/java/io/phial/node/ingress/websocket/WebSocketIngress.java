@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.phial.Transport;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.ClientProtocolSettings;

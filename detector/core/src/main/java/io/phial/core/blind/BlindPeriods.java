@@ -1,0 +1,402 @@
+package io.phial.core.blind;
+
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+
+import io.phial.common.Nanos;
+import io.phial.core.blind.BlindPeriod.Scope;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The times in which one shard may not have heard its clients, and the inputs that begin them.
+ * Nothing else delays a verdict. {@code Deadlines} reads this list, and so do the alerts through
+ * {@code Shard.blindness}, so no delay goes untold. Use it only on the shard's thread.
+ */
+public final class BlindPeriods {
+  /** Streams tick every 250 ms, so a shorter lag is normal. */
+  public static final long LATE_NANOS = 500 * MILLI;
+
+  /**
+   * Clients give up on a node that keeps them waiting this long. So reports that are older than
+   * this matter only for the clients that have not been heard since.
+   */
+  public static final long WAIT_NANOS_MAX = 15 * SECOND;
+
+  /**
+   * Blind time becomes a {@link Blindness} after this long. The rest of the promised minute is for
+   * the alert to reach its receiver.
+   */
+  public static final long PATIENCE_NANOS = 45_000_000_000L;
+
+  /** The length of the period that begins when most services fall silent together. */
+  public static final long CROWD_NANOS = 15 * SECOND;
+
+  private static final int CROWD_SERVICES_MIN = 20;
+
+  /** The time that a beat needs to follow its slot to the next owner. */
+  private static final long MOVE_NANOS = SECOND;
+
+  /** DNS and a JVM may each keep the old addresses of a restarted cluster for 30 s. */
+  private static final long RESTART_NANOS = 60 * SECOND;
+
+  /** Time for a returning node to join the store, load its slots and forward beats. */
+  private static final long REJOIN_NANOS = 15 * SECOND;
+
+  /** Dropping the oldest periods of a cause makes a verdict come earlier, never later. */
+  private static final int PERIODS_PER_CAUSE_MAX = 128;
+
+  private final long reconnectNanos;
+  private final List<BlindPeriod> periods = new ArrayList<>();
+
+  /** These move with the time from which reports are missing, and go when the reports have come. */
+  private final List<BlindPeriod> late = new ArrayList<>();
+
+  private final Map<BlindCause, Integer> waitsPostponed = new EnumMap<>(BlindCause.class);
+
+  private ServiceCounts services = ServiceCounts.ofOneThread();
+  private long lastEndNanos;
+  private long lagNanos;
+  private long lateUntilNanos;
+  private long nodeAwayNanos;
+  private long tickNanos;
+  private boolean isCrowdSilent;
+  private boolean isImpaired;
+  private boolean isInMinority;
+  private boolean isNodeAway;
+  private boolean isLoading;
+  private boolean isCatchingUp;
+  private boolean isBrokerAway;
+
+  /** Takes the time that one client needs to reconnect. */
+  public BlindPeriods(long reconnectNanos, long nowNanos) {
+    this.reconnectNanos = reconnectNanos;
+    this.tickNanos = nowNanos;
+    this.lastEndNanos = nowNanos - Long.MAX_VALUE / 4;
+    this.lateUntilNanos = lastEndNanos;
+    this.nodeAwayNanos = lastEndNanos;
+  }
+
+  /** Uses the counts of all shards of the node. Call it before the first client is listed. */
+  public void shareCounts(ServiceCounts counts) {
+    services = counts;
+  }
+
+  public ServiceCounts services() {
+    return services;
+  }
+
+  /**
+   * Returns the time that a client still gets to find another node, before its silence counts
+   * again.
+   *
+   * @param usedNanos for how long it has been looking already
+   */
+  public long failoverNanos(long usedNanos) {
+    return Math.max(MOVE_NANOS, reconnectNanos - Math.max(0, usedNanos));
+  }
+
+  /** As {@link #failoverNanos(long)}, for a node that has failed where its reports end. */
+  public long failoverNanos() {
+    return failoverNanos(lagNanos);
+  }
+
+  /** Returns the time that clients need to come back when many were turned away together. */
+  private long backOffNanos() {
+    return 4 * reconnectNanos;
+  }
+
+  /** The shard did not run from the first instant, and cannot be trusted until the second. */
+  public void onStall(long fromNanos, long untilNanos, long nowNanos) {
+    extend(BlindCause.STALL, Scope.ALL, fromNanos, nowNanos, untilNanos - nowNanos);
+  }
+
+  /** Says for how long reports may be missing, from other nodes or from this one. */
+  public void onLag(long nanos, long nowNanos) {
+    lagNanos = nanos;
+    late.removeIf(period -> period.scope() != Scope.BEHIND_BROKER);
+    if (nanos > LATE_NANOS) {
+      lateUntilNanos = nowNanos;
+      late.add(lateSince(Scope.ALL, nowNanos - Math.min(nanos, WAIT_NANOS_MAX), nowNanos));
+    }
+    if (nanos > WAIT_NANOS_MAX) {
+      // The last beats that did come are a little younger than the lag.
+      late.add(lateSince(Scope.SILENT_SINCE_START, nowNanos - nanos + LATE_NANOS, nowNanos));
+    }
+  }
+
+  private static BlindPeriod lateSince(Scope scope, long fromNanos, long nowNanos) {
+    return new BlindPeriod(BlindCause.LATE_REPORTS, scope, fromNanos, nowNanos, nowNanos);
+  }
+
+  /** New connections have been queuing for this long. Repeat it several times a second. */
+  public void onAdmissionBehind(long waitedNanos, long nowNanos) {
+    goOn(
+        BlindCause.ADMISSION, Scope.RECONNECTING, nowNanos - waitedNanos, nowNanos, backOffNanos());
+  }
+
+  /** A node that forwarded reports has gone, with those that were still missing. */
+  public void onNodeLost(long nowNanos) {
+    long fromNanos = nowNanos - Math.min(lagNanos, WAIT_NANOS_MAX);
+    add(
+        new BlindPeriod(
+            BlindCause.NODE_LOST,
+            Scope.SILENT_SINCE_CAUSE,
+            fromNanos,
+            nowNanos,
+            nowNanos + failoverNanos()));
+    for (BlindPeriod missing : late) {
+      if (missing.scope() == Scope.SILENT_SINCE_START) {
+        add(missing);
+      }
+    }
+  }
+
+  /** The whole cluster restarted this long ago. */
+  public void onClusterRestart(long agoNanos, long nowNanos) {
+    long fromNanos = nowNanos - Math.max(0, agoNanos);
+    if (agoNanos < RESTART_NANOS) {
+      add(
+          new BlindPeriod(
+              BlindCause.RESTART,
+              Scope.RETURNING,
+              fromNanos,
+              fromNanos,
+              fromNanos + RESTART_NANOS));
+    }
+  }
+
+  /** Sets whether gossip distrusts this node. */
+  public void impaired(boolean value, long nowNanos) {
+    continueStates(nowNanos);
+    isImpaired = value;
+  }
+
+  /** Sets whether this node reaches only half of the nodes, or fewer. */
+  public void minority(boolean value, long nowNanos) {
+    continueStates(nowNanos);
+    isInMinority = value;
+  }
+
+  /** Sets whether some node does not answer. Clients may be with it, or be waiting for it. */
+  public void nodeAway(boolean value) {
+    isNodeAway = value;
+  }
+
+  public boolean isNodeAway() {
+    return isNodeAway;
+  }
+
+  public boolean wasNodeAwayAfter(long nanos) {
+    return isNodeAway || nodeAwayNanos - nanos > 0;
+  }
+
+  /** Sets whether clients may be missing, because their records have not been read yet. */
+  public void loading(boolean value, long nowNanos) {
+    continueStates(nowNanos);
+    isLoading = value;
+  }
+
+  /** Sets whether other nodes may know of runs that this one has missed. */
+  public void catchingUp(boolean value, long nowNanos) {
+    continueStates(nowNanos);
+    isCatchingUp = value;
+  }
+
+  /** Sets whether messages at the MQTT broker go unheard. */
+  public void brokerAway(boolean value, long nowNanos) {
+    continueStates(nowNanos);
+    isBrokerAway = value;
+  }
+
+  /** Messages at the MQTT broker may have been missed from this instant until now. */
+  public void onBrokerMissed(long fromNanos, long nowNanos) {
+    extend(BlindCause.BROKER_AWAY, Scope.BEHIND_BROKER, fromNanos, nowNanos, backOffNanos());
+  }
+
+  /** Says for how long confirmations of the broker's connection have been missing, or 0. */
+  public void onBrokerLag(long nanos, long nowNanos) {
+    late.removeIf(period -> period.scope() == Scope.BEHIND_BROKER);
+    if (nanos > 0) {
+      lateUntilNanos = nowNanos;
+      late.add(lateSince(Scope.BEHIND_BROKER, nowNanos - nanos, nowNanos));
+    }
+  }
+
+  /** The broker or its connection hung from this instant until now, so messages may be late. */
+  public void onBrokerHung(long fromNanos, long nowNanos) {
+    extend(BlindCause.LATE_REPORTS, Scope.BEHIND_BROKER, fromNanos, nowNanos, LATE_NANOS);
+  }
+
+  public boolean isBrokerAway() {
+    return isBrokerAway;
+  }
+
+  public boolean isInMinority() {
+    return isInMinority;
+  }
+
+  /** Call before each round of verdicts. */
+  public void onTick(long nowNanos) {
+    continueStates(nowNanos);
+    int silent = services.silent();
+    boolean wasCrowdSilent = isCrowdSilent;
+    isCrowdSilent = silent >= CROWD_SERVICES_MIN && 2L * silent > services.living();
+    if (isCrowdSilent && !wasCrowdSilent) {
+      add(
+          new BlindPeriod(
+              BlindCause.CROWD, Scope.SERVICES, nowNanos, nowNanos, nowNanos + CROWD_NANOS));
+    }
+  }
+
+  private void continueStates(long nowNanos) {
+    if (isImpaired) {
+      extend(BlindCause.IMPAIRED, Scope.ALL, tickNanos, nowNanos, 0);
+    }
+    if (isInMinority) {
+      goOn(BlindCause.PARTITION, Scope.SILENT_SINCE_START, tickNanos, nowNanos, REJOIN_NANOS);
+    }
+    if (isNodeAway) {
+      nodeAwayNanos = nowNanos;
+    }
+    if (isLoading) {
+      extend(BlindCause.TAKEOVER, Scope.UNLISTED, tickNanos, nowNanos, 0);
+    }
+    if (isCatchingUp) {
+      extend(BlindCause.CATCHING_UP, Scope.JOBS, tickNanos, nowNanos, MOVE_NANOS);
+    }
+    if (isBrokerAway) {
+      onBrokerMissed(tickNanos, nowNanos);
+    }
+    tickNanos = nowNanos;
+  }
+
+  /** Clients back off for about as long as they have been failing, up to the given time. */
+  private void goOn(BlindCause cause, Scope scope, long fromNanos, long nowNanos, long nanosMax) {
+    long startNanos = takeStart(cause, scope, fromNanos);
+    long returnNanos = Math.min(nanosMax, nowNanos - startNanos);
+    add(new BlindPeriod(cause, scope, startNanos, nowNanos, nowNanos + returnNanos));
+  }
+
+  /** Records that a cause has held from an instant until now, and gives clients time after it. */
+  private void extend(
+      BlindCause cause, Scope scope, long fromNanos, long nowNanos, long returnNanos) {
+    long startNanos = takeStart(cause, scope, fromNanos);
+    add(new BlindPeriod(cause, scope, startNanos, nowNanos, nowNanos + returnNanos));
+  }
+
+  /** Removes the period that one from this instant continues, and returns their common start. */
+  private long takeStart(BlindCause cause, Scope scope, long fromNanos) {
+    for (int i = periods.size() - 1; i >= 0; i--) {
+      BlindPeriod last = periods.get(i);
+      if (last.cause() == cause && last.scope() == scope) {
+        // A new partition cuts off other clients than the last one did.
+        long endNanos =
+            scope == Scope.SILENT_SINCE_START ? last.causeEndNanos() : last.untilNanos();
+        if (endNanos - fromNanos < 0) {
+          return fromNanos;
+        }
+        periods.remove(i);
+        return Nanos.earlier(last.fromNanos(), fromNanos);
+      }
+    }
+    return fromNanos;
+  }
+
+  private void add(BlindPeriod period) {
+    int oldest = -1;
+    int count = 0;
+    for (int i = periods.size() - 1; i >= 0; i--) {
+      if (periods.get(i).cause() == period.cause()) {
+        oldest = i;
+        count++;
+      }
+    }
+    if (count == PERIODS_PER_CAUSE_MAX) {
+      periods.remove(oldest);
+    }
+    periods.add(period);
+    lastEndNanos = Nanos.later(lastEndNanos, period.untilNanos());
+  }
+
+  /** Returns whether any period ends after an instant, or reports have been late since. */
+  public boolean isAnyAfter(long nanos) {
+    return lastEndNanos - nanos > 0 || wereReportsLateAfter(nanos);
+  }
+
+  /** Returns whether reports were late after an instant, even if they have come by now. */
+  public boolean wereReportsLateAfter(long nanos) {
+    return lateUntilNanos - nanos > 0;
+  }
+
+  public int size() {
+    return periods.size() + late.size();
+  }
+
+  public BlindPeriod get(int index) {
+    return index < periods.size() ? periods.get(index) : late.get(index - periods.size());
+  }
+
+  /** Returns the causes that held after an instant, each with its beginning. */
+  public Map<BlindCause, Long> causesAfter(long nanos) {
+    Map<BlindCause, Long> sinceNanos = new EnumMap<>(BlindCause.class);
+    for (BlindPeriod period : periods) {
+      if (period.causeEndNanos() - nanos > 0) {
+        sinceNanos.merge(period.cause(), period.fromNanos(), Nanos::earlier);
+      }
+    }
+    return sinceNanos;
+  }
+
+  /** Returns whether a cause has lasted this long, and its period is not over. */
+  public boolean hasLasted(BlindCause cause, long nanos, long nowNanos) {
+    for (int i = 0; i < size(); i++) {
+      BlindPeriod period = get(i);
+      // A cause that goes on was last recorded at a tick.
+      if (period.cause() == cause
+          && period.endsAfter(nowNanos - SECOND)
+          && period.causeEndNanos() - period.fromNanos() >= nanos) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns when a wait of this length for a client that has never been heard is over. */
+  public long endOfWaitNanos(long fromNanos, long waitNanos) {
+    return ofUnheard(fromNanos).plusBlindSince(fromNanos + waitNanos, fromNanos);
+  }
+
+  /** Says since when each of the clients that have never been heard is awaited, and how long. */
+  public void onWaits(Collection<Long> fromNanos, long waitNanos, long nowNanos) {
+    waitsPostponed.clear();
+    for (long sinceNanos : fromNanos) {
+      if (nowNanos - sinceNanos - waitNanos >= PATIENCE_NANOS) {
+        long recentNanos = nowNanos - waitNanos - PATIENCE_NANOS;
+        List<BlindCause> causes = ofUnheard(recentNanos).causesSince(recentNanos);
+        // Without a period, the wait has begun again because the client's slot has moved here.
+        waitsPostponed.merge(
+            causes.isEmpty() ? BlindCause.TAKEOVER : causes.get(0), 1, Integer::sum);
+      }
+    }
+  }
+
+  /** Returns how many of those waits have been postponed for too long, mainly for this cause. */
+  public int countWaitsPostponed(BlindCause cause) {
+    return waitsPostponed.getOrDefault(cause, 0);
+  }
+
+  /** A client that has never been heard cannot have fallen silent with a crowd. */
+  private BlindTime ofUnheard(long fromNanos) {
+    BlindTime time = new BlindTime();
+    for (int i = 0; i < size(); i++) {
+      if (get(i).endsAfter(fromNanos) && get(i).scope() != Scope.UNLISTED) {
+        time.add(get(i));
+      }
+    }
+    return time.withoutCrowds();
+  }
+}

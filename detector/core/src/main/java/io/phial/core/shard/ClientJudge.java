@@ -1,0 +1,587 @@
+package io.phial.core.shard;
+
+import io.phial.Verdict;
+import io.phial.common.Nanos;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.BlindPeriod;
+import io.phial.core.blind.BlindPeriods;
+import io.phial.core.rows.DeadRowQueue;
+import io.phial.core.rows.RowStorage;
+import io.phial.core.rows.TimingWheel;
+import io.phial.core.saved.EnumCodes;
+import io.phial.core.saved.Evidence;
+import io.phial.core.spec.Profiles;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.FailedCheck;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives a shard's verdicts when {@link Deadlines} says that they are due. Knows the allowed
+ * transitions and their reasons.
+ */
+final class ClientJudge {
+  /** Time between checks of a postponed verdict. Blind time shrinks when late reports come. */
+  private static final long POSTPONED_NANOS = 500_000_000L;
+
+  /** All clients may be postponed at once. Looking at them must not make the shard stall again. */
+  private static final long POSTPONED_NANOS_PER_CLIENT = 20_000;
+
+  /** Less blind time is not worth mentioning in a reason. */
+  private static final long MENTIONED_NANOS = 1_000_000_000L;
+
+  /** Time between checks whether a DEAD or LEFT client must stay listed. */
+  private static final long EXPECTED_NANOS = 60_000_000_000L;
+
+  /** A full shard looks at this many DEAD and LEFT rows before it drops a job. */
+  private static final int EVICTION_LOOKS = 64;
+
+  private final ShardOptions options;
+  private final VerdictSink sink;
+  private final ClientTable clients;
+  private final RowStorage records;
+  private final TimingWheel wheel;
+  private final DeadRowQueue retired = new DeadRowQueue();
+  private final ShardClock clock;
+  private final Profiles profiles;
+  private final ProbeFailures probes;
+  private final BlindPeriods blind;
+  private final Deadlines deadlines;
+  private final ClientTraces traces;
+  private final RowMarks marks = new RowMarks();
+  private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
+  private Set<String> expected = Set.of();
+
+  ClientJudge(
+      ShardOptions options,
+      VerdictSink sink,
+      ClientTable clients,
+      TimingWheel wheel,
+      BlindPeriods blind,
+      ShardClock clock) {
+    this.options = options;
+    this.sink = sink;
+    this.clients = clients;
+    this.records = clients.records();
+    this.wheel = wheel;
+    this.blind = blind;
+    this.clock = clock;
+    this.profiles = options.allProfiles();
+    this.probes = new ProbeFailures(clients, clients::lastArrivalNanos);
+    this.deadlines = new Deadlines(clients, blind, clock, options.reconnectGraceNanos());
+    this.traces = new ClientTraces(clock, clients, deadlines);
+  }
+
+  Deadlines deadlines() {
+    return deadlines;
+  }
+
+  BlindPeriods blind() {
+    return blind;
+  }
+
+  ClientTraces traces() {
+    return traces;
+  }
+
+  Profiles profiles() {
+    return profiles;
+  }
+
+  ProbeFailures probes() {
+    return probes;
+  }
+
+  RowMarks marks() {
+    return marks;
+  }
+
+  void recheck(int row, long inNanos) {
+    records.deadline(row, clock.nowNanos() + inNanos);
+    wheel.schedule(row);
+  }
+
+  /** Expects beats at this interval from now on, and moves the deadline of an ALIVE client. */
+  void expect(int row, long intervalNanos) {
+    PhiModel.changeInterval(records.page(row), records.at(row), intervalNanos, clock.nowNanos());
+    if (verdict(row) == Verdict.ALIVE) {
+      arm(row);
+    }
+  }
+
+  boolean isJob(int row) {
+    return clients.jobs().contains(row);
+  }
+
+  Verdict verdict(int row) {
+    return RowFlags.verdict(records.flags(row));
+  }
+
+  int count(Verdict verdict) {
+    return counts[EnumCodes.of(verdict)];
+  }
+
+  /** Records a failed check. Its agent has found this node, so a restart explains nothing more. */
+  void onFailedCheck(int row, FailedCheck check, boolean isNew) {
+    probes.put(row, check, isNew || probes.neverAnswered(row));
+    Absence absence = clients.absenceIfAny(row);
+    if (absence != null && deadlines.isReturning(row) && !verdict(row).isOver()) {
+      if (deadlines.blindTime(row).has(BlindCause.RESTART)) {
+        // The agent was looking for the cluster, so only from now on does silence count.
+        long fromNanos = absence.period == null ? absence.backNanos : absence.period.fromNanos();
+        fromNanos = Nanos.earlier(fromNanos, clock.nowNanos());
+        absence.period = BlindPeriod.ofOne(BlindCause.RESTART, fromNanos, clock.nowNanos(), 0);
+      }
+      absence.isReturning = false;
+      arm(row);
+    }
+  }
+
+  /** Forgets what was known about a client's silence, because it has been heard. */
+  void endAbsence(int row) {
+    Absence before = clients.absenceIfAny(row);
+    boolean wasUnheard = clients.is(row, RowFlags.UNHEARD);
+    clients.set(row, RowFlags.CLOSED | RowFlags.UNHEARD, false);
+    clients.endAbsence(row);
+    if (before != null && before.isReturning && blind.isAnyAfter(clock.nowNanos())) {
+      // It may not have got this node's answer, and go on looking for the restarted cluster.
+      clients.absence(row).isReturning = true;
+      clients.absence(row).backNanos = wasUnheard ? clock.nowNanos() : before.backNanos;
+    }
+  }
+
+  /** Implements {@link Shard#onAccessNodeLost}. */
+  void accessNodeLost(int row, String node) {
+    long nowNanos = clock.nowNanos();
+    if (verdict(row) == Verdict.ALIVE
+        && !isJob(row)
+        && nowNanos - clients.lastArrivalNanos(row) >= 0) {
+      clients.absence(row).period =
+          BlindPeriod.ofOne(BlindCause.NODE_LOST, nowNanos, nowNanos, blind.failoverNanos());
+      clients.set(row, RowFlags.UNHEARD, true);
+      change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, ClientReasonText.accessNodeLost(node));
+    }
+  }
+
+  /** Counts a row after it was added or its spec changed. */
+  void added(int row) {
+    count(row, 1);
+  }
+
+  /** Removes a row from the counts before it is removed or its spec changes. */
+  void removed(int row) {
+    count(row, -1);
+  }
+
+  private void count(int row, int change) {
+    Verdict verdict = verdict(row);
+    counts[EnumCodes.of(verdict)] += change;
+    // Anonymous clients need no token, so they must not be able to delay the others.
+    if (!verdict.isOver() && !isJob(row) && !clients.is(row, RowFlags.ANONYMOUS)) {
+      blind.services().add(change, verdict == Verdict.SUSPECT ? change : 0);
+    }
+  }
+
+  private void become(int row, Verdict verdict, Evidence evidence) {
+    boolean before = verdict(row).isOver();
+
+    count(row, -1);
+    records.flags(row, RowFlags.with(records.flags(row), verdict, evidence));
+    count(row, 1);
+    if (verdict != Verdict.SUSPECT && verdict != Verdict.DEAD) {
+      marks.suspectAtCeiling.clear(row);
+      marks.deadAtCeiling.clear(row);
+      marks.outOfSight.clear(row);
+    }
+    if (before) {
+      retired.remove(row);
+    }
+    if (verdict.isOver()) {
+      retired.add(row);
+    }
+  }
+
+  /** A row is about to be freed. */
+  void freed(int row) {
+    probes.remove(row);
+    count(row, -1);
+    marks.freed(row);
+    wheel.remove(row);
+    if (verdict(row).isOver()) {
+      retired.remove(row);
+    }
+  }
+
+  /** A client moved to another row; its old one is about to be freed. */
+  void moved(int from, int to) {
+    marks.moved(from, to);
+    wheel.moved(from, to);
+    if (verdict(to).isOver()) {
+      retired.moved(from, to);
+    }
+  }
+
+  /**
+   * Chooses the DEAD or LEFT row that a full shard drops, or returns {@link ClientTable#NONE}. It
+   * prefers old rows, takes a DEAD job only if it finds nothing else, and spares expected clients.
+   */
+  int chooseEvicted() {
+    int job = ClientTable.NONE;
+    for (int i = Math.min(EVICTION_LOOKS, count(Verdict.DEAD) + count(Verdict.LEFT)); i > 0; i--) {
+      int row = retired.oldest();
+      if (!isExpected(row)) {
+        if (!isJob(row) || verdict(row) == Verdict.LEFT || clients.is(row, RowFlags.ANONYMOUS)) {
+          return row;
+        }
+        job = job == ClientTable.NONE ? row : job;
+      }
+      retired.remove(row);
+      retired.add(row);
+    }
+    if (job != ClientTable.NONE) {
+      sink.onJobEvicted(clients.id(job));
+    }
+    return job;
+  }
+
+  void keepListed(Set<String> ids) {
+    expected = ids;
+  }
+
+  private boolean isExpected(int row) {
+    return !expected.isEmpty() && expected.contains(clients.id(row));
+  }
+
+  /** Whether the row only stands for an expected client. */
+  boolean hasNeverCome(int row) {
+    // The start of a run leaves a job DEAD, but the job has come.
+    Job job = clients.jobs().of(row);
+    return verdict(row) == Verdict.DEAD && isUnproven(row) && (job == null || !job.isRunning);
+  }
+
+  /** Whether the client is listed, but has given no sign of life yet. */
+  boolean isUnproven(int row) {
+    return verdict(row) != Verdict.ALIVE
+        && RowFlags.evidence(records.flags(row)) == Evidence.REGISTERED;
+  }
+
+  /** Gives a row its previous verdict after a takeover. */
+  void restored(int row, Verdict verdict, Evidence evidence) {
+    become(row, verdict, evidence);
+    if (verdict.isOver()) {
+      retire(row, clock.nowNanos());
+    } else {
+      arm(row);
+    }
+  }
+
+  /** Whether a DEAD job has started a run that may yet take too long. */
+  boolean awaitsEndOfRun(int row) {
+    Job job = clients.jobs().of(row);
+    return job != null && job.missedBeforeRun >= 0 && verdict(row) == Verdict.DEAD;
+  }
+
+  /** Keeps a DEAD or LEFT row for the retention time, counted from the given time. */
+  void retire(int row, long fromNanos) {
+    if (awaitsEndOfRun(row)) {
+      arm(row);
+      return;
+    }
+    marks.postponed(row, null);
+    records.deadline(row, fromNanos + options.deadRetentionNanos());
+    wheel.schedule(row);
+  }
+
+  /** Looks at a row whose time has come. Returns true if the caller should free the row. */
+  boolean onDue(int row) {
+    Verdict verdict = verdict(row);
+    if (verdict.isOver() && !awaitsEndOfRun(row)) {
+      boolean stays = isExpected(row) || (verdict == Verdict.DEAD && isJob(row));
+      if (stays) {
+        recheck(row, EXPECTED_NANOS);
+      }
+      return !stays;
+    }
+    long nowNanos = clock.nowNanos();
+    Verdict next = next(verdict);
+    boolean isLate = deadlines.deadlineNanos(row, next) - nowNanos <= 0;
+    if (isLate && deadlines.dueNanos(row, next) - nowNanos <= 0) {
+      if (verdict == Verdict.DEAD) {
+        onRunTooLong(row);
+      } else {
+        worsen(row, next);
+      }
+    } else if (isLate
+        && verdict == Verdict.ALIVE
+        && !isJob(row)
+        && deadlines.deadlineNanos(row, Verdict.DEAD) - nowNanos <= 0) {
+      change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, ClientReasonText.overdue());
+    } else {
+      arm(row);
+    }
+    return false;
+  }
+
+  /** Returns the verdict that follows if a client stays silent. */
+  private static Verdict next(Verdict verdict) {
+    return verdict == Verdict.SUSPECT || verdict == Verdict.DEAD ? Verdict.DEAD : Verdict.SUSPECT;
+  }
+
+  /** Reports the run of a DEAD job that has taken too long. */
+  private void onRunTooLong(int row) {
+    Job job = Objects.requireNonNull(clients.jobs().of(row));
+    String missed =
+        job.missedBeforeRun == 0 ? "" : "; runs missed before it: " + job.missedBeforeRun;
+    String reason = "still failing: " + jobReason(row, true) + missed + blindReason(row);
+    job.missedBeforeRun = -1;
+    change(row, Verdict.DEAD, Evidence.SILENCE, reason + sightReason(row));
+  }
+
+  /** True if the client may be alive beyond this node's reach. */
+  boolean isOutOfSight(int row) {
+    if (isReported(row)) {
+      return false;
+    } else if (isJob(row)) {
+      return blind.isInMinority();
+    } else if (clients.is(row, RowFlags.UNHEARD)) {
+      return true;
+    }
+    return verdict(row) == Verdict.DEAD
+        ? marks.outOfSight.get(row)
+        : deadlines.blindTime(row).mayBeCutOff();
+  }
+
+  private boolean isReported(int row) {
+    return RowFlags.evidence(records.flags(row)) == Evidence.REPORTED;
+  }
+
+  private String sightReason(int row) {
+    if (!isOutOfSight(row)) {
+      return "";
+    }
+    return isJob(row)
+        ? ClientReasonText.mayBeElsewhere()
+        : ClientReasonText.outOfSight(clients.is(row, RowFlags.UNHEARD));
+  }
+
+  private String blindReason(int row) {
+    long nanos = deadlines.dueNanos(row, Verdict.DEAD) - deadlines.deadlineNanos(row, Verdict.DEAD);
+    return nanos < MENTIONED_NANOS ? "" : ClientReasonText.blind(nanos, mainCause(row));
+  }
+
+  private BlindCause mainCause(int row) {
+    return deadlines.causes(row).get(0);
+  }
+
+  private static boolean mayChange(Verdict from, Verdict to) {
+    return switch (from) {
+      case UNKNOWN, ALIVE, SUSPECT -> to != from;
+      case DEAD -> to == Verdict.ALIVE || to == Verdict.LEFT;
+      case LEFT -> to == Verdict.ALIVE || to == Verdict.UNKNOWN;
+    };
+  }
+
+  private boolean isAtCeiling(int row, Verdict verdict) {
+    return (verdict == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).get(row);
+  }
+
+  private String ceilingReason(int row, Verdict verdict) {
+    return isAtCeiling(row, verdict) ? ClientReasonText.ceiling(deadlines.ceilingNanos(row)) : "";
+  }
+
+  private void worsen(int row, Verdict to) {
+    ClientReasonText.Numbers numbers = numbers(row);
+    boolean isClosed =
+        clients.is(row, RowFlags.CLOSED)
+            && clients.absence(row).closedNanos - clock.nowNanos() <= 0;
+    String reason;
+    if (isClosed) {
+      reason =
+          to == Verdict.DEAD ? ClientReasonText.notBack(numbers) : ClientReasonText.closed(numbers);
+    } else {
+      reason = silence(row, numbers);
+      boolean isAtCeiling =
+          numbers.graceNanos() == 0 && deadlines.phiNanos(row, to) > deadlines.ceilingNanos(row);
+      (to == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).set(row, isAtCeiling);
+    }
+    marks.outOfSight.set(row, isOutOfSight(row));
+    reason = probes.explain(row, reason) + ceilingReason(row, to) + blindReason(row);
+    traces.onWorseVerdict(row);
+    Evidence evidence = isClosed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
+    change(row, to, evidence, reason + sightReason(row));
+  }
+
+  /** The connection ended without a goodbye. */
+  void closed(int row) {
+    Verdict verdict = verdict(row);
+    long nowNanos = clock.nowNanos();
+    if (verdict.isOver()) {
+      return;
+    } else if (clients.is(row, RowFlags.ANONYMOUS)) {
+      // Nothing could tell its next connection from another client's, so there is no wait.
+      change(row, Verdict.DEAD, Evidence.CONNECTION_CLOSED, ClientReasonText.closed(numbers(row)));
+      return;
+    }
+    boolean isQuiet = verdict == Verdict.ALIVE && clients.lastArrivalNanos(row) - nowNanos > 0;
+    if (isQuiet || isJob(row) || clients.timeoutGraceNanos(row) > 0) {
+      // These clients have said when they will be back.
+      return;
+    }
+    markClosed(row, nowNanos);
+    if (verdict == Verdict.SUSPECT) {
+      arm(row);
+    } else {
+      String reason = ClientReasonText.closed(numbers(row));
+      change(row, Verdict.SUSPECT, Evidence.CONNECTION_CLOSED, reason);
+    }
+  }
+
+  /** Counts a client's connection as closed from this instant, unless it closed before. */
+  void markClosed(int row, long atNanos) {
+    Absence absence = clients.absence(row);
+    boolean wasClosed = clients.is(row, RowFlags.CLOSED);
+    absence.closedNanos = wasClosed ? Nanos.earlier(absence.closedNanos, atNanos) : atNanos;
+    clients.set(row, RowFlags.CLOSED, true);
+  }
+
+  /**
+   * Schedules the next look at a row, and notes whether its verdict has waited for too long. An
+   * ALIVE service gets a look once per interval, because later beats can move its deadline earlier.
+   */
+  void arm(int row) {
+    long nowNanos = clock.nowNanos();
+    Verdict verdict = verdict(row);
+    long lookNanos = deadlines.deadlineNanos(row, next(verdict));
+    BlindCause cause = null;
+    if (lookNanos - nowNanos <= 0) {
+      long againNanos = Math.max(POSTPONED_NANOS, records.size() * POSTPONED_NANOS_PER_CLIENT);
+      lookNanos = Nanos.earlier(deadlines.dueNanos(row, next(verdict)), nowNanos + againNanos);
+      cause = deadlines.isPostponedTooLong(row) ? mainCause(row) : null;
+    } else if (verdict == Verdict.ALIVE && !isJob(row)) {
+      long lastNanos = Nanos.later(clients.lastArrivalNanos(row), nowNanos);
+      lookNanos = Nanos.earlier(lookNanos, lastNanos + clients.intervalNanos(row));
+      forgetSettled(row);
+    }
+    marks.postponed(row, cause);
+    records.deadline(row, lookNanos);
+    wheel.schedule(row);
+  }
+
+  private void forgetSettled(int row) {
+    Absence absence = clients.absenceIfAny(row);
+    if (absence != null && absence.isReturning && !deadlines.isReturning(row)) {
+      absence.isReturning = false;
+      if (!absence.isQuiet && !clients.is(row, RowFlags.CLOSED)) {
+        clients.endAbsence(row);
+      }
+    }
+  }
+
+  /**
+   * Changes a verdict and publishes the change.
+   *
+   * @throws IllegalStateException if the transition is not allowed; the verdict is unchanged
+   */
+  void change(int row, Verdict to, Evidence evidence, String reason) {
+    long nowNanos = clock.nowNanos();
+    Verdict from = verdict(row);
+    Evidence before = RowFlags.evidence(records.flags(row));
+    boolean isNextRun =
+        from == to && (evidence == Evidence.REPORTED || to == Verdict.DEAD) && isJob(row);
+    if (!mayChange(from, to) && !isNextRun) {
+      throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
+    }
+    double phi = deadlines.phi(row, nowNanos);
+    become(row, to, evidence);
+    if (to.isOver()) {
+      retire(row, nowNanos);
+    } else {
+      arm(row);
+    }
+    sink.onVerdict(
+        row, new VerdictChange(clients.id(row), from, to, evidence, before, phi, reason, nowNanos));
+  }
+
+  ClientReasonText.Numbers numbers(int row) {
+    Job job = clients.jobs().of(row);
+    if (job != null) {
+      return job.numbers(clients.profile(row).deadPhi(), clock);
+    }
+    long[] page = records.page(row);
+    int at = records.at(row);
+    long nowNanos = clock.nowNanos();
+    long silence = nowNanos - clients.lastArrivalNanos(row);
+    return new ClientReasonText.Numbers(
+        Math.max(0, silence),
+        Math.max(0, -silence),
+        clients.intervalNanos(row),
+        RowFlags.origin(records.flags(row)),
+        (long) PhiModel.beatsMissed(page, at, nowNanos),
+        PhiModel.lossRate(page, at),
+        deadlines.phi(row, nowNanos),
+        clients.timeoutGraceNanos(row));
+  }
+
+  /** Returns the reason for the current verdict. */
+  String explain(int row, ClientReasonText.Numbers numbers) {
+    if (hasNeverCome(row)) {
+      return probes.explain(row, ClientReasonText.neverCame());
+    }
+    int flags = records.flags(row);
+    String ofJob = jobReason(row, false);
+    if (isJob(row) && verdict(row) == Verdict.UNKNOWN) {
+      return "has not run yet" + (ofJob == null ? "" : "; " + ofJob) + blindReason(row);
+    } else if (ofJob != null && verdict(row) == Verdict.ALIVE) {
+      return ofJob + blindReason(row);
+    }
+    return switch (RowFlags.verdict(flags)) {
+      case UNKNOWN ->
+          RowFlags.evidence(flags) == Evidence.BROKER_AWAY && blind.isBrokerAway()
+              ? ClientReasonText.brokerAway()
+              : probes.explain(row, ClientReasonText.unheard(numbers)) + blindReason(row);
+      case ALIVE ->
+          numbers.quietNanos() > 0
+              ? ClientReasonText.quiet(numbers)
+              : ClientReasonText.alive(numbers) + blindReason(row);
+      case LEFT -> ClientReasonText.goodbye();
+      case SUSPECT ->
+          probes.explain(row, sinceSuspected(row, numbers))
+              + ceilingReason(row, Verdict.SUSPECT)
+              + blindReason(row)
+              + sightReason(row);
+      case DEAD ->
+          isReported(row)
+              ? probes.explain(row, ClientReasonText.gone(""))
+              : probes.explain(row, sinceSuspected(row, numbers))
+                  + ceilingReason(row, Verdict.DEAD)
+                  + sightReason(row);
+    };
+  }
+
+  /** Counts the runs that a DEAD job has missed, apart from the one that made it DEAD. */
+  long runsMissedWhileDead(int row) {
+    Job job = clients.jobs().of(row);
+    if (job == null || verdict(row) != Verdict.DEAD) {
+      return 0;
+    }
+    long missed = job.missedRuns(clock) - (isReported(row) || job.isRunning ? 0 : 1);
+    return Math.max(0, job.missedBeforeRun) + Math.max(0, missed);
+  }
+
+  private @Nullable String jobReason(int row, boolean isLate) {
+    Job job = clients.jobs().of(row);
+    return job == null ? null : job.reason(isLate, clock);
+  }
+
+  private String silence(int row, ClientReasonText.Numbers numbers) {
+    String ofJob = jobReason(row, true);
+    return ofJob != null ? ofJob : ClientReasonText.silence(numbers);
+  }
+
+  private String sinceSuspected(int row, ClientReasonText.Numbers numbers) {
+    return RowFlags.evidence(records.flags(row)) == Evidence.CONNECTION_CLOSED
+        ? ClientReasonText.closedSince(numbers)
+        : silence(row, numbers);
+  }
+}

@@ -1,0 +1,296 @@
+package io.phial.core.shard;
+
+import static io.phial.common.Nanos.SECOND;
+import static io.phial.common.Nanos.earlier;
+
+import io.phial.Verdict;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.BlindPeriod;
+import io.phial.core.blind.BlindPeriod.Scope;
+import io.phial.core.blind.BlindPeriods;
+import io.phial.core.blind.BlindTime;
+import io.phial.core.rows.RowStorage;
+import io.phial.core.spec.Profile;
+import io.phial.phi.PhiModel;
+import java.util.List;
+
+/**
+ * Computes when a silent client is SUSPECT and DEAD. See {@code docs/how-it-works/deadline.md}.
+ *
+ * <pre>  DEAD at = the client's deadline + the blind time in its scope since its beat was due</pre>
+ *
+ * It reads the client's own row and the {@link BlindPeriods}, and changes neither.
+ */
+final class Deadlines {
+  /** A beat may be sent early or late by a tenth of its interval, up to this time. */
+  private static final long SLACK_NANOS_MAX = 300 * SECOND;
+
+  /** A client whose first beats got no answer leaves again within this time. */
+  private static final long SETTLED_NANOS = 2 * SECOND;
+
+  /** The failover rules let a client wait 1.5 intervals for an answer, up to this time. */
+  private static final long ANSWER_NANOS_MAX = 5 * SECOND;
+
+  /** How long a restored client may stay unheard before that is worth an alert. */
+  private static final long FIRST_REPORTS_NANOS = 10 * SECOND;
+
+  private final ClientTable clients;
+  private final BlindPeriods periods;
+  private final ShardClock clock;
+  private final long reconnectNanos;
+
+  /** Always empty. */
+  private final BlindTime none = new BlindTime();
+
+  /** Reused, because each beat and each late client may need it. */
+  private final BlindTime found = new BlindTime();
+
+  Deadlines(ClientTable clients, BlindPeriods periods, ShardClock clock, long reconnectNanos) {
+    this.clients = clients;
+    this.periods = periods;
+    this.clock = clock;
+    this.reconnectNanos = reconnectNanos;
+  }
+
+  /** Returns when a client that stays silent gets this verdict, SUSPECT or DEAD. */
+  long dueNanos(int row, Verdict verdict) {
+    BlindTime blind = blindTime(row);
+    return dueNanos(row, verdict, verdict == Verdict.DEAD ? blind : blind.withoutCrowds());
+  }
+
+  /** Returns when it would get this verdict if this node had never been blind. */
+  long deadlineNanos(int row, Verdict verdict) {
+    return dueNanos(row, verdict, none);
+  }
+
+  private long dueNanos(int row, Verdict verdict, BlindTime blind) {
+    boolean isDead = verdict == Verdict.DEAD;
+    Job job = clients.jobs().of(row);
+    if (job != null) {
+      return blind.postponed(job.deadlineNanos(isDead, clients.silenceNanosMax(row), clock));
+    }
+
+    long lastNanos = clients.lastArrivalNanos(row);
+    long intervalNanos = clients.intervalNanos(row);
+    long graceNanos = clients.timeoutGraceNanos(row);
+    long silenceNanos;
+    if (graceNanos > 0) {
+      silenceNanos = intervalNanos + (isDead ? graceNanos : graceNanos / 2);
+    } else {
+      long floorNanos = isDead ? clients.profile(row).floorNanos(intervalNanos) : 0;
+      long ceilingNanos = isDead ? ceilingNanos(row) : (intervalNanos + ceilingNanos(row)) / 2;
+      silenceNanos = Math.min(Math.max(phiNanos(row, verdict), floorNanos), ceilingNanos);
+    }
+    silenceNanos = Math.min(silenceNanos, clients.silenceNanosMax(row));
+    if (isDead && mayBeDaily(row)) {
+      silenceNanos = BrokerClients.AWAITED_NANOS;
+    }
+
+    long deadlineNanos = lastNanos + silenceNanos + blind.excusedNanos();
+    long dueNanos = blind.plusBlindSince(deadlineNanos, lastNanos + intervalNanos);
+    if (clients.is(row, RowFlags.CLOSED)) {
+      long closedNanos = clients.absence(row).closedNanos;
+      long waitNanos = isDead ? reconnectNanos : 0;
+      return earlier(dueNanos, blind.plusBlindSince(closedNanos + waitNanos, closedNanos));
+    }
+    return dueNanos;
+  }
+
+  /** Returns the silence at which phi reaches the threshold of a verdict. */
+  long phiNanos(int row, Verdict verdict) {
+    Profile profile = clients.profile(row);
+    double threshold = verdict == Verdict.DEAD ? profile.deadPhi() : profile.suspectPhi();
+    RowStorage records = clients.records();
+    return PhiModel.deadlineNanos(records.page(row), records.at(row), threshold)
+        - clients.lastArrivalNanos(row);
+  }
+
+  /** Returns the longest silence that phi may allow. */
+  long ceilingNanos(int row) {
+    long intervalNanos = clients.intervalNanos(row);
+    long nanos = clients.profile(row).ceilingNanos(intervalNanos);
+    long nanosMax = clients.silenceNanosMax(row);
+    return nanosMax == Long.MAX_VALUE
+        ? Math.max(nanos, clients.profile(row).derivedCeilingNanos(intervalNanos))
+        : Math.min(nanos, nanosMax);
+  }
+
+  /** Whether a device behind the broker has neither a declared nor a learned interval yet. */
+  private boolean mayBeDaily(int row) {
+    return RowFlags.origin(clients.records().flags(row)) == ClientReasonText.Origin.ASSUMED
+        && clients.isViaBroker(row)
+        && clients.timeoutGraceNanos(row) == 0;
+  }
+
+  /** Returns the blind time of a client's present silence. The next call changes the result. */
+  BlindTime blindTime(int row) {
+    found.clear();
+    Absence absence = clients.absenceIfAny(row);
+    BlindPeriod own = absence == null ? null : absence.period;
+    // While another node observed the client, it did not matter that this one was blind.
+    boolean isTakenOver = own != null && own.cause() != BlindCause.NODE_LOST;
+    long sinceNanos = own != null && isTakenOver ? own.fromNanos() : clients.lastReportNanos(row);
+    boolean isAny = periods.isAnyAfter(sinceNanos);
+    for (int i = 0; isAny && i < periods.size(); i++) {
+      BlindPeriod period = periods.get(i);
+      if (period.endsAfter(sinceNanos) && isInScope(row, period)) {
+        add(row, isTakenOver ? period.from(sinceNanos) : period);
+      }
+    }
+    if (absence != null
+        && clients.is(row, RowFlags.CLOSED)
+        && periods.wasNodeAwayAfter(absence.closedNanos)) {
+      found.add(detour(absence.closedNanos, clients.intervalNanos(row)));
+    }
+    if (absence != null && own != null) {
+      own = found.has(BlindCause.RESTART) ? own.withCause(BlindCause.RESTART) : own;
+      add(row, own);
+      if (absence.isExcused) {
+        found.excuse(own.cause(), clients.intervalNanos(row));
+      }
+      // Each new owner sees the same crowd again, and so does the end of the wait after a restart.
+      if (found.has(BlindCause.CROWD) && (absence.wasSuspect || found.has(BlindCause.RESTART))) {
+        found.endCrowdsAt(deadlineNanos(row, Verdict.DEAD) + BlindPeriods.CROWD_NANOS);
+      }
+    }
+    return found;
+  }
+
+  /** A client that connects again may first wait for a node that does not answer. */
+  private static BlindPeriod detour(long closedNanos, long intervalNanos) {
+    long untilNanos = closedNanos + Math.min(intervalNanos * 3 / 2, ANSWER_NANOS_MAX);
+    return new BlindPeriod(
+        BlindCause.NODE_LOST, Scope.RECONNECTING, closedNanos, untilNanos, untilNanos);
+  }
+
+  private boolean isInScope(int row, BlindPeriod period) {
+    if (clients.jobs().contains(row)) {
+      return period.scope() == Scope.ALL
+          || period.scope() == Scope.JOBS
+          || period.scope() == Scope.SILENT_SINCE_CAUSE;
+    }
+    return switch (period.scope()) {
+      case ALL, SERVICES -> true;
+      case SILENT_SINCE_START -> isSilentSince(row, period.fromNanos());
+      case SILENT_SINCE_CAUSE -> isSilentSince(row, period.causeEndNanos());
+      case RECONNECTING -> clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
+      case RETURNING -> isReturning(row);
+      case BEHIND_BROKER -> clients.isViaBroker(row) && isSilentSince(row, period.causeEndNanos());
+      case JOBS, UNLISTED -> false;
+    };
+  }
+
+  /** An announced silence has its last arrival in the future, but the client is silent too. */
+  private boolean isSilentSince(int row, long nanos) {
+    Absence absence = clients.absenceIfAny(row);
+    long heardNanos =
+        absence != null && absence.isQuiet ? absence.announcedNanos : clients.lastArrivalNanos(row);
+    return clients.is(row, RowFlags.UNHEARD) || heardNanos - nanos <= 0;
+  }
+
+  /** Whether a client from a record is unheard, or has been heard too briefly to have settled. */
+  boolean isReturning(int row) {
+    Absence absence = clients.absenceIfAny(row);
+    return absence != null
+        && absence.isReturning
+        && (clients.is(row, RowFlags.UNHEARD)
+            // A client that ends an announced silence early beats before it was due back.
+            || Math.abs(clients.lastArrivalNanos(row) - absence.backNanos) < SETTLED_NANOS);
+  }
+
+  private void add(int row, BlindPeriod period) {
+    found.add(period);
+    if (!clients.jobs().contains(row) && mayHaveLostBeat(row, period)) {
+      found.excuse(period.cause(), clients.intervalNanos(row));
+    }
+  }
+
+  /** Whether a service's beat may have gone unheard. It then sends no other for an interval. */
+  private boolean mayHaveLostBeat(int row, BlindPeriod period) {
+    long intervalNanos = clients.intervalNanos(row);
+    long dueNanos = clients.lastArrivalNanos(row) + intervalNanos;
+    long slackNanos;
+    switch (period.cause()) {
+      case LATE_REPORTS, CROWD -> {
+        return false;
+      }
+      // Stalls are frequent, and they lose only datagrams that find their socket full.
+      case STALL -> slackNanos = 0;
+      default -> slackNanos = slackNanos(intervalNanos);
+    }
+    // A device's interval is only its longest pause, and a fixed timeout allows for no loss.
+    boolean mayBeEarly = clients.timeoutGraceNanos(row) > 0 && clients.isViaBroker(row);
+    long earliestNanos = dueNanos - (mayBeEarly && slackNanos > 0 ? intervalNanos : slackNanos);
+    return period.endsAfter(earliestNanos) && period.fromNanos() - (dueNanos + slackNanos) <= 0;
+  }
+
+  /** Returns how early or late a punctual client may beat. */
+  static long slackNanos(long intervalNanos) {
+    return Math.min(intervalNanos / 10, SLACK_NANOS_MAX);
+  }
+
+  /** Returns how much of a service's silence up to an instant does not count against it. */
+  long blindNanosUntil(int row, long atNanos) {
+    long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
+    return atNanos - dueNanos <= 0 ? 0 : blindTime(row).nanosBetween(dueNanos, atNanos);
+  }
+
+  /** Returns whether a service's beat was due, and blind time has excused one interval. */
+  boolean isExcused(int row) {
+    long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
+    return clock.nowNanos() - dueNanos > 0 && blindTime(row).excusedNanos() > 0;
+  }
+
+  /** Returns why a client's DEAD comes after its deadline, the main cause first. */
+  List<BlindCause> causes(int row) {
+    long deadlineNanos = deadlineNanos(row, Verdict.DEAD);
+    BlindTime blind = blindTime(row);
+    if (dueNanos(row, Verdict.DEAD, blind) == deadlineNanos) {
+      return List.of();
+    } else if (clients.jobs().contains(row)) {
+      return blind.causesOfPostponed(deadlineNanos);
+    }
+    long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
+    return blind.causesSince(
+        clients.is(row, RowFlags.CLOSED)
+            ? earlier(dueNanos, clients.absence(row).closedNanos)
+            : dueNanos);
+  }
+
+  /** Returns whether a client's DEAD has been waiting so long that people must be told. */
+  boolean isPostponedTooLong(int row) {
+    long nowNanos = clock.nowNanos();
+    long nanos = nowNanos - deadlineNanos(row, Verdict.DEAD);
+    if (nanos < BlindPeriods.PATIENCE_NANOS || dueNanos(row, Verdict.DEAD) - nowNanos <= 0) {
+      return false;
+    }
+    Absence absence = clients.absenceIfAny(row);
+    if (absence == null || absence.period == null) {
+      return true;
+    } else if (blindTime(row).has(BlindCause.RESTART) || clients.jobs().contains(row)) {
+      // After a long downtime every deadline has passed, and most clients are about to report.
+      return nowNanos - absence.period.causeEndNanos() >= FIRST_REPORTS_NANOS;
+    }
+    // A healthy client's record is old at a takeover, and its age is no such wait.
+    return nanos - absence.unsavedNanos >= BlindPeriods.PATIENCE_NANOS;
+  }
+
+  /** Returns phi at an instant of the present silence. Blind time does not raise it. */
+  double phi(int row, long atNanos) {
+    Job job = clients.jobs().of(row);
+    double deadPhi = clients.profile(row).deadPhi();
+    if (job != null) {
+      return job.phi(deadPhi, atNanos, clock);
+    }
+    long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
+    long countedNanos = atNanos;
+    if (atNanos - dueNanos > 0 && !RowFlags.verdict(clients.records().flags(row)).isOver()) {
+      BlindTime blind = blindTime(row).withoutCrowds();
+      countedNanos -= blind.nanosBetween(dueNanos, atNanos) + blind.excusedNanos();
+    }
+    long graceNanos = clients.timeoutGraceNanos(row);
+    return graceNanos > 0
+        ? deadPhi * Math.max(0, countedNanos - dueNanos) / graceNanos
+        : PhiModel.phi(clients.records().page(row), clients.records().at(row), countedNanos);
+  }
+}

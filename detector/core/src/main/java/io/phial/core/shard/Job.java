@@ -1,0 +1,160 @@
+package io.phial.core.shard;
+
+import static io.phial.common.Nanos.MILLI;
+
+import io.phial.common.DurationText;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Cron;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schedule of a job, and where it stands in it. A job is SUSPECT when half of its grace has
+ * passed, and DEAD when all of it has or when a run takes too long. Instants are on the monotonic
+ * clock. Only the next run of a cron expression comes from the wall clock.
+ */
+final class Job {
+
+  /** The wait of a job that has no schedule and is not running: 73 years. */
+  private static final long NEVER_NANOS = Long.MAX_VALUE / 4;
+
+  /**
+   * A report that is this early counts for the coming run, because the job's clock may be ahead.
+   */
+  private static final long EARLY_MILLIS = 5_000;
+
+  /** The longest time between two runs, or 0 without a schedule. */
+  long intervalNanos;
+
+  long graceNanos;
+
+  @Nullable Cron cron;
+  long runNanosMax;
+
+  /** The end of the last run, the oldest start without an end, or the start of the schedule. */
+  long lastNanos;
+
+  boolean isRunning;
+
+  /** The latest start, while a run has not ended. */
+  long startedNanos;
+
+  /**
+   * If the job was DEAD at the start of a run that has neither ended nor been reported as too long:
+   * how many runs it had missed by then. Otherwise -1.
+   */
+  long missedBeforeRun = -1;
+
+  /** The Unix time of the cron expression's next run, or 0 until it is needed. */
+  private long nextEpochMillis;
+
+  private long untilNextNanos;
+
+  void declare(ClientSpec spec) {
+    intervalNanos = spec.intervalNanos();
+    graceNanos = spec.graceNanos();
+    cron = spec.cron();
+    runNanosMax = spec.runNanosMax();
+    forgetNextRun();
+  }
+
+  /** Counts the schedule from this instant, with no run going on. */
+  void restart(long atNanos) {
+    isRunning = false;
+    missedBeforeRun = -1;
+    lastNanos = atNanos;
+    forgetNextRun();
+  }
+
+  void forgetNextRun() {
+    nextEpochMillis = 0;
+  }
+
+  boolean hasDeadline() {
+    return isRunning || intervalNanos > 0;
+  }
+
+  /** Returns the time from {@link #lastNanos} until the next run or the end of this one is due. */
+  long waitNanos(ShardClock clock) {
+    if (isRunning) {
+      long gapNanos = cron == null ? intervalNanos : cron.gapNanosMin();
+      return runNanosMax > 0 ? runNanosMax : Math.max(graceNanos, gapNanos / 2);
+    } else if (cron == null) {
+      return hasDeadline() ? intervalNanos : NEVER_NANOS;
+    } else if (nextEpochMillis == 0) {
+      long lastMillis = clock.epochMillisAt(lastNanos);
+      nextEpochMillis = cron.nextMillis(lastMillis + EARLY_MILLIS);
+      untilNextNanos = (nextEpochMillis - lastMillis) * MILLI;
+    }
+    return untilNextNanos;
+  }
+
+  /** Counts the runs since the last report whose grace is over. None is due while one goes on. */
+  long missedRuns(ShardClock clock) {
+    long fromNanos = isRunning ? startedNanos : lastNanos;
+    long lateNanos = clock.nowNanos() - graceNanos - fromNanos;
+    if (lateNanos <= 0 || (isRunning && lateNanos + graceNanos < waitNanos(clock))) {
+      return 0;
+    } else if (cron == null) {
+      return intervalNanos == 0 ? 0 : lateNanos / intervalNanos;
+    }
+    long millis = clock.epochMillisAt(fromNanos);
+    return cron.countRuns((millis + EARLY_MILLIS) / 60_000, (millis + lateNanos / MILLI) / 60_000);
+  }
+
+  private long lateNanosMax() {
+    return isRunning ? 0 : graceNanos;
+  }
+
+  /** Continues from a record. */
+  void restore(ClientRecord record, long nowNanos, long nowEpochMillis) {
+    restart(nowNanos - ClientRecord.nanosSince(record.lastSeenEpochMillis(), nowEpochMillis));
+    isRunning = record.startedEpochMillis() > 0;
+    missedBeforeRun = isRunning ? record.missedBeforeRun() : -1;
+    startedNanos = nowNanos - ClientRecord.nanosSince(record.startedEpochMillis(), nowEpochMillis);
+  }
+
+  /** Returns when the job is DEAD, or SUSPECT, unless it reports. */
+  long deadlineNanos(boolean isDead, long silenceNanosMax, ShardClock clock) {
+    long nanos = waitNanos(clock) + lateNanosMax() / (isDead ? 1 : 2);
+    return lastNanos + (hasDeadline() ? Math.min(nanos, silenceNanosMax) : nanos);
+  }
+
+  /** The reported phi rises evenly during the grace, from 0 to the threshold of DEAD. */
+  double phi(double deadPhi, long atNanos, ShardClock clock) {
+    return deadPhi * Math.max(0, atNanos - lastNanos - waitNanos(clock)) / graceNanos;
+  }
+
+  ClientReasonText.Numbers numbers(double deadPhi, ShardClock clock) {
+    long silenceNanos = Math.max(0, clock.nowNanos() - lastNanos);
+    return new ClientReasonText.Numbers(
+        silenceNanos,
+        0,
+        intervalNanos,
+        ClientReasonText.Origin.AGREED,
+        intervalNanos == 0 ? 0 : silenceNanos / intervalNanos,
+        0,
+        phi(deadPhi, clock.nowNanos(), clock),
+        graceNanos);
+  }
+
+  /** Returns the reason of a job, or null if it waits for its next run at an interval. */
+  @Nullable String reason(boolean isLate, ShardClock clock) {
+    long waitNanos = waitNanos(clock);
+    if (isRunning) {
+      return "run started "
+          + DurationText.rounded(clock.nowNanos() - lastNanos)
+          + (isLate ? " ago and has not ended" : " ago")
+          + "; its longest run time is "
+          + DurationText.exact(waitNanos);
+    } else if (!hasDeadline()) {
+      return "it has no schedule, so no run is due";
+    }
+    return cron == null
+        ? null
+        : (isLate ? "missed its run at " : "next run at ")
+            + cron.text(nextEpochMillis)
+            + ", with a grace of "
+            + DurationText.exact(graceNanos);
+  }
+}

@@ -1,0 +1,126 @@
+package io.phial.core.shard;
+
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The jobs of a shard, stored beside the rows so that services need no room for them. Tracks which
+ * jobs have a change that is not saved yet. Use it only on the shard's thread.
+ */
+public final class JobTable {
+  // Answers for other clients without boxing their row.
+  private final BitSet rows = new BitSet();
+  private final Map<Integer, Job> jobs = new HashMap<>();
+  private final Set<Integer> unsaved = new LinkedHashSet<>();
+
+  private Map<String, Schedule> expected = Map.of();
+
+  JobTable() {}
+
+  /** Sets the schedules that operators expect, by id. */
+  void expect(Map<String, Schedule> schedules) {
+    expected = schedules;
+  }
+
+  boolean isAnyExpected() {
+    return !expected.isEmpty();
+  }
+
+  @Nullable Schedule expectedSchedule(String id) {
+    return expected.get(id);
+  }
+
+  /** An operator's schedule replaces the one that a job declares. */
+  ClientSpec scheduled(ClientSpec spec) {
+    Schedule schedule = expected.get(spec.id());
+    return schedule == null || schedule.isOf(spec) ? spec : spec.withSchedule(schedule);
+  }
+
+  /** Returns the number of jobs. */
+  public int size() {
+    return jobs.size();
+  }
+
+  /** Visits the row of every job. */
+  public void forEachRow(IntConsumer visitor) {
+    rows.stream().forEach(visitor);
+  }
+
+  /** Adds the ids of the jobs that have changed since the last call, oldest first. */
+  void takeUnsaved(Collection<String> ids, IntFunction<String> idOfRow) {
+    if (!unsaved.isEmpty()) {
+      unsaved.forEach(row -> ids.add(idOfRow.apply(row)));
+      unsaved.clear();
+    }
+  }
+
+  /** Returns whether the row belongs to a job. */
+  public boolean contains(int row) {
+    return rows.get(row);
+  }
+
+  @Nullable Job of(int row) {
+    return contains(row) ? jobs.get(row) : null;
+  }
+
+  /** A job keeps its schedule when it registers again without an interval. */
+  ClientSpec completed(int row, ClientSpec spec) {
+    Job job = of(row);
+    if (spec.intervalNanos() > 0 || job == null || job.intervalNanos == 0) {
+      return spec;
+    }
+    return spec.withProfile(spec.profile(), job.intervalNanos)
+        .withGrace(spec.graceNanos() > 0 ? spec.graceNanos() : job.graceNanos)
+        .withRuns(job.cron, spec.runNanosMax() > 0 ? spec.runNanosMax() : job.runNanosMax);
+  }
+
+  void declare(int row, ClientSpec spec) {
+    if (!spec.isJob()) {
+      remove(row);
+      return;
+    }
+    rows.set(row);
+    jobs.computeIfAbsent(row, absent -> new Job()).declare(spec);
+  }
+
+  /** Counts a job's schedule from this instant. */
+  void restart(int row, long atNanos) {
+    Objects.requireNonNull(of(row)).restart(atNanos);
+    unsaved.add(row);
+  }
+
+  /** The wall clock has stepped, so a job's next run and the times in its record are wrong. */
+  void onClockStep(int row) {
+    Objects.requireNonNull(of(row)).forgetNextRun();
+    unsaved.add(row);
+  }
+
+  void moved(int from, int to) {
+    if (contains(from)) {
+      rows.clear(from);
+      rows.set(to);
+      jobs.put(to, jobs.remove(from));
+      if (unsaved.remove(from)) {
+        unsaved.add(to);
+      }
+    }
+  }
+
+  void remove(int row) {
+    if (contains(row)) {
+      rows.clear(row);
+      jobs.remove(row);
+      unsaved.remove(row);
+    }
+  }
+}

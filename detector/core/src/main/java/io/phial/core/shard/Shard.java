@@ -1,0 +1,680 @@
+package io.phial.core.shard;
+
+import io.phial.Verdict;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.BlindPeriods;
+import io.phial.core.blind.Blindness;
+import io.phial.core.limits.SharedCapacity;
+import io.phial.core.rows.RowStorage;
+import io.phial.core.rows.TimingWheel;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.Evidence;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
+import io.phial.core.spec.SpecBounds;
+import io.phial.phi.PhiModel;
+import io.phial.protocol.FailedCheck;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the clients of one event loop and is the only writer of their records. Not thread-safe. A
+ * beat allocates nothing and takes constant time. The same holds for each due row in a tick.
+ *
+ * <p>Pass the same monotonic clock to every method. If a tick is overdue by more than {@link
+ * ShardOptions#stallNanos}, the shard has stalled, and that time is blind. It then suspends
+ * learning and deadline checks for two ticks, so that beats queued in the sockets are read first.
+ *
+ * <p>{@link ShardOptions#clientsMax} and the {@link SharedCapacity} limit the number of clients. A
+ * full shard silently evicts the client that has been DEAD or LEFT the longest. If there is none,
+ * it rejects and counts the new client. A tick handles at most {@value #DUE_PER_TICK} due rows and
+ * defers the rest. Ticks also free unused memory gradually.
+ *
+ * <p>A row identifies a client until the client is dropped or {@link #onTick} moves it. Rows only
+ * move when thousands are allocated and fewer than half are in use. Do not keep a row across ticks;
+ * call {@link #rowOf} or {@link #rowOfSession} again.
+ */
+public final class Shard {
+  /** No such row. */
+  public static final int NONE = -1;
+
+  /** See {@link #silenceNanos}. */
+  public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
+
+  private static final int DUE_PER_TICK = 20_000;
+
+  private final BlindPeriods blind;
+  private final ShardClock clock;
+  private final ClientTable clients;
+  private final RowStorage records;
+  private final TimingWheel wheel;
+  private final ClientJudge judge;
+  private final IntervalAdjuster pacing;
+  private final BeatHandler beats;
+  private final BrokerClients broker;
+  private final RegistrationHandler registrations;
+  private final ClientReader reader;
+  private final JobRuns runs;
+  private final TimingWheel.Due onDue = this::onDue;
+  private final ClientTable.Moved onMoved;
+  private final IntFunction<String> idOfRow = this::id;
+
+  /** Creates an empty shard. */
+  public Shard(ShardOptions options, VerdictSink sink, long nowNanos) {
+    this(options, SharedCapacity.OWN, sink, nowNanos);
+  }
+
+  /** Creates an empty shard that shares its capacity with other shards. */
+  public Shard(ShardOptions options, SharedCapacity capacity, VerdictSink sink, long nowNanos) {
+    this.blind = new BlindPeriods(options.reconnectGraceNanos(), nowNanos);
+    this.clock = new ShardClock(options.tickNanos(), options.stallNanos(), blind, nowNanos);
+    int seed = (int) (nowNanos ^ nowNanos >>> 32);
+    this.clients = new ClientTable(options.clientsMax(), capacity, options.allProfiles(), seed);
+    this.records = clients.records();
+    this.wheel = new TimingWheel(records, options.tickNanos(), nowNanos);
+    this.judge = new ClientJudge(options, sink, clients, wheel, blind, clock);
+    this.pacing = new IntervalAdjuster(clients, judge);
+    this.beats = new BeatHandler(clock, clients, judge, pacing);
+    this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
+    this.broker = new BrokerClients(clock, clients, judge, beats);
+    this.reader = new ClientReader(clock, clients, judge, pacing);
+    this.onMoved = judge::moved;
+    this.runs = new JobRuns(clock, clients, judge, beats);
+  }
+
+  /**
+   * Registers or re-registers a service, which counts as a beat. Returns its row, or {@link #NONE}
+   * if the shard is full. A new session resets the sequence number, and any other client with that
+   * session loses it. Another incarnation resets the estimate. A lower one in the current datagram
+   * session is a delayed copy and is ignored.
+   *
+   * <p>A LEFT client that registers with its old session stays LEFT, unless its incarnation is
+   * higher or 0. The registration could be a delayed copy from before the goodbye. The client
+   * becomes ALIVE when it beats in its next session.
+   *
+   * @throws IllegalArgumentException when id or interval are out of bounds, or the spec is a job's;
+   *     nothing changed
+   */
+  public int register(ClientSpec spec, long nowNanos) {
+    SpecBounds.check(spec);
+    if (spec.isJob()) {
+      throw new IllegalArgumentException("a job has runs, not beats: id=" + spec.id());
+    }
+    clock.input(nowNanos);
+    return registrations.register(spec);
+  }
+
+  /**
+   * Takes over a client from its record. An ALIVE service is UNKNOWN until it beats, and all others
+   * keep their verdict. A client already in this shard is unchanged.
+   *
+   * @param returnNanos the time that the client needs from now to reach this node, which is blind
+   * @param nowEpochMillis wall-clock time, to compute the age of the record's times
+   * @return the row, or {@link #NONE} when the shard is full or the client is anonymous
+   * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
+   */
+  public int restore(ClientRecord record, long returnNanos, long nowNanos, long nowEpochMillis) {
+    SpecBounds.check(record.spec());
+    clock.input(nowNanos);
+    return registrations.restore(record, returnNanos, nowEpochMillis);
+  }
+
+  /**
+   * Records why a check failed. A new client starts as UNKNOWN, and so does a new incarnation of a
+   * LEFT one. A DEAD client stays DEAD and listed. Only the first report sets the time for a start,
+   * so an agent that dies or restarts cannot put off the verdict.
+   */
+  public void onProbeFailed(ClientSpec spec, FailedCheck check, long nowNanos) {
+    SpecBounds.check(spec);
+    clock.input(nowNanos);
+    registrations.probeFailed(spec, check);
+  }
+
+  /** Returns whether a client is DEAD, and a check has failed since its last beat. */
+  public boolean isDeadAndChecked(int row) {
+    return verdict(row) == Verdict.DEAD && judge.probes().contains(row);
+  }
+
+  /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
+  public void keepListed(Set<String> ids) {
+    judge.keepListed(ids);
+  }
+
+  /**
+   * Sets the clock of cron expressions, which gives the Unix milliseconds of the present instant.
+   */
+  public void timeOfDay(LongUnaryOperator epochMillisAt) {
+    clock.timeOfDay(epochMillisAt);
+  }
+
+  /** Sets the schedules that replace those which clients declare from now on. */
+  public void schedules(Map<String, Schedule> byId) {
+    clients.jobs().expect(byId);
+  }
+
+  /**
+   * Gives a client this schedule. A job's wait goes on counting from its last run, unless only the
+   * new schedule makes a run overdue.
+   */
+  public void reschedule(int row, Schedule schedule, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    registrations.reschedule(row, schedule);
+  }
+
+  /**
+   * Lists a job or changes what it declares, without a beat. A new job is UNKNOWN, and its schedule
+   * counts from now.
+   *
+   * @return the row, or {@link #NONE} if the shard is full
+   */
+  public int declareJob(ClientSpec spec, long nowNanos) {
+    SpecBounds.check(spec);
+    clock.input(nowNanos);
+    return registrations.declareJob(clients.jobs().scheduled(spec));
+  }
+
+  /** Returns the input for the runs of jobs. */
+  public JobRuns runs() {
+    return runs;
+  }
+
+  /** Lists an expected client as DEAD, unless it is listed already or the shard is full. */
+  public void onMissing(String id, long nowNanos) {
+    ClientSpec spec = ClientSpec.of(id);
+    SpecBounds.check(spec);
+    clock.input(nowNanos);
+    registrations.missing(spec);
+  }
+
+  /** Returns whether only {@link #onMissing} has listed this client. */
+  public boolean hasNeverCome(int row) {
+    return judge.hasNeverCome(row);
+  }
+
+  /** Returns whether all checks of a client have failed since it was listed or restarted. */
+  public boolean hasNeverAnswered(int row) {
+    return judge.probes().neverAnswered(row);
+  }
+
+  /** The row of an id, or {@link #NONE}. */
+  public int rowOf(String id) {
+    return clients.rowOf(id);
+  }
+
+  /** The row of a datagram session, or {@link #NONE}. */
+  public int rowOfSession(int session) {
+    return clients.rowOfSession(session);
+  }
+
+  /**
+   * Looks up a batch of sessions, much faster than calling {@link #rowOfSession} for each.
+   *
+   * @param rows receives each session's row, or {@link #NONE}
+   */
+  public void rowsOfSessions(int[] sessions, int[] rows, int count) {
+    clients.rowsOfSessions(sessions, rows, count);
+  }
+
+  /** Returns whether the client has used its session, so its sequence numbers cannot restart. */
+  public boolean isSessionUsed(int row) {
+    records.check(row);
+    return clients.isSessionUsed(row);
+  }
+
+  /** Assigns a new session and resets the sequence number. Does not count as a beat. */
+  public void session(int row, int session) {
+    records.check(row);
+    clients.changeSession(row, session);
+  }
+
+  /**
+   * Returns whether a client that is neither ALIVE nor LEFT sent a sequence number far behind its
+   * last one. Either the beat is a replay or the number wrapped unnoticed. The client must register
+   * again. So must a LEFT client that beats after a takeover.
+   */
+  public boolean isLost(int row, int sequence) {
+    return beats.isLost(row, sequence);
+  }
+
+  /** Returns how many beats, goodbyes and announcements had a stale sequence number. */
+  public long repeated() {
+    return beats.repeated();
+  }
+
+  /**
+   * Records a beat. A beat that was sent after a goodbye makes the client ALIVE again.
+   *
+   * @param sequence the low 16 bits of the sequence number, or -1 if the client sends none
+   * @return false if the beat was ignored
+   */
+  public boolean onBeat(int row, int sequence, long nowNanos) {
+    return beats.onBeat(row, sequence, nowNanos);
+  }
+
+  /**
+   * As {@link #onBeat}, for a beat that was delayed between nodes or by a stall. It counts from the
+   * time when it was read and does not train phi.
+   *
+   * @param ageNanos the time since then, 0 or more
+   */
+  public boolean onLateBeat(int row, int sequence, long ageNanos, long nowNanos) {
+    return beats.onLateBeat(row, sequence, ageNanos, nowNanos);
+  }
+
+  /**
+   * Records a packet from a client whose interval is a keep-alive, an upper bound on its silence. A
+   * packet within the interval counts as a beat but does not affect the estimated interval.
+   */
+  public void onKeepAlive(int row, long nowNanos) {
+    beats.onKeepAlive(row, nowNanos);
+  }
+
+  /**
+   * Batch version of {@link #onBeat}. Prefetches all records first, because cache misses are most
+   * of the cost of a beat.
+   *
+   * @param sequences the sequence numbers, as for {@link #onBeat}
+   * @param count number of beats; at most the length of either array
+   * @return the number of accepted beats
+   */
+  public int onBeats(int[] rows, int[] sequences, int count, long nowNanos) {
+    return beats.onBeats(rows, sequences, count, nowNanos);
+  }
+
+  /**
+   * Applies an announced interval, which counts as a beat. Resets the schedule and keeps the loss
+   * rate and relative jitter.
+   *
+   * @param sequence as for {@link #onBeat}; earlier messages become stale
+   * @param intervalNanos above 0, at most {@link PhiModel#INTERVAL_NANOS_MAX}
+   * @return false if the announcement was ignored
+   * @throws IllegalArgumentException when the interval is out of bounds; nothing changed
+   */
+  public boolean onInterval(int row, int sequence, long intervalNanos, long nowNanos) {
+    records.check(row);
+    if (intervalNanos == 0) {
+      throw new IllegalArgumentException("intervalNanos must be above 0, was 0");
+    }
+    SpecBounds.checkInterval(intervalNanos);
+    clock.input(nowNanos);
+    return beats.onAnnounced(row, sequence, intervalNanos, 0);
+  }
+
+  /**
+   * Applies an announced silence, which counts as a beat. The next beat is due one interval after
+   * the silence ends. An earlier beat ends the silence.
+   *
+   * @param sequence as for {@link #onBeat}; earlier messages become stale
+   * @param untilNanos end of the silence, capped at {@code BeatHandler.QUIET_NANOS_MAX} from now
+   * @return false if the announcement was ignored
+   */
+  public boolean onQuiet(int row, int sequence, long untilNanos, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    return beats.onAnnounced(row, sequence, 0, untilNanos - nowNanos);
+  }
+
+  /** Returns whether the last that was heard of a client is the announcement of a silence. */
+  public boolean isQuiet(int row) {
+    records.check(row);
+    Absence absence = clients.absenceIfAny(row);
+    return absence != null && absence.isQuiet;
+  }
+
+  /**
+   * Handles a connection that closed without a goodbye. An anonymous client becomes DEAD
+   * immediately. A named client becomes SUSPECT, then DEAD unless it returns within {@link
+   * ShardOptions#reconnectGraceNanos}.
+   */
+  public void onClosed(int row, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    judge.closed(row);
+  }
+
+  /** Says that some node still has a connection of the client, so only its silence counts. */
+  public void onStillConnected(int row, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    if (clients.is(row, RowFlags.CLOSED) && !judge.verdict(row).isOver()) {
+      clients.set(row, RowFlags.CLOSED, false);
+      clients.absence(row).isStillConnected = true;
+      judge.arm(row);
+    }
+  }
+
+  /** Returns whether {@link #onStillConnected} has withdrawn a close since the last beat. */
+  public boolean isStillConnected(int row) {
+    records.check(row);
+    Absence absence = clients.absenceIfAny(row);
+    return absence != null && absence.isStillConnected;
+  }
+
+  /**
+   * Handles a goodbye with a sequence number.
+   *
+   * @param sequence as for {@link #onBeat}; a goodbye that is not newer than the last beat is
+   *     ignored as a replay
+   */
+  public void onGoodbye(int row, int sequence, long nowNanos) {
+    records.check(row);
+    if (beats.acceptGoodbye(row, sequence)) {
+      onGoodbye(row, nowNanos);
+    }
+  }
+
+  /** Handles a goodbye without a sequence number. Any later beat refutes it. */
+  public void onGoodbye(int row, long nowNanos) {
+    onGoodbye(row, "", nowNanos);
+  }
+
+  /** Handles a goodbye with the client's own reason, which may be empty. */
+  public void onGoodbye(int row, String how, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    if (judge.verdict(row) != Verdict.LEFT) {
+      judge.change(
+          row, Verdict.LEFT, Evidence.GOODBYE, how.isEmpty() ? ClientReasonText.goodbye() : how);
+    }
+  }
+
+  /** Handles a failure. A sequence number that is not newer than the last beat is a replay. */
+  public void onGone(int row, int sequence, String how, long nowNanos) {
+    records.check(row);
+    if (beats.acceptGoodbye(row, sequence)) {
+      onGone(row, how, nowNanos);
+    }
+  }
+
+  /**
+   * Declares a client DEAD because it or its agent reported a failure. This applies even while the
+   * shard is blind, because it is not inferred from silence.
+   *
+   * @param how human-readable detail; may be empty
+   */
+  public void onGone(int row, String how, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    Verdict verdict = judge.verdict(row);
+    if (verdict == Verdict.DEAD) {
+      // A forgotten client would register to repeat its failure, and be ALIVE for a moment.
+      judge.retire(row, clock.nowNanos());
+    } else if (verdict != Verdict.LEFT) {
+      String reason = ClientReasonText.gone(how);
+      judge.change(row, Verdict.DEAD, Evidence.REPORTED, reason);
+    }
+  }
+
+  /** Removes a client without a verdict, for example because it or its slot moved. */
+  public void drop(int row) {
+    records.check(row);
+    judge.freed(row);
+    clients.remove(row);
+  }
+
+  /** Returns the object that the caller attached to a client, or null. */
+  public @Nullable Object attachment(int row) {
+    return clients.attachment(row);
+  }
+
+  /** Attaches an object to a client until it is dropped, or removes it. */
+  public void attach(int row, @Nullable Object value) {
+    records.check(row);
+    clients.attach(row, value);
+  }
+
+  /**
+   * Gives a client time to reconnect because the node that held its connection is gone. As after a
+   * takeover, an ALIVE client is UNKNOWN until it beats.
+   */
+  public void onAccessNodeLost(int row, String node, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    judge.accessNodeLost(row, node);
+  }
+
+  /** Returns the blind periods, for the inputs that begin them. Shard's thread only. */
+  public BlindPeriods blind() {
+    return blind;
+  }
+
+  /**
+   * Returns the causes that have lasted for {@link BlindPeriods#PATIENCE_NANOS}, or have postponed
+   * a verdict for so long. Each must become an alert.
+   */
+  public List<Blindness> blindness(long nowNanos) {
+    List<Blindness> all = new ArrayList<>();
+    for (BlindCause cause : BlindCause.values()) {
+      int postponed = judge.marks().countPostponed(cause) + blind.countWaitsPostponed(cause);
+      boolean isOngoing = blind.hasLasted(cause, BlindPeriods.PATIENCE_NANOS, nowNanos);
+      if (postponed > 0 || isOngoing) {
+        all.add(new Blindness(cause, postponed, isOngoing));
+      }
+    }
+    return all;
+  }
+
+  /**
+   * Returns the time since this shard last heard a client, or {@link #SILENCE_UNKNOWN} during an
+   * announced silence and until the first beat after a takeover.
+   */
+  public long silenceNanos(int row, long nowNanos) {
+    records.check(row);
+    long nanos = nowNanos - clients.lastReportNanos(row);
+    return nanos < 0 || clients.is(row, RowFlags.UNHEARD) ? SILENCE_UNKNOWN : nanos;
+  }
+
+  /** Processes expired deadlines. Call every {@link ShardOptions#tickNanos}. */
+  public void onTick(long nowNanos) {
+    if (clock.tick(nowNanos)) {
+      if (clock.takeStep()) {
+        clients.jobs().forEachRow(this::onClockStep);
+      }
+      broker.onTick();
+      blind.onTick(nowNanos);
+      wheel.advance(nowNanos, DUE_PER_TICK, onDue);
+    }
+    clients.compact(onMoved);
+  }
+
+  private void onClockStep(int row) {
+    clients.jobs().onClockStep(row);
+    if (!judge.verdict(row).isOver()) {
+      judge.arm(row);
+    }
+  }
+
+  private void onDue(int row) {
+    if (!broker.onDue(row) && judge.onDue(row)) {
+      drop(row);
+    }
+  }
+
+  /** Returns a client's phi, which is finite and not negative. Does not allocate. */
+  public double phi(int row, long nowNanos) {
+    return reader.phi(row, nowNanos);
+  }
+
+  /** Returns a client's current state. */
+  public ClientSnapshot snapshot(int row, long nowNanos) {
+    return reader.snapshot(row, nowNanos);
+  }
+
+  ClientTable table() {
+    return clients;
+  }
+
+  /**
+   * Adds the ids of the clients that have ended an announced silence early since the last call.
+   * Their records still excuse them. Returns whether there were any.
+   */
+  public boolean takeWoken(Collection<String> ids) {
+    return beats.takeWoken(ids);
+  }
+
+  /** Adds the ids of the clients whose records are out of date, although their verdicts are not. */
+  public void takeUnsaved(Collection<String> ids) {
+    beats.takeEarly(ids);
+    clients.jobs().takeUnsaved(ids, idOfRow);
+  }
+
+  /** Returns, once, whether a record that shows this client as UNKNOWN may have been stored. */
+  public boolean takeSavedUnknown(int row) {
+    boolean wasSaved = judge.marks().savedUnknown.get(row);
+    judge.marks().savedUnknown.clear(row);
+    return wasSaved;
+  }
+
+  /** Returns the jobs. */
+  public JobTable jobs() {
+    return clients.jobs();
+  }
+
+  /** Returns the recorder of recent beats and phi. */
+  public ClientTraces traces() {
+    return judge.traces();
+  }
+
+  /** Passes all further beats to a listener. Each beat then allocates. */
+  public void listen(ArrivalListener listener) {
+    beats.listen(listener);
+  }
+
+  /** Returns the counts of beats and mistakes. */
+  public BeatStatistics statistics() {
+    return beats.statistics();
+  }
+
+  /** Returns the input for clients behind an MQTT broker. */
+  public BrokerClients broker() {
+    return broker;
+  }
+
+  /** Returns the interval adjuster. Use it only on the shard's thread. */
+  public IntervalAdjuster pacing() {
+    return pacing;
+  }
+
+  /** Returns the record needed for a takeover. An undeclared interval is 0 in its spec. */
+  public ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
+    return reader.record(row, home, nowNanos, nowEpochMillis);
+  }
+
+  /** Returns whether a service has missed a beat, so that a new owner must know its silence. */
+  public boolean isOverdue(int row, long nowNanos) {
+    return reader.isOverdue(row, nowNanos);
+  }
+
+  /** Returns whether a service has beaten after an instant. An announced silence does not count. */
+  public boolean hasBeatenSince(int row, long sinceNanos, long nowNanos) {
+    long lastNanos = clients.lastArrivalNanos(row);
+    return lastNanos - sinceNanos >= 0 && lastNanos - nowNanos <= 0;
+  }
+
+  /** Returns a client's datagram session, or 0. */
+  public int sessionOf(int row) {
+    return records.session(row);
+  }
+
+  /** Visits every row in use; the visitor may drop the row it is given. */
+  public void forEachRow(IntConsumer visitor) {
+    for (int row = 0; row < records.rowsBound(); row++) {
+      if (records.isInUse(row)) {
+        visitor.accept(row);
+      }
+    }
+  }
+
+  /**
+   * Visits one range of rows, so that callers can scan incrementally. Start with {@link
+   * Integer#MAX_VALUE} and pass each result to the next call. Ticks may run in between. Clients
+   * only move to lower rows, so none is skipped, but a moved client may be visited twice.
+   *
+   * @param bound exclusive upper bound of the range
+   * @param rows size of the range, 1 or more
+   * @return the next bound; 0 when the scan is complete
+   */
+  public int forEachRowBelow(int bound, int rows, IntConsumer visitor) {
+    int from = Math.min(bound, records.rowsBound());
+    int until = Math.max(0, from - rows);
+    for (int row = from - 1; row >= until; row--) {
+      if (records.isInUse(row)) {
+        visitor.accept(row);
+      }
+    }
+    return until;
+  }
+
+  /** Returns the number of clients. */
+  public int size() {
+    return records.size();
+  }
+
+  /** Returns the number of clients with this verdict. */
+  public int count(Verdict verdict) {
+    return judge.count(verdict);
+  }
+
+  /** What a client declared, without the cost of a snapshot. */
+  public ClientSpec spec(int row) {
+    records.check(row);
+    return clients.spec(row, clients.intervalNanos(row));
+  }
+
+  /** Returns whether an observed interval has replaced the client's declared one. */
+  public boolean isFoundOut(int row) {
+    records.check(row);
+    return PhiModel.isFoundOut(records.page(row), records.at(row));
+  }
+
+  /** Returns the interval that a client has declared if it is judged by a longer one, or else 0. */
+  public long overruledIntervalNanos(int row) {
+    return clients.declaredNanos(row, 0);
+  }
+
+  /** The id of a client, without the cost of a snapshot. */
+  public String id(int row) {
+    records.check(row);
+    return clients.id(row);
+  }
+
+  /** Returns the machine that a client has named, or the empty string. */
+  public String machine(int row) {
+    return clients.machine(row);
+  }
+
+  /** Returns whether a client's id starts with these UTF-8 bytes. Does not allocate. */
+  public boolean idStartsWith(int row, byte[] start) {
+    records.check(row);
+    return clients.idStartsWith(row, start);
+  }
+
+  /** The verdict of a client, without the cost of a snapshot. */
+  public Verdict verdict(int row) {
+    records.check(row);
+    return judge.verdict(row);
+  }
+
+  /**
+   * Returns whether the client may be alive beyond this node's reach. That is the case if no beat
+   * has arrived since a takeover or since a node went away. SUSPECT and DEAD verdicts for such a
+   * client are partial.
+   */
+  public boolean isOutOfSight(int row) {
+    records.check(row);
+    return judge.isOutOfSight(row);
+  }
+
+  /** Returns whether verdicts are still suspended after a stall. */
+  public boolean isSettling() {
+    return clock.isSettling();
+  }
+}

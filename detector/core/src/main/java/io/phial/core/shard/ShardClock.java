@@ -1,0 +1,101 @@
+package io.phial.core.shard;
+
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+
+import io.phial.common.Nanos;
+import io.phial.core.blind.BlindPeriods;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * The two clocks of a shard. Every input updates the monotonic one first. A tick that is overdue by
+ * more than the limit shows a stall, which becomes a blind period. Only schedules and records use
+ * the wall clock.
+ */
+final class ShardClock {
+  private static final int SETTLE_TICKS = 2;
+
+  /** A smaller change of the wall clock is within the tolerance of any schedule. */
+  private static final long STEP_MILLIS_MIN = 1_000;
+
+  private final long tickNanos;
+  private final long stallNanos;
+  private final BlindPeriods blind;
+  private long dueNanos;
+  private long nowNanos;
+  private int settling;
+
+  private LongUnaryOperator timeOfDay = nanos -> nanos / MILLI;
+
+  // The last comparison of the two clocks that found a step, and the time of the last one at all.
+  private long comparedEpochMillis;
+  private long comparedNanos;
+  private long lookedNanos;
+
+  ShardClock(long tickNanos, long stallNanos, BlindPeriods blind, long nowNanos) {
+    this.tickNanos = tickNanos;
+    this.stallNanos = stallNanos;
+    this.blind = blind;
+    this.dueNanos = nowNanos + tickNanos;
+    this.nowNanos = nowNanos;
+    this.lookedNanos = nowNanos;
+    this.comparedNanos = nowNanos;
+    this.comparedEpochMillis = nowNanos / MILLI;
+  }
+
+  /** Advances the clock to the time of an input. */
+  void input(long nowNanos) {
+    if (nowNanos - dueNanos > stallNanos) {
+      blind.onStall(Nanos.later(dueNanos, this.nowNanos), nowNanos, nowNanos);
+      dueNanos = nowNanos;
+      settling = SETTLE_TICKS;
+    }
+    this.nowNanos = nowNanos;
+  }
+
+  /** Records a tick. Returns false while verdicts must wait for sockets to drain after a stall. */
+  boolean tick(long nowNanos) {
+    input(nowNanos);
+    dueNanos = nowNanos + tickNanos;
+    if (settling > 0) {
+      settling--;
+      return false;
+    }
+    return true;
+  }
+
+  void timeOfDay(LongUnaryOperator epochMillisAt) {
+    timeOfDay = epochMillisAt;
+  }
+
+  /** Returns whether the wall clock has stepped since it last said so. Looks once a second. */
+  boolean takeStep() {
+    if (nowNanos - lookedNanos < SECOND) {
+      return false;
+    }
+    lookedNanos = nowNanos;
+    long epochMillis = timeOfDay.applyAsLong(nowNanos);
+    long stepMillis = epochMillis - comparedEpochMillis - (nowNanos - comparedNanos) / MILLI;
+    if (Math.abs(stepMillis) < STEP_MILLIS_MIN) {
+      return false;
+    }
+    comparedEpochMillis = epochMillis;
+    comparedNanos = nowNanos;
+    return true;
+  }
+
+  /** Returns the Unix time of an instant of the monotonic clock. */
+  long epochMillisAt(long nanos) {
+    return timeOfDay.applyAsLong(nowNanos) + (nanos - nowNanos) / MILLI;
+  }
+
+  /** The instant of the last input. */
+  long nowNanos() {
+    return nowNanos;
+  }
+
+  /** True while queues drain after a stall. Arrival times are unreliable during that period. */
+  boolean isSettling() {
+    return settling > 0;
+  }
+}

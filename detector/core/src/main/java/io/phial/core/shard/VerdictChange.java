@@ -1,0 +1,45 @@
+package io.phial.core.shard;
+
+import io.phial.Verdict;
+import io.phial.core.saved.Evidence;
+
+/**
+ * A change of one client's verdict with its evidence. Immutable.
+ *
+ * @param id the client
+ * @param from the previous verdict
+ * @param to the new verdict; equals {@code from} only if a job's run ends or takes too long
+ * @param evidence the evidence for the new verdict
+ * @param before the evidence for the previous verdict
+ * @param phi suspicion at this moment, finite, 0 or more
+ * @param reason a human-readable explanation
+ * @param atNanos time of the change on the shard's monotonic clock
+ */
+public record VerdictChange(
+    String id,
+    Verdict from,
+    Verdict to,
+    Evidence evidence,
+    Evidence before,
+    double phi,
+    String reason,
+    long atNanos) {
+
+  /** Begins every reason of a probed client that has never answered. */
+  static final String NEVER_ANSWERED = "no probe has succeeded yet";
+
+  /** Returns whether a healthy job has had another good run. Only its history shows that. */
+  public boolean isRoutine() {
+    return from == Verdict.ALIVE && to == Verdict.ALIVE;
+  }
+
+  /**
+   * Returns whether this change only reflects blind time of a healthy client: ALIVE to UNKNOWN, or
+   * back to ALIVE on its first beat. Such changes come in large bursts.
+   */
+  public boolean isHandover() {
+    return from == Verdict.UNKNOWN
+        ? to == Verdict.ALIVE && before == Evidence.TAKEOVER
+        : from == Verdict.ALIVE && to == Verdict.UNKNOWN && evidence != Evidence.BROKER_AWAY;
+  }
+}

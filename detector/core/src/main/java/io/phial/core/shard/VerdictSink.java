@@ -1,0 +1,15 @@
+package io.phial.core.shard;
+
+/** Receives a shard's verdict changes synchronously on the shard's thread. */
+@FunctionalInterface
+public interface VerdictSink {
+  /**
+   * Handles one change. Must not call back into the shard.
+   *
+   * @param row the client's row, valid only during this call
+   */
+  void onVerdict(int row, VerdictChange change);
+
+  /** Reports a DEAD job that a full shard drops before its time. */
+  default void onJobEvicted(String id) {}
+}

@@ -1,0 +1,62 @@
+package io.phial.core.spec;
+
+import static io.phial.common.Bounds.check;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+
+import io.phial.common.DurationText;
+import io.phial.protocol.ClientIds;
+
+/**
+ * When a job runs: by a cron expression or at an interval. With neither, a job keeps the schedule
+ * that it has. Immutable.
+ *
+ * @param cron five fields or a nickname such as {@code @daily}; empty for none
+ * @param zone the time zone of the expression. Empty becomes UTC if there is an expression.
+ * @param intervalNanos the time between runs, up to 400 days; 0 for none
+ * @param graceNanos how late a run may be. 0 becomes the default if there is a schedule: half the
+ *     shortest time between runs, for an expression at most an hour.
+ * @param runNanosMax the longest run time. With 0, it is half the shortest time between runs, or
+ *     the grace if that is longer.
+ */
+public record Schedule(
+    String cron, String zone, long intervalNanos, long graceNanos, long runNanosMax) {
+  /** The longest time between two runs. It has room for "the first Sunday of the year". */
+  public static final long INTERVAL_NANOS_MAX = 400 * 86_400 * SECOND;
+
+  private static final long CRON_GRACE_NANOS_MAX = 3_600 * SECOND;
+
+  /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
+  public Schedule {
+    cron = cron.strip();
+    checkTime("interval", intervalNanos, INTERVAL_NANOS_MAX);
+    checkTime("grace", graceNanos, ClientSpec.JOB_NANOS_MAX);
+    checkTime("max-run", runNanosMax, ClientSpec.JOB_NANOS_MAX);
+    long usualNanos = 0;
+    if (!cron.isEmpty()) {
+      check(intervalNanos == 0, "interval", "absent with cron", DurationText.exact(intervalNanos));
+      zone = zone.isEmpty() ? "UTC" : zone;
+      usualNanos = Math.min(CRON_GRACE_NANOS_MAX, Cron.of(cron, zone).gapNanosMin() / 2);
+    } else if (intervalNanos > 0) {
+      usualNanos = Math.min(ClientSpec.JOB_NANOS_MAX, ClientSpec.defaultGraceNanos(intervalNanos));
+    }
+    check(
+        zone.isEmpty() || !cron.isEmpty(), "tz", "absent without cron", ClientIds.printable(zone));
+    graceNanos = graceNanos > 0 ? graceNanos : usualNanos;
+  }
+
+  private static void checkTime(String name, long nanos, long nanosMax) {
+    boolean isValid = nanos == 0 || (nanos >= 10 * MILLI && nanos <= nanosMax);
+    check(isValid, name, "10ms to " + DurationText.exact(nanosMax), DurationText.exact(nanos));
+  }
+
+  /** Returns whether a client has exactly this schedule. Parses nothing. */
+  public boolean isOf(ClientSpec spec) {
+    Cron its = spec.cron();
+    return graceNanos == spec.graceNanos()
+        && runNanosMax == spec.runNanosMax()
+        && (its == null
+            ? cron.isEmpty() && intervalNanos == spec.intervalNanos()
+            : cron.equals(its.expression()) && zone.equals(its.zone()));
+  }
+}
