@@ -8,12 +8,14 @@ import java.util.List;
 
 /** The adapter of {@code phial-membership} at its defaults. See {@code docs/comparison.md}. */
 public final class LibraryMember {
+  /** It is no secret, so run this only in namespaces or on loopback. */
+  public static final String KEY = "only for a comparison";
+
   private LibraryMember() {}
 
   /** Takes {@code SELF name=ip:port...}. */
   public static void main(String[] args) {
-    MembershipOptions options =
-        new MembershipOptions().setId(args[0]).setKey("only for a comparison");
+    MembershipOptions options = new MembershipOptions().setId(args[0]).setKey(KEY);
     for (String member : List.of(args).subList(1, args.length)) {
       String[] parts = member.split("=", 2);
       options.addSeed(parts[1]);

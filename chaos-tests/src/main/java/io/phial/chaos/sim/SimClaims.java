@@ -87,16 +87,28 @@ class SimClaims {
 
   @Test
   void largeCluster(Claims claims) {
-    SimCluster cluster = SimCluster.stable(claims.seed(), 500);
+    measure(claims, 500, "500");
+  }
+
+  @Test
+  @Tag(ClaimSuite.SLOW)
+  void veryLargeCluster(Claims claims) {
+    measure(claims, 5_000, "5,000");
+  }
+
+  private static void measure(Claims claims, int nodes, String size) {
+    SimCluster cluster = SimCluster.stable(claims.seed(), nodes);
     claims.atMost(
-        "simulated: gossip traffic per node in a cluster of 500, including headers and encryption",
+        "simulated: gossip traffic per node in a cluster of "
+            + size
+            + ", including headers and encryption",
         640,
         "B/s",
         cluster.bytesPerSecond(20));
     Detection hang = cluster.hang(cluster.any(), 9);
     assertEquals(0, hang.unaware().size(), "nodes that missed the hang");
     claims.atMost(
-        "simulated: hung node in a cluster of 500 declared DEAD by all survivors",
+        "simulated: hung node in a cluster of " + size + " declared DEAD by all survivors",
         6_000,
         "ms",
         hang.deadMillis());

@@ -1,0 +1,3 @@
+/** Claims about {@code phial-membership} with real sockets. */
+@org.jspecify.annotations.NullMarked
+package io.phial.chaos.library;
