@@ -106,6 +106,7 @@
     <semver4j.version>3.1.0</semver4j.version>
     <guava.version>33.7.2-jre</guava.version>
 
+    <nullaway.version>0.14.4</nullaway.version>
     <!-- The latest versions that run on JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
@@ -120,7 +121,9 @@
     <surefire.timeout>1500</surefire.timeout>
     <!-- Error Prone is slow, so only the profile `slow` applies it to tests. -->
     <errorprone.excluded>.*/(generated-|src/test/java/).*</errorprone.excluded>
-    <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
+    <!-- Frameworks fill the excluded fields. Tests may pass null on purpose, so they are left out. -->
+    <nullaway.arg>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*,org.openjdk.jmh.annotations.Param</nullaway.arg>
+    <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR ${nullaway.arg}</errorprone.arg>
     <surefire.jvm/>
     <!-- Short tests do not repay the optimising compiler. -->
     <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2</tests.jvm>
@@ -567,8 +570,28 @@
                 <artifactId>error_prone_core</artifactId>
                 <version>${errorprone.version}</version>
               </path>
+              <path>
+                <groupId>com.uber.nullaway</groupId>
+                <artifactId>nullaway</artifactId>
+                <version>${nullaway.version}</version>
+              </path>
             </annotationProcessorPaths>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compilerArgs>
+                  <arg>-Xlint:all,-processing,-options,-serial,-classfile</arg>
+                  <arg>-Xdoclint:all,-missing</arg>
+                  <arg>-Werror</arg>
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <arg>${errorprone.arg} -Xep:NullAway:OFF</arg>
+                </compilerArgs>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -946,7 +969,7 @@
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <spotless.check.skip>true</spotless.check.skip>
-        <errorprone.arg>-Xplugin:ErrorProne -XepDisableAllChecks</errorprone.arg>
+        <errorprone.arg>-Xplugin:ErrorProne -XepDisableAllChecks ${nullaway.arg}</errorprone.arg>
       </properties>
     </profile>
     <!-- With a cluster, only its tests run, one after the other. -->

@@ -12,6 +12,7 @@ import java.nio.channels.SelectionKey;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +87,7 @@ final class UdpSockets {
   void closeIf(Predicate<InetSocketAddress> obsolete) {
     for (Route route : List.copyOf(open.keySet())) {
       if (route.to() != null && obsolete.test(route.to())) {
-        open.remove(route).socket().close();
+        Objects.requireNonNull(open.remove(route)).socket().close();
       }
     }
   }

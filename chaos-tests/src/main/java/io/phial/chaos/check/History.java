@@ -300,7 +300,7 @@ public final class History {
   /** Gives the client's latest act its outcome. */
   synchronized void finish(String id, Outcome outcome, int node, long nowMillis) {
     List<Act> all = acts.get(id);
-    Act act = all.remove(all.size() - 1);
+    Act act = Objects.requireNonNull(all).remove(all.size() - 1);
     all.add(new Act(act.step(), node, act.beginMillis(), nowMillis, outcome));
   }
 

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -116,8 +117,14 @@ class MillionClaims {
               Locale.ROOT,
               " when one of three nodes with 1 GiB and %,d UDP clients is killed",
               clients);
-      claims.none("of 1,000 crashes, not reported" + where, "clients", CRASHED - dead.get(true));
-      claims.none("healthy clients declared DEAD" + where, "clients", dead.get(false));
+      claims.none(
+          "of 1,000 crashes, not reported" + where,
+          "clients",
+          CRASHED - Objects.requireNonNull(dead.get(true)));
+      claims.none(
+          "healthy clients declared DEAD" + where,
+          "clients",
+          Objects.requireNonNull(dead.get(false)));
       claims.none(
           "clients that had to register again" + where,
           "clients",

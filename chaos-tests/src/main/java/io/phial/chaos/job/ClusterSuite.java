@@ -26,7 +26,9 @@ public abstract class ClusterSuite {
   private static final int EXAMPLES_MAX = 10;
 
   /** The cluster, once it has been started. */
-  @AutoClose protected DemoCluster cluster;
+  @SuppressWarnings("NullAway.Init") // It starts before the first test.
+  @AutoClose
+  protected DemoCluster cluster;
 
   /** The claims of the running test, or of the class during its setup. */
   protected Claims claims;

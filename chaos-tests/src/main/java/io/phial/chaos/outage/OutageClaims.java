@@ -46,6 +46,8 @@ class OutageClaims {
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @SuppressWarnings("NullAway.Init") // Each test starts it.
   private DemoCluster cluster;
 
   private void start(Claims claims, String... settings) throws Exception {

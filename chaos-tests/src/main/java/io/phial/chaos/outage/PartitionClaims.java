@@ -35,6 +35,7 @@ class PartitionClaims {
   private static final List<String> MAJORITY = List.of("n1", "n2");
   private static final String FAR_NODE = "n3";
 
+  @SuppressWarnings("NullAway.Init") // Each test starts it.
   private NetCluster cluster;
 
   @Test

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Suspends some threads of another JVM with a debugger. Its other threads keep running, and its
@@ -60,7 +61,7 @@ final class ThreadsPaused {
             .findFirst()
             .orElseThrow(() -> new IOException("this JDK cannot debug other processes"));
     Map<String, Argument> arguments = connector.defaultArguments();
-    arguments.get("pid").setValue(Long.toString(pid));
+    Objects.requireNonNull(arguments.get("pid")).setValue(Long.toString(pid));
     try {
       return connector.attach(arguments);
     } catch (IllegalConnectorArgumentsException e) {

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,7 @@ final class LocalApi {
       } catch (IllegalStateException e) {
         answer = error(409, String.valueOf(e.getMessage()));
       } catch (CompletionException e) {
-        answer = error(503, String.valueOf(e.getCause().getMessage()));
+        answer = error(503, String.valueOf(Objects.requireNonNull(e.getCause()).getMessage()));
       }
       if (answer != null) {
         String type = answer.status < 400 ? "application/json" : "application/problem+json";

@@ -42,9 +42,14 @@ public class CompareBenchmark {
   @Param({"1", "100000", "1000000"})
   private int clients;
 
+  @SuppressWarnings("NullAway.Init") // JMH calls the setup first.
   private Fleet fleet;
+
   private final long[] jitter = new long[JITTERS];
+
+  @SuppressWarnings("NullAway.Init") // JMH calls the setup first.
   private int[] order;
+
   private long stepNanos;
   private long nowNanos = SECOND;
   private int next;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
@@ -73,8 +74,8 @@ public final class Main {
             .warmupTime(TimeValue.milliseconds(iterationMillis))
             .measurementTime(TimeValue.milliseconds(iterationMillis));
     var results = new Runner(options.build()).runSingle().getSecondaryResults();
-    double nanos = results.get(CpuProfiler.NANOS).getScore();
-    double bytes = results.get("gc.alloc.rate.norm").getScore();
+    double nanos = Objects.requireNonNull(results.get(CpuProfiler.NANOS)).getScore();
+    double bytes = Objects.requireNonNull(results.get("gc.alloc.rate.norm")).getScore();
     String result = String.format(Locale.ROOT, "%8.2f ns %8.3f B allocated", nanos, bytes);
     System.out.printf(Locale.ROOT, ROW, detector, clients, method, result);
   }

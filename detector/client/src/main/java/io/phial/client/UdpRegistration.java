@@ -13,6 +13,7 @@ import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionRequest;
 import io.phial.protocol.SignedRegistration;
 import io.phial.protocol.Tickets;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -112,7 +113,7 @@ final class UdpRegistration {
   long dueNanos(long otherwiseNanos) {
     long nanos = running ? dueNanos : otherwiseNanos;
     boolean isSooner = requests != null && requests.isWaiting() && requests.dueNanos() - nanos < 0;
-    return isSooner ? requests.dueNanos() : nanos;
+    return isSooner ? Objects.requireNonNull(requests).dueNanos() : nanos;
   }
 
   /** Starts with the current node, unless a registration is in progress. */

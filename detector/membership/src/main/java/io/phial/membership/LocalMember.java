@@ -67,8 +67,8 @@ final class LocalMember implements Membership {
   private void tieToApplication() {
     // This throws if the application's Vert.x was closed during the join.
     application.addCloseHook(hook);
-    // The timer's task keeps this member, and so its hook, from being collected.
-    gossip.vertx().setPeriodic(Long.MAX_VALUE / 2_000_000, id -> isClosing.get());
+    // This keeps the hook from being collected, even if the application drops this member.
+    gossip.loop().hold(hook);
   }
 
   private static <T> Future<T> onCallersContext(Future<T> future) {

@@ -12,6 +12,7 @@ import io.vertx.core.datagram.DatagramPacket;
 import io.vertx.core.datagram.DatagramSocket;
 import io.vertx.core.net.SocketAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -126,7 +127,7 @@ final class DatagramLink implements Link {
     unanswered = 0;
     Consumer<Outcome> once = waiter;
     waiter = null;
-    once.accept(Outcome.ACKNOWLEDGED);
+    Objects.requireNonNull(once).accept(Outcome.ACKNOWLEDGED);
     if (ack.goElsewhere() && from.port() == nodes.get(node).port()) {
       onSentAway.accept(node);
     }

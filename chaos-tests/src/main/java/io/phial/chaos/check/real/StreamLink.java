@@ -7,6 +7,7 @@ import io.phial.chaos.check.real.Dialect.Exchange;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
@@ -101,7 +102,9 @@ final class StreamLink implements Link {
       input.setLength(0);
       awaited = exchange.acknowledgement();
       waiter = onOutcome;
-      Future<Void> written = socket.write(Buffer.buffer(exchange.request().getBytes(ISO_8859_1)));
+      Future<Void> written =
+          Objects.requireNonNull(socket)
+              .write(Buffer.buffer(exchange.request().getBytes(ISO_8859_1)));
       if (awaited == null) {
         written.onSuccess(done -> answer(Outcome.SENT));
       }

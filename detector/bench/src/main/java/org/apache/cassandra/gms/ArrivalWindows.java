@@ -40,6 +40,7 @@ public final class ArrivalWindows {
   }
 
   /** Records a beat, and returns the suspicion at a later time as Cassandra computes it. */
+  @SuppressWarnings("NullAway") // Cassandra uses the address only in a log line.
   public static double beat(Object window, long nanos, long laterNanos) {
     ((ArrivalWindow) window).add(nanos, null);
     return ((ArrivalWindow) window).phi(laterNanos);

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -125,8 +126,8 @@ final class SuppliedToken implements Credentials.TokenSource {
       } catch (Unusable e) {
         pauseMillis = retryMillis;
         retryMillis = Math.min(RETRY_MILLIS_MAX, 2 * retryMillis);
-        if (!e.getMessage().equals(problem)) {
-          problem = e.getMessage();
+        if (!String.valueOf(e.getMessage()).equals(problem)) {
+          problem = String.valueOf(e.getMessage());
           warning.accept(problem + "; trying again");
         }
       }
@@ -181,7 +182,7 @@ final class SuppliedToken implements Credentials.TokenSource {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof Unusable own
           ? own
-          : new Unusable("threw " + e.getCause().getClass().getName());
+          : new Unusable("threw " + Objects.requireNonNull(e.getCause()).getClass().getName());
     } catch (TimeoutException | InterruptedException e) {
       call.cancel(true);
       throw new Unusable("did not answer within " + callMillisMax / 1000 + " s");

@@ -56,7 +56,8 @@ public record AlertCopy(
     Map<String, Notifier.State> heard = new HashMap<>(told);
     other.told.forEach((name, state) -> heard.merge(name, state, Notifier.State::with));
     boolean isBehind =
-        told.keySet().stream().anyMatch(name -> told.get(name).isBehind(heard.get(name)));
+        told.entrySet().stream()
+            .anyMatch(it -> it.getValue().isBehind(Objects.requireNonNull(heard.get(it.getKey()))));
     return both.equals(rows) && !isBehind ? this : new AlertCopy(version, node, both, heard);
   }
 

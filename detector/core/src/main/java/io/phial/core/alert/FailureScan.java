@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -190,10 +191,12 @@ public final class FailureScan {
     ClientSnapshot client = shard.snapshot(row, nowNanos);
     FailedRuns.Failure run = health.failedRuns().see(id, nowNanos);
     boolean isMadeGood = run != null && client.verdict() != Verdict.DEAD;
-    String reason = isMadeGood ? run.reason() : reason(row, client, nowNanos);
+    String reason =
+        isMadeGood ? Objects.requireNonNull(run).reason() : reason(row, client, nowNanos);
     // In JSON, a control character takes six bytes, and the alerts must fit into one message.
     String details =
-        PayloadText.readable(isMadeGood ? run.payload() : health.payload(id))
+        PayloadText.readable(
+                isMadeGood ? Objects.requireNonNull(run).payload() : health.payload(id))
             .replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
     return new Explanation(
         cut(reason, PastVerdict.REASON_CHARS_MAX),

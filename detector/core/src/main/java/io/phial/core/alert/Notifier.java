@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -246,7 +247,7 @@ public final class Notifier {
     for (Notice notice : pending) {
       Told before = told.get(episode(notice.alert()));
       for (String cause : causes(notice.alert())) {
-        if (before.news() == News.OPENED
+        if (Objects.requireNonNull(before).news() == News.OPENED
             && Math.abs(nowMillis - before.atMillis()) < WAVE_MILLIS_MAX) {
           heard.merge(new Heard(cause, before.atMillis()), before.count(), Integer::sum);
         }
@@ -363,7 +364,8 @@ public final class Notifier {
     long episode = episode(notice.alert());
     return isMirror
         ? !repeated.contains(episode)
-        : remindMillis > 0 && nowMillis - told.get(episode).atMillis() >= remindMillis;
+        : remindMillis > 0
+            && nowMillis - Objects.requireNonNull(told.get(episode)).atMillis() >= remindMillis;
   }
 
   /** Records that the receiver accepted the last message. */

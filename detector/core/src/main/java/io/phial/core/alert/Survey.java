@@ -175,7 +175,7 @@ public record Survey(
   private Map<String, List<Problem>> problems() {
     Map<String, List<Problem>> byNode = new TreeMap<>();
     answers.forEach(answer -> byNode.put(answer.node, new ArrayList<>(answer.problems)));
-    wrongClocks().forEach((node, problem) -> byNode.get(node).add(problem));
+    wrongClocks().forEach((node, problem) -> Objects.requireNonNull(byNode.get(node)).add(problem));
     return byNode;
   }
 

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -97,7 +98,7 @@ public final class Tally {
                     key.isGroup,
                     names,
                     unnamed.getOrDefault(key, 0),
-                    machines.get(key),
+                    Objects.requireNonNull(machines.get(key)),
                     failedStarts.contains(key))));
     return counts;
   }

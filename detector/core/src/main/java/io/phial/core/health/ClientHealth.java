@@ -12,6 +12,7 @@ import io.phial.protocol.ClientIds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
@@ -148,7 +149,7 @@ public final class ClientHealth {
           default -> "";
         };
     return cause
-        + (isDecided ? last.reason() : client.reason())
+        + (isDecided ? Objects.requireNonNull(last).reason() : client.reason())
         + (missed == 0 ? "" : "; runs missed since then: " + missed);
   }
 

@@ -9,6 +9,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,8 +81,8 @@ final class Precedence {
     entries.put(id, entry);
     if (entries.size() > ENTRIES_MAX) {
       Entry oldest = entries.remove(entries.keySet().iterator().next());
-      if (evicted == null || oldest.atNanos - evicted.atNanos > 0) {
-        evicted = new Entry(oldest.atNanos, true, null);
+      if (evicted == null || Objects.requireNonNull(oldest).atNanos - evicted.atNanos > 0) {
+        evicted = new Entry(Objects.requireNonNull(oldest).atNanos, true, null);
       }
     }
   }

@@ -176,7 +176,7 @@ public final class GossipProtocol {
       boolean lives =
           known != null && (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT);
       // An impaired node makes no accusations, so it may list crashed nodes as alive indefinitely.
-      owner = lives && !isImpaired() ? known.node : null;
+      owner = known != null && lives && !isImpaired() ? known.node : null;
     }
     Frame.InquiryReply reply =
         PreJoinDiscovery.answer(gossipSender.speaker(), gossipSender.self(), inquiry, owner);

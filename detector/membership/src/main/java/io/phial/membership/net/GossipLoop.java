@@ -215,6 +215,11 @@ public final class GossipLoop extends VerticleBase {
     return require().stop();
   }
 
+  /** Keeps an object reachable for as long as this loop is deployed. Thread-safe. */
+  public void hold(Object owner) {
+    context.put(GossipLoop.class, owner);
+  }
+
   /** Returns the traffic so far. Thread-safe. */
   public GossipCounts counts() {
     return counts;

@@ -13,6 +13,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +90,7 @@ public final class GossipSeal {
   /** Takes the current keys, if they have changed. */
   void followKeys() {
     KeyRing now = keys == null ? null : keys.ring();
-    if (now != null && !now.equals(ring)) {
+    if (now != null && !Objects.equals(now, ring)) {
       ring = now;
       seals.forEach(seal -> seal.ring(now));
     }

@@ -209,9 +209,8 @@ final class GossipStreams {
 
   private long wastedBytes(String source) {
     Waste last = wasted.get(source);
-    boolean isRecent =
-        last != null && System.nanoTime() - last.atNanos < STRANGER_MILLIS * 1_000_000;
-    return isRecent ? last.bytes : 0;
+    long oldNanos = System.nanoTime() - STRANGER_MILLIS * 1_000_000;
+    return last != null && last.atNanos - oldNanos > 0 ? last.bytes : 0;
   }
 
   private boolean closeEldestStranger() {

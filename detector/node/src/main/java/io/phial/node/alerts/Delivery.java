@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -164,7 +165,8 @@ public final class Delivery {
               .filter(row -> row.alert().openedAtMillis() != 0)
               .flatMap(row -> shown(receiver, row))
               .toList();
-      List<Notifier.Notice> notices = notifier.poll(own, isMuted, nowMillis);
+      List<Notifier.Notice> notices =
+          Objects.requireNonNull(notifier).poll(own, isMuted, nowMillis);
       if (!notices.isEmpty()) {
         lastRequests.put(
             receiver.name(),
@@ -202,7 +204,9 @@ public final class Delivery {
         row.steadyAtMillis() == 0
             && alert.count() > row.clients().size()
             && ClientIds.hasPrefix(prefix, alert.subject());
-    return !own.isEmpty() || mayBeUnnamed || notifiers.get(receiver.name()).knows(alert)
+    return !own.isEmpty()
+            || mayBeUnnamed
+            || Objects.requireNonNull(notifiers.get(receiver.name())).knows(alert)
         ? Stream.of(alert.partOf(own))
         : Stream.empty();
   }
@@ -251,7 +255,7 @@ public final class Delivery {
   /** Returns whether all receivers have heard enough of this closed alert. */
   public synchronized boolean isSettled(Alert alert) {
     for (Receiver receiver : settings.receivers()) {
-      Notifier notifier = notifiers.get(receiver.name());
+      Notifier notifier = Objects.requireNonNull(notifiers.get(receiver.name()));
       if ((covers(receiver, alert) || notifier.knows(alert)) && !notifier.isSettled(alert)) {
         return false;
       }
@@ -264,7 +268,7 @@ public final class Delivery {
     List<Problem> problems = new ArrayList<>();
     for (Receiver receiver : settings.receivers()) {
       String name = receiver.name();
-      if (notifiers.get(name).isFailing()) {
+      if (Objects.requireNonNull(notifiers.get(name)).isFailing()) {
         String error = errors.getOrDefault(name, "it asked for a pause");
         problems.add(
             new Problem(

@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -62,7 +63,7 @@ public final class ExpectationsApi {
     routes.add(
         "forget",
         (request, parameters, rights) -> {
-          String id = BeatUrlParameters.id(parameters.get("id"));
+          String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
           boolean isNode = rights.admin() && goneNodes.canDeclare(id);
           answer(
               answers,
@@ -83,7 +84,7 @@ public final class ExpectationsApi {
     Expectation wanted;
     try {
       wanted =
-          Expectation.of(parameters.get("id"), parameters)
+          Expectation.of(Objects.requireNonNull(parameters.get("id")), parameters)
               .withSecretHash(Expectation.hashOf(secret));
     } catch (IllegalArgumentException e) {
       throw new Unreadable(String.valueOf(e.getMessage()));

@@ -28,6 +28,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -290,7 +291,7 @@ public final class HttpApi {
   }
 
   private void client(HttpServerRequest request, Map<String, String> parameters) {
-    String id = parameters.get("id");
+    String id = Objects.requireNonNull(parameters.get("id"));
     ofClient(
         request,
         id,
@@ -314,7 +315,10 @@ public final class HttpApi {
   }
 
   private void trace(HttpServerRequest request, Map<String, String> parameters) {
-    ofClient(request, parameters.get("id"), queries.trace(parameters.get("id")));
+    ofClient(
+        request,
+        Objects.requireNonNull(parameters.get("id")),
+        queries.trace(Objects.requireNonNull(parameters.get("id"))));
   }
 
   private <T> void ofClient(HttpServerRequest request, String id, Future<Optional<T>> answer) {

@@ -269,7 +269,7 @@ final class HttpRoutes {
             try {
               act(request, validator.validate(id, request.query()), rights, required, action);
             } catch (Unreadable e) {
-              handlers.refusal().handle(request, id, e.getMessage());
+              handlers.refusal().handle(request, id, String.valueOf(e.getMessage()));
             }
           });
     };

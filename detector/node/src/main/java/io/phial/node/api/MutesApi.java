@@ -11,6 +11,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Serves {@code /v1/mutes} on the API's event loop, and logs who changed what. */
 final class MutesApi {
@@ -30,7 +31,10 @@ final class MutesApi {
     routes.add(
         "unmute",
         (request, parameters, rights) ->
-            ExpectationsApi.answer(answers, request, end(request, parameters.get("id"), rights)));
+            ExpectationsApi.answer(
+                answers,
+                request,
+                end(request, Objects.requireNonNull(parameters.get("id")), rights)));
   }
 
   private Map<String, Object> list(Rights rights) {
@@ -44,7 +48,9 @@ final class MutesApi {
     RequestGuard.refuseBody(request, "?for=2h");
     long millis = BeatUrlParameters.millis("for", parameters.get("for"), "7d");
     String reason = parameters.getOrDefault("reason", "");
-    var mute = new Mute(parameters.get("id"), mutes.epochMillis() + millis, reason);
+    var mute =
+        new Mute(
+            Objects.requireNonNull(parameters.get("id")), mutes.epochMillis() + millis, reason);
     if (!rights.mayExpect(Mutes.scopeOf(mute.id()))) {
       return ExpectationsApi.forbidden(mute.id());
     }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -67,7 +68,8 @@ final class ParameterValidator {
     }
     Map<String, String> values = new HashMap<>(known);
     if (!id.isEmpty()) {
-      values.put("id", rules.get("id").check(BeatUrlParameters.segment("id", id)));
+      values.put(
+          "id", Objects.requireNonNull(rules.get("id")).check(BeatUrlParameters.segment("id", id)));
     }
     return values;
   }
@@ -80,7 +82,10 @@ final class ParameterValidator {
         throw new Unreadable(name + " must be given at most " + itemsMax.get(name) + " times");
       }
       for (String text : texts.getValue()) {
-        values.merge(name, rules.get(name).check(text), (all, next) -> all + "\n" + next);
+        values.merge(
+            name,
+            Objects.requireNonNull(rules.get(name)).check(text),
+            (all, next) -> all + "\n" + next);
       }
     }
     defaults.forEach(values::putIfAbsent);

@@ -114,14 +114,14 @@ final class RequestGuard {
     } else if (refused.retryAfterMillis() > 0) {
       int seconds = (refused.retryAfterMillis() + 999) / 1000;
       request.response().putHeader("retry-after", Integer.toString(seconds));
-      refuse(request, 503, refused.getMessage());
+      refuse(request, 503, String.valueOf(refused.getMessage()));
     } else {
       if (Authenticator.bearer(request.getHeader("authorization")) == null) {
         // The client can show another certificate only on a new connection.
         ConnectionCloser.afterAnswer(request);
       }
       request.response().putHeader("www-authenticate", CHALLENGE + ", error=\"invalid_token\"");
-      refuse(request, 401, refused.getMessage());
+      refuse(request, 401, String.valueOf(refused.getMessage()));
     }
   }
 

@@ -68,7 +68,7 @@ final class SessionEndpoint {
     ClientSpec spec = BeatUrlParameters.spec(id, Transport.UDP, parameters);
     long millis = spec.intervalNanos() / 1_000_000;
     if (!ClientIds.isInterval(millis)) {
-      throw new Unreadable("interval", "10ms to 24h", parameters.get("interval"));
+      throw new Unreadable("interval", "10ms to 24h", String.valueOf(parameters.get("interval")));
     }
     return new Hello(
         0, 0, spec.incarnation(), (int) millis, id, BeatUrlParameters.usage(parameters));

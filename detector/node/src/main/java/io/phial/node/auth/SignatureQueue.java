@@ -13,6 +13,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -165,7 +166,7 @@ final class SignatureQueue {
   private Check<?> next(Map<String, Deque<Check<?>>> turns) {
     String address = turns.keySet().iterator().next();
     Deque<Check<?>> checks = turns.remove(address);
-    if (checks.size() > 1) {
+    if (Objects.requireNonNull(checks).size() > 1) {
       turns.put(address, checks);
     }
     count(address, -checks.element().bytes());

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -94,7 +95,7 @@ final class KeygenCommand implements Callable<Integer> {
     if (ifMissing && (tokens == null || rotate || retire || secret != null || file != null)) {
       throw misuse("--if-missing must be used with --tokens alone");
     }
-    if (ifMissing && Files.exists(tokens.resolve(KeyFiles.JWKS))) {
+    if (ifMissing && Files.exists(Objects.requireNonNull(tokens).resolve(KeyFiles.JWKS))) {
       return Main.OK;
     }
     if (tokens != null || secret != null) {

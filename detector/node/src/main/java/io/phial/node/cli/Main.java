@@ -176,7 +176,7 @@ public final class Main {
 
   private static int misused(CommandLine.ParameterException cause, String[] args) {
     CommandLine line = cause.getCommandLine();
-    String message = cause.getMessage();
+    String message = String.valueOf(cause.getMessage());
     if (cause instanceof CommandLine.UnmatchedArgumentException) {
       // What follows a misspelled option may be its secret.
       message = message.replaceFirst("(?s)(?<==|', ').*", Secret.MASK + "'");

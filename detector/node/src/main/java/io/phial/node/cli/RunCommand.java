@@ -90,7 +90,9 @@ final class RunCommand implements Callable<Integer> {
       return runJob();
     } catch (ParameterException e) {
       // Nothing has started yet. A mistyped schedule must not cost a backup.
-      spec.commandLine().getErr().println("phial: NOT WATCHED: " + Secret.quote(e.getMessage()));
+      spec.commandLine()
+          .getErr()
+          .println("phial: NOT WATCHED: " + Secret.quote(String.valueOf(e.getMessage())));
       try {
         return start().waitFor();
       } catch (IOException failure) {

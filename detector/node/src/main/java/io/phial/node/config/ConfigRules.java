@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Checks constraints between settings and builds the {@link NodeConfig}. */
@@ -222,7 +223,8 @@ final class ConfigRules {
   }
 
   void violated(Setting<?> option, String bound) {
-    problems.add(new Violation(option.name(), bound, texts.get(option.name())).message());
+    problems.add(
+        new Violation(option.name(), bound, String.valueOf(texts.get(option.name()))).message());
   }
 
   /** Builds the configuration. Call only after validation succeeds. */
@@ -423,7 +425,7 @@ final class ConfigRules {
       return found;
     }
     String bound = "a readable file with " + Settings.CLIENTS_SECRET.bound();
-    String shown = of(option).isEmpty() ? file : texts.get(option.name());
+    String shown = of(option).isEmpty() ? file : String.valueOf(texts.get(option.name()));
     problems.add(new Violation(option.name(), bound, shown).message());
     return List.of(Secret.of(""));
   }
@@ -431,6 +433,6 @@ final class ConfigRules {
   // The cast is safe because the setting's own ValueType parsed the value.
   @SuppressWarnings("unchecked")
   <T> T of(Setting<T> option) {
-    return (T) values.get(option.name());
+    return (T) Objects.requireNonNull(values.get(option.name()));
   }
 }

@@ -8,6 +8,7 @@ import io.phial.membership.wire.SealKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +32,7 @@ public record NodeConfig(
   /** Returns the value of a setting as it was given, or its default. */
   @SuppressWarnings("unchecked") // The setting's own ValueType parsed the value.
   public <T> T get(Setting<T> setting) {
-    return (T) values.get(setting.name());
+    return (T) Objects.requireNonNull(values.get(setting.name()));
   }
 
   /**

@@ -48,6 +48,7 @@ public final class SavedMemory implements Disk {
   }
 
   /** Deletes some of the history that is too old or too much. Returns whether more may be due. */
+  @SuppressWarnings("NullAway") // It ignores the bounds of type variables, and null means no plan.
   public Future<Boolean> prune(HistoryPruner pruner, long runningMillis) {
     return database
         .read(connection -> pruner.plan(connection, runningMillis), null)

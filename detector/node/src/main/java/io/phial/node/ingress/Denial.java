@@ -32,7 +32,8 @@ public record Denial(Kind kind, String reason, int retryAfterMillis) {
       return new Denial(Kind.BUSY, "busy", 1_000);
     }
     int millis = known.retryAfterMillis();
-    return new Denial(millis > 0 ? Kind.BUSY : Kind.INVALID, known.getMessage(), millis);
+    return new Denial(
+        millis > 0 ? Kind.BUSY : Kind.INVALID, String.valueOf(known.getMessage()), millis);
   }
 
   /** Returns the kind and the reason as one line. */

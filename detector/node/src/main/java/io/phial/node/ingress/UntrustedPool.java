@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -133,7 +134,7 @@ final class UntrustedPool {
     while (size > sizeMax || bytes.total() > bytesMax) {
       var group = size > sizeMax ? largestFirst.first() : bySource.get(bytes.largest());
       // If a storm always evicted the oldest, no handshake would ever finish.
-      expel(group.first().isInProgress() ? group.last() : group.first());
+      expel(Objects.requireNonNull(group).first().isInProgress() ? group.last() : group.first());
     }
   }
 
@@ -224,7 +225,7 @@ final class UntrustedPool {
 
   private UntrustedConnection takeTurn(String source) {
     var group = waiting.remove(source);
-    UntrustedConnection oldest = group.pollFirst();
+    UntrustedConnection oldest = Objects.requireNonNull(group).pollFirst();
     if (!group.isEmpty()) {
       waiting.put(source, group);
     }

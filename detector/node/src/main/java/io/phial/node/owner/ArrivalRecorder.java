@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.jctools.queues.MpscArrayQueue;
@@ -142,7 +143,8 @@ public final class ArrivalRecorder implements ArrivalListener {
       return;
     }
     boolean goesOn = before != null && before.nowNanos() == beat.sinceNanos();
-    long sequence = goesOn ? before.sequence() + Math.max(1, beat.beats()) : 0;
+    long sequence =
+        goesOn ? Objects.requireNonNull(before).sequence() + Math.max(1, beat.beats()) : 0;
     latest.put(beat.id(), new Written(sequence, beat.nowNanos()));
     // A comma would end the field, and a leading # would make the row a comment.
     String client = beat.id().replace("%", "%25").replace(",", "%2C").replace("#", "%23");

@@ -10,6 +10,7 @@ import io.phial.protocol.ClientIds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -151,7 +152,10 @@ public final class DuplicateIds {
     }
     places.add(id, ClientIds.tenant(id));
     if (places.size() > ENTRIES_MAX) {
-      evicted.increment(contests.remove(places.evict()).expiresNanos - nowNanos > 0 ? 1 : 0);
+      evicted.increment(
+          Objects.requireNonNull(contests.remove(places.evict())).expiresNanos - nowNanos > 0
+              ? 1
+              : 0);
     }
     return contest;
   }

@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -287,8 +288,10 @@ final class ClientPages {
         .with(
             protocol,
             profileOf(client.spec()),
-            hasPayload ? PayloadText.of(latest.bytes()) : null,
-            hasPayload ? Math.max(0, (nowNanos - latest.atNanos()) / 1_000_000) : null,
+            hasPayload ? PayloadText.of(Objects.requireNonNull(latest).bytes()) : null,
+            hasPayload
+                ? Math.max(0, (nowNanos - Objects.requireNonNull(latest).atNanos()) / 1_000_000)
+                : null,
             shard.duplicates().addresses(id, nowNanos),
             isPartial);
   }

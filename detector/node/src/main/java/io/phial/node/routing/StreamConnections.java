@@ -41,6 +41,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -104,7 +105,7 @@ final class StreamConnections {
   }
 
   private FrameCodec codec() {
-    if (keys != null && seal != null && !keys.ring().equals(ring)) {
+    if (keys != null && seal != null && !Objects.equals(keys.ring(), ring)) {
       ring = keys.ring();
       seal.ring(ring);
     }

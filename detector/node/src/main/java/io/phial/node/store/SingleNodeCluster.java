@@ -51,7 +51,7 @@ public final class SingleNodeCluster implements ClusterStore {
   @Override
   public Future<Void> start() {
     running = true;
-    return done(null);
+    return done();
   }
 
   @Override
@@ -154,7 +154,11 @@ public final class SingleNodeCluster implements ClusterStore {
     }
   }
 
-  private static <T extends @Nullable Object> Future<T> done(T value) {
+  private static Future<Void> done() {
+    return done(true).mapEmpty();
+  }
+
+  private static <T> Future<T> done(T value) {
     return FutureAdapters.toCaller(CompletableFuture.completedFuture(value));
   }
 
@@ -165,13 +169,13 @@ public final class SingleNodeCluster implements ClusterStore {
   /** Keeps all state, because there is no cluster to rejoin. */
   @Override
   public Future<Void> rejoin() {
-    return running ? done(null) : Future.failedFuture(ClusterException.away("rejoin"));
+    return running ? done() : Future.failedFuture(ClusterException.away("rejoin"));
   }
 
   @Override
   public Future<Void> stop() {
     running = false;
-    return done(null);
+    return done();
   }
 
   @Override

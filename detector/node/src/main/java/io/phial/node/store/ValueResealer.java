@@ -4,6 +4,7 @@ import com.hazelcast.map.IMap;
 import io.phial.membership.wire.KeyRing;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +65,7 @@ final class ValueResealer {
   }
 
   private boolean isClean(KeyRing now) {
-    return now.equals(ring) && clean >= CLEAN_PASSES;
+    return Objects.equals(now, ring) && clean >= CLEAN_PASSES;
   }
 
   private void turn() {
@@ -78,7 +79,7 @@ final class ValueResealer {
 
   private void pass(KeyRing now, HazelcastSession here) {
     try {
-      if (!now.equals(ring) || here != life) {
+      if (!Objects.equals(now, ring) || here != life) {
         clean = 0;
         life = here;
         ring = now;

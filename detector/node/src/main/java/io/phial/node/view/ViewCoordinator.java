@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
@@ -337,7 +338,7 @@ public final class ViewCoordinator extends VerticleBase {
   private void adopt(View next) {
     View previous = slotOwners.view();
     boolean newer = previous == null || next.epoch() > previous.epoch();
-    if (newer || (next.epoch() == previous.epoch() && isNewsAgain(next))) {
+    if (newer || (next.epoch() == Objects.requireNonNull(previous).epoch() && isNewsAgain(next))) {
       noteLeaving(stored, next);
       stored = next;
       slotOwners.adopt(next);
@@ -399,7 +400,7 @@ public final class ViewCoordinator extends VerticleBase {
     List<NodeInfo> wanted = wanted(now.members(), current);
     // Also update a store that lost its data or was merged from a minority.
     boolean known = current != null && storedEpoch >= current.epoch();
-    if (wanted.isEmpty() || (known && wanted.equals(current.nodes()))) {
+    if (wanted.isEmpty() || (known && wanted.equals(Objects.requireNonNull(current).nodes()))) {
       overdue = false;
       return;
     }

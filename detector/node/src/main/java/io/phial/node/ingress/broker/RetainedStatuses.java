@@ -148,8 +148,7 @@ final class RetainedStatuses {
       readPage("", 0, true);
     }
     for (String key : unwritten.keySet().stream().limit(WRITES_PER_STEP).toList()) {
-      unwritten
-          .remove(key)
+      Objects.requireNonNull(unwritten.remove(key))
           .ifPresentOrElse(status -> write(retain, key, status), () -> clear(retain, key));
     }
   }

@@ -32,6 +32,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -97,7 +98,7 @@ public final class HttpIngress {
   public void take(
       HttpServerRequest request, Map<String, String> parameters, Rights rights, long sinceNanos)
       throws Unreadable {
-    String id = BeatUrlParameters.id(parameters.get("id"));
+    String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
     String failure = parameters.get("failure");
     if (request.method().equals(HttpMethod.DELETE) && failure == null) {
       Report goodbye = new Report.Goodbye(new Sender.Named(id), "");

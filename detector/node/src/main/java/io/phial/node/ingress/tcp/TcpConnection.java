@@ -25,6 +25,7 @@ import io.phial.protocol.LineParser;
 import io.phial.protocol.LineParserListener;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -184,7 +185,7 @@ final class TcpConnection extends ClientConnection
     boolean named = current != null && !current.anonymous();
     boolean isFree = named || !sent.id().isEmpty() || ingress.guard().isOpen();
     BeatLine line = isFree ? sent : DeclaredParameters.restricted(sent);
-    if (named && !line.id().isEmpty() && !line.id().equals(current.id())) {
+    if (named && !line.id().isEmpty() && !line.id().equals(Objects.requireNonNull(current).id())) {
       onError("this connection belongs to " + current.id(), false);
       return;
     }
@@ -400,7 +401,8 @@ final class TcpConnection extends ClientConnection
 
   private long idleNanosMax() {
     boolean isSlow = spec != null && !DeclaredParameters.hasShortInterval(spec);
-    return ingress.options().idleMillisMax() * 1_000_000L + (isSlow ? spec.intervalNanos() : 0);
+    return ingress.options().idleMillisMax() * 1_000_000L
+        + (isSlow ? Objects.requireNonNull(spec).intervalNanos() : 0);
   }
 
   @Override

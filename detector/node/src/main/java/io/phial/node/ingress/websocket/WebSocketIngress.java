@@ -148,7 +148,7 @@ public final class WebSocketIngress
     Map<String, String> parameters = BeatUrlParameters.parameters(query, PARAMETERS);
     String given = parameters.get("id");
     boolean anonymous = given == null;
-    String id = anonymous ? anonymousId : BeatUrlParameters.id(given);
+    String id = given == null ? anonymousId : BeatUrlParameters.id(given);
     String count = parameters.getOrDefault("count", "any");
     if (!count.equals("any") && !count.equals("messages")) {
       throw new Unreadable("count must be any or messages");
