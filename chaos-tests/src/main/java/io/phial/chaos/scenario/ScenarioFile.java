@@ -39,6 +39,7 @@ public final class ScenarioFile {
           "flip-flop-link",
           "frozen-node",
           "frozen-pair",
+          "hard-times",
           "hazelcast-hung",
           "inbound-loss",
           "kill-and-hang",

@@ -1,5 +1,6 @@
 package io.phial.membership;
 
+import io.phial.common.Nanos;
 import io.phial.common.Xxh64;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.gossip.PeerStatus;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns what gossip knows into members, and tells the handlers of each change. Thread-safe. */
 final class MemberList implements GossipLoop.Listener {
+  private static final long CUT_OFF_NANOS = 3 * Nanos.SECOND;
+
   private final String selfId;
   private final NavigableMap<String, Member> byId = new TreeMap<>();
   private final List<Mailbox<Member>> listeners = new ArrayList<>();
@@ -102,7 +105,7 @@ final class MemberList implements GossipLoop.Listener {
     if (isClosed) {
       return;
     }
-    isDeaf = now.deaf();
+    isDeaf = now.deaf() && now.members().stream().noneMatch(this::wasHeardLately);
     Set<String> listed = new HashSet<>();
     for (PeerStatus peer : now.members()) {
       listed.add(peer.node().id());
@@ -115,6 +118,13 @@ final class MemberList implements GossipLoop.Listener {
       status = next;
       statusListeners.removeIf(it -> !it.offer(next));
     }
+  }
+
+  /** While many members join, those that this one observes may not know yet that it does. */
+  private boolean wasHeardLately(PeerStatus peer) {
+    return !peer.node().id().equals(selfId)
+        && peer.silenceNanos() >= 0
+        && peer.silenceNanos() < CUT_OFF_NANOS;
   }
 
   /** Lists this member as LEFT. Nothing changes after that. */
