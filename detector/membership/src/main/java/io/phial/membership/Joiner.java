@@ -19,6 +19,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -26,7 +27,9 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -46,11 +49,13 @@ final class Joiner {
   record Joined(Vertx vertx, GossipLoop loop, MemberList list, MisconfigurationReport problems) {}
 
   private final MembershipOptions options;
+  private final VertxInternal application;
   private final SeedResolver names;
   private final long deadlineNanos;
   private final MisconfigurationReport problems = new MisconfigurationReport(NAMES);
 
-  Joiner(MembershipOptions options) {
+  Joiner(MembershipOptions options, VertxInternal application) {
+    this.application = application;
     this.options = options;
     this.names = new SeedResolver(options.seedEndpoints(), InetAddress::getAllByName);
     this.deadlineNanos = System.nanoTime() + options.getJoinTimeout().toNanos();
@@ -64,7 +69,7 @@ final class Joiner {
             .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));
   }
 
-  Joined join(Vertx application) throws InterruptedException {
+  Joined join() throws InterruptedException {
     List<Endpoint> seeds = resolveSeeds();
     NodeInfo self = self(seeds);
     MemberList list = new MemberList(self.id());
@@ -79,9 +84,10 @@ final class Joiner {
     boolean hasJoined = false;
     try {
       listen(vertx, loop, self.gossip());
-      watchHealth(application, vertx, loop);
+      BooleanSupplier isChecked = watchHealth(vertx, loop);
       names.follow(vertx, loop::seeds);
       findPeers(loop, seeds, self.gossip());
+      await(isChecked, System.nanoTime() + ROSTER_WAIT.toNanos());
       loop.join();
       int expected = loop.hasFound() ? 2 : 1;
       await(() -> !list.members().isEmpty(), System.nanoTime() + Duration.ofDays(1).toNanos());
@@ -175,17 +181,19 @@ final class Joiner {
         .await();
   }
 
-  private void watchHealth(Vertx application, Vertx vertx, GossipLoop loop) {
+  /** Returns whether the first result is in, so that a healthy member joins as such. */
+  private BooleanSupplier watchHealth(Vertx vertx, GossipLoop loop) {
     Supplier<Future<?>> check = options.getHealthCheck();
+    AtomicBoolean isChecked = new AtomicBoolean(check == null);
     if (check != null) {
-      new HealthWatch(
-              application,
-              check,
-              isHealthy ->
-                  loop.announce(
-                      now -> now.isHealthy() == isHealthy ? now : now.withHealth(isHealthy)))
-          .start(vertx);
+      Consumer<Boolean> onHealth =
+          isHealthy -> {
+            loop.announce(now -> now.isHealthy() == isHealthy ? now : now.withHealth(isHealthy));
+            isChecked.set(true);
+          };
+      new HealthWatch(application, check, onHealth).start(vertx);
     }
+    return isChecked::get;
   }
 
   /** Only a seed may found the cluster. Otherwise a wrong address would make a second one. */
@@ -210,10 +218,17 @@ final class Joiner {
     loop.confirmId().await();
   }
 
-  private static void await(BooleanSupplier condition, long untilNanos)
-      throws InterruptedException {
+  private void await(BooleanSupplier condition, long untilNanos) throws InterruptedException {
     while (!condition.getAsBoolean() && System.nanoTime() - untilNanos < 0) {
+      checkOpen();
       Thread.sleep(POLL_MILLIS);
+    }
+    checkOpen();
+  }
+
+  void checkOpen() {
+    if (application.closeFuture().isClosed()) {
+      throw new JoinException("Vert.x was closed before the member had joined");
     }
   }
 }

@@ -50,8 +50,11 @@ final class LocalMember implements Membership {
     Vertx application = given == null ? Joiner.smallVertx() : given;
     LocalMember member = null;
     try {
-      member = new LocalMember(application, given == null, new Joiner(options).join(application));
+      Joiner joiner = new Joiner(options, (VertxInternal) application);
+      member = new LocalMember(application, given == null, joiner.join());
       member.tieToApplication();
+      // A Vert.x that has just been closed ignores the hook.
+      joiner.checkOpen();
     } catch (RuntimeException | InterruptedException e) {
       if (member != null) {
         member.leave().await();
@@ -65,7 +68,6 @@ final class LocalMember implements Membership {
   }
 
   private void tieToApplication() {
-    // This throws if the application's Vert.x was closed during the join.
     application.addCloseHook(hook);
     // This keeps the hook from being collected, even if the application drops this member.
     gossip.loop().hold(hook);
@@ -139,6 +141,7 @@ final class LocalMember implements Membership {
       Supplier<Future<Void>> closeApplication =
           ownsApplication ? application::close : Future::succeededFuture;
       loop.leave()
+          .andThen(left -> list.cancelHandlers())
           .eventually(gossip.vertx()::close)
           .eventually(closeApplication)
           .onComplete(closed);

@@ -136,6 +136,11 @@ final class MemberList implements GossipLoop.Listener {
     }
   }
 
+  synchronized void cancelHandlers() {
+    listeners.forEach(Mailbox::cancel);
+    statusListeners.forEach(Mailbox::cancel);
+  }
+
   private Member toMember(NodeInfo node, MemberState state, double phi, String reason) {
     Map<String, String> metadata = node.announcement().metadata();
     Member member = new Member(node.id(), node.gossip(), state, phi, reason, metadata);

@@ -16,8 +16,9 @@ import java.util.Optional;
  * look dead.
  *
  * <p>A handler that is added on a Vert.x context runs on that context. One that is added on any
- * other thread runs on a worker thread, one call at a time, and may block. An exception from a
- * handler is logged, and the handler gets the next event.
+ * other thread runs on a worker thread, one call at a time, and may block, though Vert.x forbids
+ * {@link Future#await()} there. An exception from a handler is logged, and the handler gets the
+ * next event.
  */
 public interface Membership {
   /**
@@ -76,8 +77,8 @@ public interface Membership {
   Subscription listenToStatus(Handler<LocalStatus> handler);
 
   /**
-   * Replaces this member's metadata, and tells the others. They may skip a value that is soon
-   * replaced again.
+   * Replaces this member's metadata in a moment, and tells the others. They may skip a value that
+   * is soon replaced again.
    *
    * @throws IllegalArgumentException if it is too large; see {@link MembershipOptions#setMetadata}
    */
@@ -91,7 +92,7 @@ public interface Membership {
 
   /**
    * Says goodbye, so that the others list this member as LEFT at once, and releases its port and
-   * threads. Calling it again is harmless.
+   * threads. Events that a handler has not taken by then are dropped. Calling it again is harmless.
    */
   Future<Void> close();
 }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,11 @@ public final class MembershipOptions {
   }
 
   private Endpoint parse(String seed) {
+    check(
+        seed.startsWith("[") || seed.indexOf(':') == seed.lastIndexOf(':'),
+        "an IPv6 seed",
+        "in brackets",
+        seed);
     return Endpoint.parse(seed.lastIndexOf(':') > seed.lastIndexOf(']') ? seed : seed + ":" + port);
   }
 
@@ -78,7 +84,8 @@ public final class MembershipOptions {
    * from recorded traffic. White space around it is ignored.
    */
   public MembershipOptions setKey(String value) {
-    String text = value.strip();
+    // It usually comes from an environment variable, which may be unset.
+    String text = Objects.requireNonNull(value, "the key must be set, was null").strip();
     check(text.length() >= KEY_CHARS_MIN, "the key's length", "16 or more", text.length());
     key = Secret.of(text);
     return this;

@@ -189,6 +189,18 @@ class MembershipTest {
   }
 
   @Test
+  void shouldEndAJoinWhenItsVertxCloses() throws Exception {
+    Vertx other = Vertx.vertx();
+    Future<Membership> joining =
+        Membership.join(other, options("b").setJoinTimeout(Duration.ofHours(1)));
+    await(other.close());
+    assertThatThrownBy(() -> await(joining)).hasMessageContaining("Vert.x was closed");
+    assertThatThrownBy(() -> await(Membership.join(other, options("a"))))
+        .hasMessageContaining("Vert.x was closed");
+    assertThat(Ports.isFree(seedPort)).isTrue();
+  }
+
+  @Test
   void shouldSayWhatToDoAboutAWrongKey() throws Exception {
     Membership a = join(options("a"));
     MembershipOptions wrong = options("b").setKey("a key of another cluster");
@@ -198,9 +210,10 @@ class MembershipTest {
 
   @Test
   void shouldSayWhatToDoAboutATakenId() throws Exception {
-    Membership a = join(options("a"));
-    until("the end of its start", () -> a.self().reason().equals("this node"));
-    assertRefused(options("b").setId("a"), "give every node a unique id");
+    join(options("a"));
+    join(options("b"));
+    // The seed is still starting, and so it is impaired.
+    assertRefused(options("b"), "give every node a unique id");
   }
 
   @Test

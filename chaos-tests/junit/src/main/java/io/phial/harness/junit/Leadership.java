@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Finds members that certainly led at the same time. Thread-safe. */
 final class Leadership {
@@ -25,7 +26,10 @@ final class Leadership {
     if (!continues) {
       onFollows(member);
     }
-    current.put(member, new Term(member, id, continues ? term.firstReply() : reply, question));
+    current.put(
+        member,
+        new Term(
+            member, id, continues ? Objects.requireNonNull(term).firstReply() : reply, question));
   }
 
   /** Also for a member that does not answer, because it may be restarting. */

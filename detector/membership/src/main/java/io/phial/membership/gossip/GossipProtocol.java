@@ -3,6 +3,7 @@ package io.phial.membership.gossip;
 import static io.phial.common.Bounds.check;
 
 import io.phial.Endpoint;
+import io.phial.common.Nanos;
 import io.phial.membership.MemberState;
 import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.Frame;
@@ -173,10 +174,7 @@ public final class GossipProtocol {
       owner = gossipSender.self();
     } else {
       RosterEntry known = roster.get(inquiry.from().id());
-      boolean lives =
-          known != null && (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT);
-      // An impaired node makes no accusations, so it may list crashed nodes as alive indefinitely.
-      owner = known != null && lives && !isImpaired() ? known.node : null;
+      owner = known != null && holdsItsId(known) ? known.node : null;
     }
     Frame.InquiryReply reply =
         PreJoinDiscovery.answer(gossipSender.speaker(), gossipSender.self(), inquiry, owner);
@@ -184,6 +182,17 @@ public final class GossipProtocol {
       outbox.idTaken(reply.holder(), inquiry.node());
     }
     gossipSender.send(from, reply);
+  }
+
+  /**
+   * An impaired node makes no accusations, so it may list crashed nodes as alive indefinitely. It
+   * then counts only those that it has just heard or met.
+   */
+  private boolean holdsItsId(RosterEntry known) {
+    long knownNanos =
+        known.heard ? Nanos.later(known.heardNanos, known.stateNanos) : known.stateNanos;
+    return (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT)
+        && (!isImpaired() || lastInputNanos - knownNanos < options.suspectSilenceNanosMin());
   }
 
   private void onJoin(Endpoint from, Frame.Join join, long nowNanos) {

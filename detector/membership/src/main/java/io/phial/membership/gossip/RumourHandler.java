@@ -21,6 +21,7 @@ final class RumourHandler {
   private final PausingNodeDetector pauses;
   private final GossipActions outbox;
   private long buriedIncarnation = -1;
+  private long twinsRefuted;
 
   RumourHandler(
       GossipOptions options,
@@ -98,6 +99,11 @@ final class RumourHandler {
     boolean otherLife = state.birth() != gossipSender.birth();
     boolean newer = state.incarnation() > gossipSender.incarnation();
     if (newer || (state.incarnation() == gossipSender.incarnation() && (gone || otherLife))) {
+      boolean isElsewhere = !state.node().gossip().equals(gossipSender.self().gossip());
+      // An earlier process with this id is refuted once. Only a running one comes back.
+      if (otherLife && isElsewhere && ++twinsRefuted > 2) {
+        outbox.idTaken(gossipSender.self(), state.node());
+      }
       returned(state.incarnation(), otherLife, gone);
     }
   }
