@@ -47,13 +47,13 @@ final class NextVersion {
   /** A source file, a text in it, and what to put before that text. */
   private static final String PATCHES =
       """
-      core/wire/FormatLevels | %d); | 1 +
-      core/wire/OptionalFields | return new OptionalFields(values); | next.Field.read(values.get(200));
-      core/wire/FrameCodec | seal.seal(out, | next.Field.write("+frame", out);
-      core/wire/NodeInfoCodec | out.put(lengthAt, | next.Field.write("+node", out);
-      core/wire/NodeInfoCodec | return bytes + | bytes += 7;
+      membership/wire/FormatLevels | %d); | 1 +
+      common/OptionalFields | return new OptionalFields(values); | next.Field.read(values.get(200));
+      membership/wire/FrameCodec | seal.seal(out, | next.Field.write("+frame", out);
+      membership/wire/NodeInfoCodec | WirePrimitives.writeNumber(fields | next.Field.write("+node", fields);
+      membership/wire/NodeInfoCodec | return bytes + | bytes += 7;
       core/report/MessageCodec | out.putChar(start - | next.Field.write("+message", out);
-      core/registry/ClientRecordCodec | return Arrays.copyOf( | next.Field.write("+record", out);
+      core/saved/ClientRecordCodec | return Arrays.copyOf( | next.Field.write("+record", out);
       core/placement/ViewCodec | return Arrays.copyOf( | next.Field.write("+view", out);
       node/api/Json | return MAPPER.write | if (true) return next.Field.add(MAPPER.writeValueAsBytes(value));
       node/api/Json | return value; | next.Field.read(MAPPER.readTree(json).path("next").textValue());
@@ -72,7 +72,7 @@ final class NextVersion {
     args.addAll(List.of("-d", directory.toString(), helper.toString()));
     for (String line : PATCHES.lines().toList()) {
       String[] patch = line.split(" \\| ", 3);
-      String module = patch[0].substring(0, patch[0].indexOf('/'));
+      String module = patch[0].substring(0, patch[0].indexOf('/')).replace("common", "phi");
       Path source = Path.of("../detector", module, "src/main/java/io/phial", patch[0] + ".java");
       Path copy = directory.resolve(source.getFileName());
       if (!Files.exists(copy)) {
