@@ -14,9 +14,10 @@ import org.jgroups.conf.ProtocolConfiguration;
 import org.jgroups.conf.ProtocolStackConfigurator;
 import org.jgroups.util.UUID;
 
-/** A JGroups channel with the shipped {@code tcp.xml}. Only addresses and ports differ. */
+/** A JGroups channel with the shipped {@code tcp.xml}. Tuning shortens its timeouts. */
 record JGroupsAdapter(List<Peer> peers, Verdicts verdicts) implements Receiver {
-  static void run(Peer self, List<Peer> peers, Verdicts verdicts) throws Exception {
+  static void run(Peer self, List<Peer> peers, Verdicts verdicts, boolean isTuned)
+      throws Exception {
     String hosts =
         peers.stream().map(peer -> peer.ip() + "[" + peer.port() + "]").collect(joining(","));
     Map<String, String> transport =
@@ -31,9 +32,16 @@ record JGroupsAdapter(List<Peer> peers, Verdicts verdicts) implements Receiver {
             "false");
     Map<String, Map<String, String>> changes =
         Map.of(
-            "TCP", transport,
-            "TCPPING", Map.of("initial_hosts", hosts, "port_range", "0"),
-            "FD_SOCK2", Map.of("bind_addr", self.ip(), "offset", "1"));
+            "TCP",
+            transport,
+            "TCPPING",
+            Map.of("initial_hosts", hosts, "port_range", "0"),
+            "FD_SOCK2",
+            Map.of("bind_addr", self.ip(), "offset", "1"),
+            "FD_ALL3",
+            isTuned ? Map.of("interval", "1000", "timeout", "5000") : Map.of(),
+            "MERGE3",
+            isTuned ? Map.of("min_interval", "5000", "max_interval", "10000") : Map.of());
     ProtocolStackConfigurator stack = ConfiguratorFactory.getStackConfigurator("tcp.xml");
     for (ProtocolConfiguration protocol : stack.getProtocolStack()) {
       protocol.getProperties().putAll(changes.getOrDefault(protocol.getProtocolName(), Map.of()));

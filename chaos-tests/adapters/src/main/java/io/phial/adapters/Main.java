@@ -6,7 +6,8 @@ import java.util.stream.Stream;
 
 /** Runs one member until it is stopped, or until its library shuts it down. */
 public final class Main {
-  private static final String KINDS = "pekko, hazelcast, hazelcast-tuned, jgroups or scalecube";
+  private static final String KINDS =
+      "pekko, hazelcast, jgroups or scalecube, with or without -tuned";
   private static final int EXIT_FAILED = 1;
   private static final int EXIT_USAGE = 2;
   private static final int EXIT_REMOVED = 3;
@@ -43,12 +44,12 @@ public final class Main {
       throw new IllegalArgumentException("SELF must be the name of a MEMBER, was " + args[1]);
     }
     Peer self = peers.get(index);
-    switch (args[0]) {
-      case "pekko" -> PekkoAdapter.run(self, peers, verdicts);
-      case "hazelcast" -> HazelcastAdapter.run(self, peers, verdicts, false);
-      case "hazelcast-tuned" -> HazelcastAdapter.run(self, peers, verdicts, true);
-      case "jgroups" -> JGroupsAdapter.run(self, peers, verdicts);
-      case "scalecube" -> ScaleCubeAdapter.run(self, peers, verdicts);
+    boolean isTuned = args[0].endsWith("-tuned");
+    switch (args[0].replaceFirst("-tuned$", "")) {
+      case "pekko" -> PekkoAdapter.run(self, peers, verdicts, isTuned);
+      case "hazelcast" -> HazelcastAdapter.run(self, peers, verdicts, isTuned);
+      case "jgroups" -> JGroupsAdapter.run(self, peers, verdicts, isTuned);
+      case "scalecube" -> ScaleCubeAdapter.run(self, peers, verdicts, isTuned);
       default -> throw new IllegalArgumentException("KIND must be " + KINDS + ", was " + args[0]);
     }
   }

@@ -1,5 +1,6 @@
 package io.phial.adapters;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,11 @@ import org.apache.pekko.cluster.sbr.SplitBrainResolverProvider;
 
 /** Pekko Cluster over Artery TCP, with the split brain resolver. */
 final class PekkoAdapter extends AbstractActor {
+  private static final Map<String, String> TUNING =
+      Map.of(
+          "pekko.cluster.failure-detector.acceptable-heartbeat-pause", "1s",
+          "pekko.cluster.split-brain-resolver.stable-after", "7s");
+
   private final Cluster cluster = Cluster.get(getContext().getSystem());
   private final List<Peer> peers;
   private final Verdicts verdicts;
@@ -26,7 +32,7 @@ final class PekkoAdapter extends AbstractActor {
     this.verdicts = verdicts;
   }
 
-  static void run(Peer self, List<Peer> peers, Verdicts verdicts) {
+  static void run(Peer self, List<Peer> peers, Verdicts verdicts, boolean isTuned) {
     Map<String, Object> settings =
         Map.of(
             "pekko.actor.provider", "cluster",
@@ -34,8 +40,11 @@ final class PekkoAdapter extends AbstractActor {
             "pekko.remote.artery.canonical.port", self.port(),
             "pekko.cluster.seed-nodes", peers.stream().map(PekkoAdapter::uri).toList(),
             "pekko.cluster.downing-provider-class", SplitBrainResolverProvider.class.getName());
-    ActorSystem system =
-        ActorSystem.create("compare", ConfigFactory.load(ConfigFactory.parseMap(settings)));
+    Config config = ConfigFactory.parseMap(settings);
+    if (isTuned) {
+      config = config.withFallback(ConfigFactory.parseMap(TUNING));
+    }
+    ActorSystem system = ActorSystem.create("compare", ConfigFactory.load(config));
     system.actorOf(Props.create(PekkoAdapter.class, () -> new PekkoAdapter(peers, verdicts)));
     // Pekko's own shutdown hook leaves the cluster.
     system.getWhenTerminated().toCompletableFuture().join();

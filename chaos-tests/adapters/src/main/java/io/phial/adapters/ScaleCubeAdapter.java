@@ -14,7 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A ScaleCube member with the LAN defaults, over TCP. */
+/** A ScaleCube member over TCP, with its preset for a LAN or, tuned, its fastest preset. */
 final class ScaleCubeAdapter implements ClusterMessageHandler {
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
@@ -27,7 +27,8 @@ final class ScaleCubeAdapter implements ClusterMessageHandler {
     verdicts.onView(List.of(self.alias()));
   }
 
-  static void run(Peer self, List<Peer> peers, Verdicts verdicts) throws IOException {
+  static void run(Peer self, List<Peer> peers, Verdicts verdicts, boolean isTuned)
+      throws IOException {
     // ScaleCube does not start unless the host name resolves, which it may not in a namespace.
     Path hosts = Files.createTempFile("phial-hosts", null);
     Cluster cluster;
@@ -37,7 +38,8 @@ final class ScaleCubeAdapter implements ClusterMessageHandler {
         System.setProperty("jdk.net.hosts.file", hosts.toString());
       }
       cluster =
-          new ClusterImpl(ClusterConfig.defaultLanConfig())
+          new ClusterImpl(
+                  isTuned ? ClusterConfig.defaultLocalConfig() : ClusterConfig.defaultLanConfig())
               .config(config -> config.memberAlias(self.name()).externalHost(self.ip()))
               .membership(config -> config.seedMembers(peers.stream().map(Peer::address).toList()))
               .transport(config -> config.port(self.port()))

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -28,27 +29,37 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code phial-chaos compare}: plays one scenario on several failure detectors. */
+/** {@code phial-chaos compare}: plays scenarios on several failure detectors. */
 @Command(
     name = "compare",
     mixinStandardHelpOptions = true,
     description = {
-      "Plays the faults of a scenario on Phial and other failure detectors, one after the other.",
+      "Plays the faults of scenarios on Phial and other failure detectors, one after the other.",
       "It leaves out the clients. Needs Linux, root, iproute2 and iptables."
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {"0:all detectors were measured", "1:one could not run", "2:bad usage"})
 public final class CompareCommand implements Callable<Integer> {
   private static final List<String> BUILT_IN =
-      List.of("pekko", "hazelcast", "hazelcast-tuned", "jgroups", "scalecube");
+      Stream.of("pekko", "hazelcast", "jgroups", "scalecube")
+          .flatMap(kind -> Stream.of(kind, kind + "-tuned"))
+          .toList();
 
   /** Traffic and processor time are measured for this many seconds before the first fault. */
-  private static final double IDLE = 10;
+  private static final double IDLE = 15;
+
+  /**
+   * Seconds before that. In its first minute, a JVM uses up to four times its later processor time.
+   */
+  private static final double COMPILING = 60;
 
   @Spec private @Nullable CommandSpec spec;
 
-  @Parameters(paramLabel = "SCENARIO", description = "A file, or a name such as kill-and-hang.")
-  private String name = "";
+  @Parameters(
+      paramLabel = "SCENARIO",
+      arity = "1..*",
+      description = "Files, or names such as kill-and-hang. Each gets new members.")
+  private List<String> names = new ArrayList<>();
 
   @Option(
       names = "--only",
@@ -72,19 +83,27 @@ public final class CompareCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     CommandLine line = Objects.requireNonNull(spec).commandLine();
-    Scenario scenario;
+    List<Scenario> scenarios = new ArrayList<>();
     Map<String, Program> programs;
     try {
-      scenario = nodesOnly(ScenarioFile.read(name));
-      programs = programs(scenario);
+      for (String name : names) {
+        scenarios.add(nodesOnly(ScenarioFile.read(name)));
+      }
+      programs = programs(scenarios.get(0));
     } catch (IllegalArgumentException e) {
       throw new ParameterException(line, e.getMessage(), e);
     }
     Map<String, Map<String, Double>> results = new LinkedHashMap<>();
     for (var program : programs.entrySet()) {
-      try (var backend = new RealBackend(scenario, program.getValue(), Isolation.NAMESPACES)) {
-        line.getErr().println(program.getKey() + ": running, logs in " + backend.logs());
-        results.put(program.getKey(), measure(scenario, backend));
+      Map<String, Double> rows = new LinkedHashMap<>();
+      try {
+        for (Scenario scenario : scenarios) {
+          try (var backend = new RealBackend(scenario, program.getValue(), Isolation.NAMESPACES)) {
+            line.getErr().println(program.getKey() + ": running, logs in " + backend.logs());
+            measure(scenario, backend, rows);
+          }
+        }
+        results.put(program.getKey(), rows);
       } catch (IOException | IllegalStateException e) {
         line.getErr().println(program.getKey() + ": not measured: " + e.getMessage());
       }
@@ -150,16 +169,18 @@ public final class CompareCommand implements Callable<Integer> {
     return all;
   }
 
-  /** Returns the rows of the table for one detector. Lower is always better. */
-  private static Map<String, Double> measure(Scenario scenario, RealBackend backend)
+  /** Adds a scenario to the rows of one detector. Lower is always better. */
+  private static void measure(Scenario scenario, RealBackend backend, Map<String, Double> rows)
       throws IOException, InterruptedException {
     Playback playback = new Playback(scenario, backend);
     playback.start();
-    Usage before = Usage.of(backend);
-    backend.runUntil(before.at() + IDLE);
-    Usage after = Usage.of(backend);
+    if (rows.isEmpty()) {
+      measureIdle(backend, rows);
+    }
     playback.play();
-    Map<String, Double> rows = new LinkedHashMap<>();
+    rows.merge(
+        "wrong suspicions", (double) playback.wrongAboutNodes(Event.Kind.SUSPECT), Double::sum);
+    rows.merge("wrong deaths", (double) playback.wrongAboutNodes(Event.Kind.DEAD), Double::sum);
     for (int i = 0; i < scenario.faults().size(); i++) {
       Step step = scenario.faults().get(i);
       if (step.suspectedWithin() > 0) {
@@ -168,17 +189,25 @@ public final class CompareCommand implements Callable<Integer> {
       }
       if (step.deadWithin() > 0) {
         rows.merge(step + ": dead (s)", playback.detectionTime(i, Event.Kind.DEAD), Math::max);
+      } else {
+        rows.merge(
+            "wrong deaths after " + step, (double) playback.wrongDeathsAfter(i), Double::sum);
       }
     }
-    rows.put("wrong suspicions", (double) playback.wrongAboutNodes(Event.Kind.SUSPECT));
-    rows.put("wrong deaths", (double) playback.wrongAboutNodes(Event.Kind.DEAD));
-    double memberSeconds = (after.at() - before.at()) * scenario.nodes().size();
+  }
+
+  private static void measureIdle(RealBackend backend, Map<String, Double> rows)
+      throws IOException, InterruptedException {
+    backend.runUntil(backend.now() + COMPILING);
+    Usage before = Usage.of(backend);
+    backend.runUntil(before.at() + IDLE);
+    Usage after = Usage.of(backend);
+    double memberSeconds = (after.at() - before.at()) * backend.nodes().size();
     rows.put(
         "idle traffic per member (kB/s)", (after.bytes() - before.bytes()) / 1e3 / memberSeconds);
     rows.put(
         "idle processor per member (ms/s)",
         (after.cpuMillis() - before.cpuMillis()) / memberSeconds);
-    return rows;
   }
 
   /** The totals of all nodes so far. */

@@ -281,6 +281,15 @@ public final class Playback {
     return wrong(kind).filter(verdict -> !isClient(verdict.subject())).count();
   }
 
+  /** Counts the wrong deaths of nodes from the start of a step until the start of the next. */
+  long wrongDeathsAfter(int stepIndex) {
+    double from = injections.get(stepIndex).from();
+    double until = stepIndex + 1 < injections.size() ? injections.get(stepIndex + 1).from() : NEVER;
+    return wrong(Event.Kind.DEAD)
+        .filter(v -> !isClient(v.subject()) && v.at() >= from && v.at() < until)
+        .count();
+  }
+
   /** Counts the clients that got a verdict of this kind which no fault explains. */
   public long wrongAboutClients(Event.Kind kind) {
     return wrong(kind).map(Verdict::subject).filter(Playback::isClient).distinct().count();

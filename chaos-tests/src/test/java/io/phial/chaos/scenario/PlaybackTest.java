@@ -95,6 +95,16 @@ class PlaybackTest {
   }
 
   @Test
+  void shouldChargeAWrongDeathToTheFaultBeforeIt() throws Exception {
+    String two =
+        "fault: loss, amount: 0.3}, {at: 30, for: 5, fault: throttle, amount: 1, members: [m3]";
+    Playback run = play(two, "25 m2 m1 DEAD", "31 m1 m3 DEAD", "32 m2 m3 DEAD");
+
+    assertThat(run.wrongDeathsAfter(0)).isOne();
+    assertThat(run.wrongDeathsAfter(1)).isEqualTo(2);
+  }
+
+  @Test
   void shouldExpectARestartedNodeToReportAgain() throws Exception {
     assertThat(play("fault: kill", "25 m1 m2 ALIVE").recoveryTime()).isInfinite();
   }
