@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -151,6 +152,34 @@ class MembershipTest {
     assertThat(owners(b)).containsOnly("a");
     isWell.set(true);
     until("its return", () -> sees(a, "b", ALIVE) && owners(b).contains("b"));
+  }
+
+  @Test
+  void shouldListAHealthyMemberAsAliveFromItsJoin() throws Exception {
+    Membership a = join(options("a").setHealthCheck(Future::succeededFuture));
+
+    assertThat(a.self().state()).isEqualTo(ALIVE);
+  }
+
+  @Test
+  void shouldCallNoHandlerAfterClose() throws Exception {
+    Membership a = join(options("a"));
+    List<MemberState> told = new CopyOnWriteArrayList<>();
+    Context context = vertx.getOrCreateContext();
+    CompletableFuture<Void> drained = new CompletableFuture<>();
+    context.runOnContext(
+        v -> {
+          a.listen(event -> told.add(event.member().state()));
+          blocker.acquireUninterruptibly();
+        });
+    until("the blocked context", blocker::hasQueuedThreads);
+
+    await(a.close());
+    blocker.release();
+    context.runOnContext(v -> drained.complete(null));
+    drained.get();
+
+    assertThat(told).isEmpty();
   }
 
   @Test
