@@ -161,8 +161,7 @@ topologySpread:
   keys: [topology.kubernetes.io/zone, kubernetes.io/hostname]
   whenUnsatisfiable: ScheduleAnyway
 
-# Keep this on: Hazelcast has no TLS. The policy does not limit egress. If another policy does, let the nodes
-# reach each other, DNS, the API server, and your key sets, alert receivers, webhooks, broker and probe targets.
+# Keep this on: Hazelcast has no TLS.
 networkPolicy:
   enabled: true
   # NetworkPolicy peers that may send heartbeats. Empty allows all sources.
@@ -172,6 +171,12 @@ networkPolicy:
   apiFrom: []
   # NetworkPolicy peers that may scrape metrics and run probes. Empty allows all sources.
   healthFrom: []
+  egress:
+    # Lets nodes call only each other, DNS and what the rules allow.
+    enabled: false
+    # NetworkPolicy egress rules. They must cover the API server, and your proxy, key sets, alert receivers,
+    # webhooks, broker and probe targets. Give each rule its ports, so that it does not open those of the nodes.
+    rules: []
 
 serviceMonitor:
   enabled: false     # needs the Prometheus operator

@@ -35,9 +35,21 @@ metadata:
 spec:
   podSelector:
     matchLabels: {{- include "phial.selectorLabels" . | nindent 6 }}
+  {{- if .Values.networkPolicy.egress.enabled }}
+  policyTypes: [Ingress, Egress]
+  egress:
+    - to:
+        - podSelector:
+            matchLabels: {{- include "phial.selectorLabels" . | nindent 14 }}
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    {{- with .Values.networkPolicy.egress.rules }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- else }}
   policyTypes: [Ingress]
+  {{- end }}
   ingress:
-    # Nodes only. Messages and stored values are encrypted, but Hazelcast admits anyone who knows the cluster id.
+    # Nodes only. Both ends prove the key, but Hazelcast has no TLS.
     - from:
         - podSelector:
             matchLabels: {{- include "phial.selectorLabels" . | nindent 14 }}

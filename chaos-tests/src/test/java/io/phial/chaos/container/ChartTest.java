@@ -286,6 +286,16 @@ class ChartTest {
   }
 
   @Test
+  void shouldLetNodesCallOnlyEachOtherAndWhatIsListed() throws IOException {
+    String values = "networkPolicy: {egress: {enabled: true, rules: [{ports: [{port: 443}]}]}}";
+    JsonNode spec = Manifests.of(charts.nodes(values)).every("NetworkPolicy").get(0).path("spec");
+
+    assertThat(spec.path("policyTypes").toString()).contains("Egress");
+    assertThat(spec.at("/egress/0/to/0/podSelector")).isEqualTo(spec.path("podSelector"));
+    assertThat(spec.path("egress").findValuesAsText("port")).containsExactly("53", "53", "443");
+  }
+
+  @Test
   void shouldInjectTheSidecarOfTheLibraryWhereThereArePolicies() throws IOException {
     assertThat(Manifests.of(charts.nodes()).every("MutatingAdmissionPolicy")).isEmpty();
     assertThat(charts.nodes("inject: {apiVersion: v1, enabled: false}")).doesNotContain("Mutating");
