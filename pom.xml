@@ -72,7 +72,6 @@
     <jctools.version>4.0.7</jctools.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
-    <cron-utils.version>9.2.1</cron-utils.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -288,11 +287,6 @@
         <groupId>org.xerial</groupId>
         <artifactId>sqlite-jdbc</artifactId>
         <version>${sqlite-jdbc.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.cronutils</groupId>
-        <artifactId>cron-utils</artifactId>
-        <version>${cron-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -8,8 +8,9 @@ cp -r "$ROOT/helm" .
 # Maven cannot rebuild the jars that are under test, so CI must run the command instead.
 mvn() { grep -qF "mvn $* " "$ROOT/.ci/run" "$ROOT/.ci/rebuild"; }
 
-# As root, Mosquitto switches to its own user, which this namespace lacks. So run it as an unmapped user.
+# As root, these servers switch to their own users, which this namespace lacks. So run them as an unmapped user.
 mosquitto() { unshare --user mosquitto "$@"; }
+nginx() { unshare --user nginx "$@"; }
 
 # Unlike set -e, this trap does not reach background loops, which must outlive a refused connection.
 once() {

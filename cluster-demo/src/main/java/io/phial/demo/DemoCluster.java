@@ -164,6 +164,7 @@ public final class DemoCluster implements AutoCloseable {
     args.addAll(List.of("--id", node.id(), "--bind", NodePorts.HOST, "--cluster", name));
     args.addAll(List.of("--gossip-port=" + ports.gossip(), "--join", String.join(",", join)));
     args.addAll(List.of("--hazelcast-port=" + ports.hazelcast(), "--view", "hazelcast"));
+    args.add("--hazelcast-bus-port=0");
     args.addAll(List.of("--tcp-port=" + ports.tcp(), "--udp-port=" + ports.udp()));
     args.addAll(List.of("--http-port=" + ports.http(), "--print-events"));
     String data = logs().resolve(name + "-" + node.id()).toString();

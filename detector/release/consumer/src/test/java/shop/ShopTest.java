@@ -27,10 +27,10 @@ class ShopTest {
   @Timeout(value = 3, unit = MINUTES)
   void shouldHearOfTheKilledShop(Cluster cluster) throws Exception {
     Member shop = cluster.members().get(0);
-    String nodes = "--phial.nodes=" + System.getenv("PHIAL_NODES");
+    String nodes = "--phial.nodes=" + System.getenv("PHIAL_NODE") + ":7070";
     shop.start(
         Cluster.javaCommand(Shop.class, List.of(nodes, "--phial.id=shop/1", "--server.port=0")));
-    try (var watcher = PhialWatcher.connect(System.getenv("PHIAL_NODE"))) {
+    try (var watcher = PhialWatcher.connect(System.getenv("PHIAL_NODE") + ":8080")) {
       var dead = new CompletableFuture<String>();
       watcher.onDead("shop/", client -> dead.complete(client.id()));
       while (watcher.pick("shop/", 1).get().isEmpty()) {

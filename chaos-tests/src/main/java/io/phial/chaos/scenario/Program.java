@@ -78,6 +78,7 @@ sealed interface Program {
       args.add("--http-port=" + member.port());
       args.add("--gossip-port=" + (member.port() + GOSSIP));
       args.add("--hazelcast-port=" + (member.port() + HAZELCAST));
+      args.add("--hazelcast-bus-port=0");
       args.add("--udp-port=" + (member.port() + BEATS));
       args.add("--tcp-port=" + (member.port() + BEATS));
       if (zones > 1) {

@@ -30,7 +30,7 @@ final class PeerPorts {
 
   private PeerPorts() {}
 
-  /** True if Hazelcast or the bus answers a peer with these keys, or with none. */
+  /** True if Hazelcast or the bus answers the greeting of a peer with these keys, or with none. */
   static boolean answers(Wire wire, int port, @Nullable KeyRing keys) {
     String proof = "";
     if (keys != null) {

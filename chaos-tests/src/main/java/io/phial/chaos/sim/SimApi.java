@@ -70,7 +70,7 @@ final class SimApi implements Api {
                   .transform(sure -> ping(process, call, sure.succeeded()));
       case MUTE -> {
         long untilMillis = process.epochMillis() + TimeUnit.DAYS.toMillis(MUTE_DAYS);
-        Mute mute = new Mute(call.id(), untilMillis, "" + call.value());
+        Mute mute = new Mute(call.id(), untilMillis, "" + call.value(), "");
         yield process.mutes.put(mute, OPERATOR).map(doneIf(true));
       }
       case UNMUTE ->

@@ -151,7 +151,15 @@ class DocumentedCommandsIT {
         System.getProperty("os.name").equals("Linux") && succeeds(ISOLATED + "ip link set lo up"),
         "needs Linux namespaces and iproute2");
     for (String tool :
-        List.of("curl", "python3", "openssl", "helm", "mosquitto", "mosquitto_sub")) {
+        List.of(
+            "curl",
+            "python3",
+            "openssl",
+            "helm",
+            "mosquitto",
+            "mosquitto_sub",
+            "nginx",
+            "tinyproxy")) {
       if (script.contains(tool + " ")) {
         assumeTrue(succeeds("command -v " + tool), "needs " + tool);
       }

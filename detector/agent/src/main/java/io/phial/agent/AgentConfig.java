@@ -125,7 +125,8 @@ record AgentConfig(
     for (int i = 0; i < flags.size(); i++) {
       String flag = flags.get(i);
       int equals = flag.indexOf('=');
-      String name = equals < 0 ? flag : flag.substring(0, equals);
+      String name =
+          (equals < 0 ? flag : flag.substring(0, equals)).replaceFirst("^--nodes$", "--node");
       Optional<AgentOption> option =
           Arrays.stream(AgentOption.values()).filter(o -> o.flag().equals(name)).findFirst();
       if (name.equals("--token")) {
@@ -176,8 +177,8 @@ record AgentConfig(
           of(
               AgentOption.NODES,
               text(AgentOption.NODES).contains("://")
-                  ? "a list of tls://HOST:TLS-PORT:HTTPS-PORT"
-                  : "a list of HOST[:TCP-PORT[:HTTP-PORT]]",
+                  ? "a list of URLs with one path, or of tls://HOST:TLS-PORT:HTTPS-PORT"
+                  : "a list of URLs or of HOST[:TCP-PORT[:HTTP-PORT]]",
               NodeAddress::parse,
               List.of()),
           group,

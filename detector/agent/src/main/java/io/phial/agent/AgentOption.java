@@ -6,9 +6,10 @@ import java.util.Locale;
 enum AgentOption {
   NODES(
       "",
-      "Comma-separated nodes as HOST[:TCP-PORT[:HTTP-PORT]]. The ports default to"
-          + " 7070 and 8080. All addresses of a host name are used. For TLS, give every node"
-          + " as tls://HOST:TLS-PORT:HTTPS-PORT. Required."),
+      "Comma-separated nodes, as URLs such as https://example.com/phial, or as"
+          + " HOST[:TCP-PORT[:HTTP-PORT]]. The ports default to 7070 and 8080. With TCP, a crash is"
+          + " known at once. For TLS on it, give every node as tls://HOST:TLS-PORT:HTTPS-PORT."
+          + " All addresses of a host name are used. Required."),
   TOKEN_FILE(
       "",
       "File with the access token. It is read again for each connection and request."
@@ -17,7 +18,7 @@ enum AgentOption {
       "",
       "Program that prints an access token, instead of --token-file. It runs without arguments,"
           + " before the token expires and at least once a minute."),
-  CA_FILE("", "PEM certificates to trust for tls:// nodes. Default: Java's own."),
+  CA_FILE("", "PEM certificates to trust for TLS. Default: Java's own."),
   NAME("", "Name of the program, such as the pod name. Default: the host name."),
   GROUP("", "Peer group, such as namespace/app. The client id is GROUP/NAME, or just NAME."),
   PROFILE(
@@ -27,7 +28,9 @@ enum AgentOption {
   ZONE("", "Failure domain, such as a rack or site. Alerts carry it as a label. Default: none."),
   MACHINE("", "Host that the program runs on. Alerts carry it as a label. Default: none."),
   INTERVAL("1s", "Time between beats, 100ms to 1h."),
-  HTTP("", "Local PORT/PATH that must return 200 to 399, such as 8080/healthz."),
+  HTTP(
+      "",
+      "Local PORT/PATH that must return 200 to 399, such as 8080/healthz. Local redirects are followed."),
   TCP("", "Local PORT that must accept connections."),
   PROCESS("", "Base name of the program, or of one of its arguments, in this PID namespace."),
   TIMEOUT(
@@ -65,7 +68,7 @@ enum AgentOption {
   }
 
   String flag() {
-    return "--" + name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return this == NODES ? "--node" : "--" + name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   String environmentName() {

@@ -2,6 +2,7 @@ package io.phial.agent;
 
 import io.phial.client.NameCache;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -23,8 +24,25 @@ public final class Main {
     // Keep stalled requests from blocking all others. This property, in seconds, is the only way to
     // set the JDK server's request timeout.
     System.setProperty("sun.net.httpserver.maxReqTime", "2");
+    if (Boolean.getBoolean("phial.agent.child")) {
+      endWithParent();
+    }
     int code = run(Arrays.asList(args), System.getenv(), System.out, System.err);
     System.exit(code);
+  }
+
+  /** Whoever kills {@code phial agent} means this process too. The parent holds its input open. */
+  private static void endWithParent() {
+    Runnable watch =
+        () -> {
+          try {
+            System.in.transferTo(OutputStream.nullOutputStream());
+          } catch (IOException e) {
+            // A broken pipe says the same as its end.
+          }
+          Runtime.getRuntime().halt(FAILED);
+        };
+    EmbeddedHttpServer.daemons("phial-agent-parent").newThread(watch).start();
   }
 
   static int run(
@@ -94,7 +112,7 @@ public final class Main {
 
   static String help() {
     StringBuilder text = new StringBuilder();
-    text.append("Usage: phial agent --nodes HOST[:TCP-PORT[:HTTP-PORT]][,...] [OPTIONS]\n");
+    text.append("Usage: phial agent --node ADDRESS[,...] [OPTIONS]\n");
     text.append("Watches a local program, sends beats on its behalf, and tells it which peers\n");
     text.append(
         "are alive. Without --http, --tcp or --process, the program pushes its own beats\n");

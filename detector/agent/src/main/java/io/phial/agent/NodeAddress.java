@@ -1,21 +1,21 @@
 package io.phial.agent;
 
 import io.phial.Endpoint;
+import io.phial.client.access.NodeList;
 import io.phial.common.AddressCharacterException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * The host and ports of a node, or of all nodes behind a DNS name.
+ * The addresses of a node, or of all nodes behind a DNS name, as the SDK takes them.
  *
- * @param host a name or a numeric address
- * @param tcpPort the port for beats
- * @param httpPort the HTTP API
- * @param tls whether both ports speak TLS
+ * @param beats where beats go
+ * @param api the HTTP API
  */
-record NodeAddress(String host, int tcpPort, int httpPort, boolean tls) {
+record NodeAddress(String beats, String api) {
   static final int TCP_PORT_DEFAULT = 7070;
   static final int HTTP_PORT_DEFAULT = 8080;
   private static final String TLS = "tls://";
@@ -23,12 +23,15 @@ record NodeAddress(String host, int tcpPort, int httpPort, boolean tls) {
   private static final Pattern FORM =
       Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9._-]{1,253})(?::(\\d{1,5})(?::(\\d{1,5}))?)?");
 
-  String api() {
-    return (tls ? "https://" : "") + new Endpoint(host, httpPort);
+  NodeAddress(String host, int tcpPort, int httpPort, boolean tls) {
+    this(
+        (tls ? TLS : "") + new Endpoint(host, tcpPort),
+        (tls ? "https://" : "") + new Endpoint(host, httpPort));
   }
 
-  String beats() {
-    return (tls ? TLS : "") + new Endpoint(host, tcpPort);
+  @Override
+  public String toString() {
+    return beats;
   }
 
   /**
@@ -37,10 +40,15 @@ record NodeAddress(String host, int tcpPort, int httpPort, boolean tls) {
    * @throws IllegalArgumentException if the list is malformed
    */
   static List<NodeAddress> parse(String text) {
+    List<String> all = Stream.of(text.split(",", -1)).map(String::strip).toList();
+    if (all.stream().allMatch(NodeList::isUrl)
+        && NodeList.ofApis(all).endpoints().size() <= NODES_MAX) {
+      return all.stream().map(url -> new NodeAddress(url, url)).toList();
+    }
     List<NodeAddress> found = new ArrayList<>();
     boolean tls = text.contains(TLS);
-    for (String part : text.split(",", -1)) {
-      String address = part.strip().replaceFirst("^" + TLS, "");
+    for (String part : all) {
+      String address = part.replaceFirst("^" + TLS, "");
       AddressCharacterException.checkHost(address);
       Matcher form = FORM.matcher(address);
       // TLS ports have no defaults, and a failover must not drop the encryption.

@@ -8,21 +8,29 @@ import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches a loopback port. Within the timeout, the port must accept a connection and, if a path is
- * set, answer {@code GET} with a status of 200 to 399.
+ * set, answer {@code GET} with a status of 200 to 399. As the kubelet does, it follows redirects on
+ * the same machine, and trusts any certificate there.
  *
  * <p>A refused connection on a port that worked before is stronger evidence than a timeout, because
  * it comes from the kernel. A second check confirms it.
  */
 final class PortWatch implements ProgramWatch {
-  private static final int STATUS_LINE_BYTES_MAX = 256;
+  private static final int HEAD_BYTES_MAX = 16_384;
+  private static final int REDIRECTS_MAX = 10;
   private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] \\d{3}");
+  private static final Pattern LOCATION = Pattern.compile("(?im)^location:[ \\t]*(.*?)[ \\t]*$");
+  private static final Pattern LOCAL =
+      Pattern.compile("(?i)https?://(localhost|127\\.0\\.0\\.1|\\[::1])(:\\d{1,5})?([/?#].*)?");
   private static final long CONFIRM_MILLIS = 100;
 
   // Short, because the same thread checks the process.
@@ -88,16 +96,7 @@ final class PortWatch implements ProgramWatch {
             ? WatchResult.alive("port " + port + " accepts connections", 0)
             : WatchResult.silent("port " + port + " accepts connections but closes them at once");
       }
-      socket
-          .getOutputStream()
-          .write(
-              ("GET "
-                      + path
-                      + " HTTP/1.1\r\nHost: localhost:"
-                      + port
-                      + "\r\nConnection: close\r\n\r\n")
-                  .getBytes(StandardCharsets.US_ASCII));
-      return judge(statusLine(socket, deadlineNanos));
+      return follow(get(socket, port, path, deadlineNanos), path, deadlineNanos);
     } catch (ConnectException e) {
       return WatchResult.absent("nothing is listening on port " + port);
     } catch (IOException e) {
@@ -116,23 +115,78 @@ final class PortWatch implements ProgramWatch {
     }
   }
 
-  // Check the deadline after each read, so a slow response cannot exceed it.
-  private static String statusLine(Socket socket, long deadlineNanos) throws IOException {
-    byte[] bytes = new byte[STATUS_LINE_BYTES_MAX];
-    String start = "";
-    while (start.length() < bytes.length && start.indexOf('\n') < 0) {
-      long leftMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
-      if (leftMillis <= 0) {
-        throw new IOException("too slow");
+  /** Follows the redirects that begin with this answer. */
+  private WatchResult follow(String firstHead, String firstPath, long deadlineNanos)
+      throws IOException {
+    String head = firstHead;
+    String from = "http://localhost:" + port + firstPath.replaceAll("[^\\w/.~-]", "_");
+    for (int redirects = 1; isRedirect(head); redirects++) {
+      Matcher location = LOCATION.matcher(head);
+      if (!location.find()) {
+        break;
+      } else if (redirects == REDIRECTS_MAX) {
+        return WatchResult.silent(
+            "port " + port + " redirects " + REDIRECTS_MAX + " times in a row");
       }
-      socket.setSoTimeout((int) leftMillis);
-      int read = socket.getInputStream().read(bytes, start.length(), bytes.length - start.length());
+      try {
+        URI to = URI.create(from).resolve(location.group(1));
+        from = to.toString();
+        if (!LOCAL.matcher(from).matches()) {
+          break;
+        }
+        head = get(to, deadlineNanos);
+      } catch (IllegalArgumentException | ConnectException | SSLException e) {
+        return WatchResult.silent("port " + port + " redirects to an address that does not work");
+      }
+    }
+    return judge(head);
+  }
+
+  private static boolean isRedirect(String head) {
+    return STATUS_LINE.matcher(head).lookingAt() && head.charAt(9) == '3';
+  }
+
+  private static String get(URI to, long deadlineNanos) throws IOException {
+    boolean isTls = to.getScheme().equalsIgnoreCase("https");
+    int port = to.getPort() >= 0 ? to.getPort() : isTls ? 443 : 80;
+    String target =
+        (to.getRawPath().isEmpty() ? "/" : to.getRawPath())
+            + (to.getRawQuery() == null ? "" : "?" + to.getRawQuery());
+    try (Socket socket = isTls ? AnyCertificate.newSocket() : new Socket(Proxy.NO_PROXY)) {
+      socket.connect(
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), port), leftMillis(deadlineNanos));
+      return get(socket, port, target, deadlineNanos);
+    }
+  }
+
+  /** Returns the start of the answer: its status line, or the whole head of a redirect. */
+  private static String get(Socket socket, int port, String target, long deadlineNanos)
+      throws IOException {
+    String request =
+        "GET " + target + " HTTP/1.1\r\nHost: localhost:" + port + "\r\nConnection: close\r\n\r\n";
+    socket.setSoTimeout(leftMillis(deadlineNanos));
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    byte[] chunk = new byte[256];
+    String start = "";
+    while (start.length() < HEAD_BYTES_MAX
+        && !start.contains(isRedirect(start) ? "\r\n\r\n" : "\n")) {
+      // Check the deadline before each read, so a slow response cannot exceed it.
+      socket.setSoTimeout(leftMillis(deadlineNanos));
+      int read = socket.getInputStream().read(chunk);
       if (read < 0) {
         break;
       }
-      start = new String(bytes, 0, start.length() + read, StandardCharsets.ISO_8859_1);
+      start += new String(chunk, 0, read, StandardCharsets.ISO_8859_1);
     }
     return start;
+  }
+
+  private static int leftMillis(long deadlineNanos) throws IOException {
+    long millis = (deadlineNanos - System.nanoTime()) / 1_000_000;
+    if (millis <= 0) {
+      throw new IOException("too slow");
+    }
+    return (int) millis;
   }
 
   private WatchResult judge(String line) {

@@ -103,7 +103,8 @@ class AgentConfigTest {
         .hasMessageContaining("unknown flag --prot")
         .hasMessageNotContaining("unknown flag 1")
         .hasMessageContaining("--name needs a value")
-        .hasMessageContaining("--nodes must be a list of HOST[:TCP-PORT[:HTTP-PORT]], was empty")
+        .hasMessageContaining(
+            "--node must be a list of URLs or of HOST[:TCP-PORT[:HTTP-PORT]], was empty")
         .hasMessageContaining("--interval must be a duration of 100ms to 1h, was 1ms")
         .hasMessageContaining("--profile must be 1 to 16 of a-z, 0-9 and -, was A b")
         .hasMessageContaining("--http must be PORT/PATH, was x")

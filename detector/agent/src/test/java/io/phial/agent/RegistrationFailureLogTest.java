@@ -30,7 +30,7 @@ class RegistrationFailureLogTest {
   void shouldLogEachNewReasonOnceInHalfAMinute() {
     assertThat(see(false, "", 0)).isEmpty();
     assertThat(see(false, "a:1: unknown host", 1))
-        .contains("problem=\"a:1: unknown host;", "--nodes");
+        .contains("problem=\"a:1: unknown host;", "--node");
     assertThat(see(false, "b:1: unknown host", 2)).isEmpty();
     assertThat(see(false, "a:1: unknown host", 40)).isEmpty();
     assertThat(see(false, "b:1: unknown host", 41)).contains("b:1");

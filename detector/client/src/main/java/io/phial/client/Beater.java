@@ -6,7 +6,7 @@ import java.util.random.RandomGenerator;
  * The client side of a protocol, as a state machine. Its inputs are received data, wake-ups and the
  * time. Its outputs go to its actions and listener. Not thread-safe.
  */
-abstract sealed class Beater permits UdpBeater, TcpBeater {
+abstract sealed class Beater permits UdpBeater, TcpBeater, HttpBeater {
   final BeaterOptions options;
   final RandomGenerator random;
   final ConnectionStatusTracker tally;

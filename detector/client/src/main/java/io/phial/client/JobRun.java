@@ -8,7 +8,8 @@ import java.util.function.Supplier;
 
 /**
  * One run of a job, from {@link Phial.Builder#startRun}. It sends no beats, only its start and its
- * end. End it once, with {@link #end} or {@link #fail}; both block for up to 12 s. Thread-safe.
+ * end. End it once, with {@link #end(int)} or {@link #fail}; both block for up to 12 s.
+ * Thread-safe.
  */
 public final class JobRun {
   /** How long the end waits for the start, without which the run has no duration. */
@@ -39,16 +40,24 @@ public final class JobRun {
    * @return true if the cluster confirmed the report
    */
   public boolean end(int exitCode) {
+    return end(exitCode, "");
+  }
+
+  /**
+   * As {@link #end(int)}, with the run's log. The cluster keeps its last 1,024 bytes. The log is
+   * sent only if the nodes were given as URLs.
+   */
+  public boolean end(int exitCode, String log) {
     Bounds.check(exitCode >= 0 && exitCode <= 255, "exitCode", "0 to 255", exitCode);
-    return report("exit=" + exitCode);
+    return report("exit=" + exitCode, log);
   }
 
-  /** As {@link #end} for a failure, with a reason that is truncated to 100 characters. */
+  /** As {@link #end(int)} for a failure, with a reason that is truncated to 100 characters. */
   public boolean fail(String how) {
-    return report(parameter("failure", LineParser.reason(how)));
+    return report(parameter("failure", LineParser.reason(how)), "");
   }
 
-  private boolean report(String outcome) {
+  private boolean report(String outcome, String log) {
     // Work that was interrupted often sets the flag again before it throws.
     boolean interrupted = Thread.interrupted();
     start
@@ -57,7 +66,8 @@ public final class JobRun {
         .completeOnTimeout(false, START_MILLIS_MAX, TimeUnit.MILLISECONDS)
         .join();
     starter.abandon();
-    boolean confirmed = connections.get().state(Statement.of(Kind.RUN_END, schedule + outcome));
+    boolean confirmed =
+        connections.get().state(Statement.of(Kind.RUN_END, schedule + outcome).withLog(log));
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -66,6 +76,12 @@ public final class JobRun {
 
   /** Encodes a parameter so that it stays as short as its value. */
   static String parameter(String name, String value) {
-    return name + "=" + value.replaceAll("[^ -~]|[%&#]", "?").replace("+", "%2B").replace(' ', '+');
+    return name
+        + "="
+        + value
+            .replace('\t', ' ')
+            .replaceAll("[^ -~]|[%&#]", "?")
+            .replace("+", "%2B")
+            .replace(' ', '+');
   }
 }

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -314,6 +315,7 @@ public final class Phial implements AutoCloseable {
   public static final class Builder extends CredentialsBuilder<Builder> {
     private String id = "";
     private NodeList nodes = NodeList.EMPTY;
+    private boolean usesHttp;
     private NodeList sessionApis = NodeList.EMPTY;
     private @Nullable Transport transport;
     private @Nullable Duration interval;
@@ -353,12 +355,18 @@ public final class Phial implements AutoCloseable {
      */
     public Builder nodes(List<Endpoint> value) {
       nodes = new NodeList(value, false);
+      usesHttp = false;
       return this;
     }
 
-    /** Like {@link #nodes(List)}, as {@code host:port} or all as {@code tls://host:port}. */
+    /**
+     * Like {@link #nodes(List)}, as {@code host:port} or all as {@code tls://host:port}. With URLs
+     * such as {@code https://example.com/phial}, the client sends HTTP requests instead of using
+     * TCP. They pass a reverse proxy, but the cluster then notices a crash only by its silence.
+     */
     public Builder nodes(String... value) {
-      nodes = NodeList.ofBeatPorts(List.of(value));
+      usesHttp = value.length > 0 && Stream.of(value).allMatch(NodeList::isUrl);
+      nodes = usesHttp ? NodeList.ofApis(List.of(value)) : NodeList.ofBeatPorts(List.of(value));
       return this;
     }
 
@@ -462,7 +470,7 @@ public final class Phial implements AutoCloseable {
 
     /**
      * Sets the longest run time for {@link #startRun}. The default is half the shortest time
-     * between runs, or the grace if that is longer.
+     * between runs, or the grace if that is longer, but at most an hour.
      *
      * @throws IllegalArgumentException when it is not 10 ms to 31 days
      */
@@ -474,9 +482,9 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Reports over TCP that a run of a job starts, and does not wait for the cluster. The job's
-     * schedule is its {@link #interval} or {@link #cron}, and its {@link #grace}. Without one, the
-     * job keeps the schedule that it has. A start does not make a failed job ALIVE.
+     * Reports over TCP or HTTP that a run of a job starts, and does not wait for the cluster. The
+     * job's schedule is its {@link #interval} or {@link #cron}, and its {@link #grace}. Without
+     * one, the job keeps the schedule that it has. A start does not make a failed job ALIVE.
      *
      * @throws IllegalArgumentException if an option is invalid
      */
@@ -498,6 +506,7 @@ public final class Phial implements AutoCloseable {
               + (machine.isEmpty() ? "" : "machine=" + machine + "&");
       Builder each = credentials().applyTo(builder()).id(id).listener(listener).manual();
       each.nodes = nodes;
+      each.usesHttp = usesHttp;
       each.incarnation = incarnation == null ? Incarnations.next(id) : incarnation;
       return new JobRun(each::connect, schedule).begin();
     }
@@ -596,7 +605,7 @@ public final class Phial implements AutoCloseable {
      */
     public Phial connect() {
       boolean isLong = interval != null && interval.compareTo(Duration.ofDays(1)) > 0;
-      boolean wantsTcp = manual || backgroundInterval != null || isLong;
+      boolean wantsTcp = manual || backgroundInterval != null || isLong || usesHttp;
       BeaterOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP, payload);
       ConnectionStatusListener chosen =
           hasListener ? listener : new UnwatchedWarning(id, credentials()::warn);
@@ -607,7 +616,10 @@ public final class Phial implements AutoCloseable {
             case UDP ->
                 new UdpChannel(
                     loop, options, guarded, random, security().sessions(), DatagramChannel::open);
-            case TCP -> new TcpChannel(loop, options, guarded, random, security());
+            case TCP ->
+                usesHttp
+                    ? new HttpChannel(loop, options, guarded, random, nodes, credentials())
+                    : new TcpChannel(loop, options, guarded, random, security());
           };
       credentials().useUntil(channel.ended());
       if (healthCheck != null) {
@@ -652,6 +664,7 @@ public final class Phial implements AutoCloseable {
 
     private BeaterOptions options(Transport preferred, String words) {
       Transport used = security().transport(transport, preferred);
+      check(!usesHttp || used == Transport.TCP, "transport", "unset for URLs", used);
       Duration background = backgroundInterval == null ? Duration.ofMinutes(4) : backgroundInterval;
       ClientTraits usage =
           new ClientTraits(

@@ -11,9 +11,14 @@ import java.util.function.LongSupplier;
  * @param how why the program ended; may be empty
  * @param millisLeft the time until a silence ends
  * @param confirmed completes with the outcome
+ * @param log of a run; only HTTP carries it
  */
 record Statement(
-    Kind kind, String how, LongSupplier millisLeft, CompletableFuture<Boolean> confirmed) {
+    Kind kind,
+    String how,
+    LongSupplier millisLeft,
+    CompletableFuture<Boolean> confirmed,
+    String log) {
   enum Kind {
     QUIET,
     HANDOVER,
@@ -29,11 +34,15 @@ record Statement(
   }
 
   static Statement of(Kind kind, String how) {
-    return new Statement(kind, how, () -> 0, new CompletableFuture<>());
+    return new Statement(kind, how, () -> 0, new CompletableFuture<>(), "");
   }
 
   static Statement silence(Kind kind, LongSupplier millisLeft) {
-    return new Statement(kind, "", millisLeft, new CompletableFuture<>());
+    return new Statement(kind, "", millisLeft, new CompletableFuture<>(), "");
+  }
+
+  Statement withLog(String text) {
+    return new Statement(kind, how, millisLeft, confirmed, text);
   }
 
   /** Returns the kind in the words of the log. */

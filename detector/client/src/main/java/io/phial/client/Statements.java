@@ -46,7 +46,7 @@ final class Statements {
       next.confirmed().complete(true);
       done = true;
     } else if (next.kind() == Kind.GOODBYE && health.forbidsGoodbye()) {
-      add(new Statement(Kind.FAILURE, health.why(), () -> 0, next.confirmed()), nowNanos);
+      add(new Statement(Kind.FAILURE, health.why(), () -> 0, next.confirmed(), ""), nowNanos);
     } else if (!health.isPassing() && next.kind() == Kind.QUIET) {
       // It counts as a beat.
       tally.unconfirmed(next.name(), health.why());
@@ -137,6 +137,10 @@ final class Statements {
   long wakeAtNanos(long otherNanos) {
     long dueNanos = begunNanos + (unreachable ? UNREACHABLE_NANOS : REPEAT_NANOS);
     return pending != null && dueNanos - otherNanos < 0 ? dueNanos : otherNanos;
+  }
+
+  @Nullable Statement pending() {
+    return pending;
   }
 
   boolean isPending() {

@@ -22,6 +22,9 @@ final class Workers {
   /** A check may hang for ever and must not hold up another. Each client runs one at most. */
   static final Executor CHECKS = Executors.newCachedThreadPool(daemons("phial-health"));
 
+  /** The same holds for the requests of a client that beats over HTTP. */
+  static final Executor REQUESTS = Executors.newCachedThreadPool(daemons("phial-requests"));
+
   private Workers() {}
 
   private static Executor pool(String name) {

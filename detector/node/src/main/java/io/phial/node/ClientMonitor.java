@@ -32,6 +32,7 @@ import io.phial.node.expect.Mutes;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
+import io.phial.node.logging.Logging;
 import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
 import io.phial.node.owner.ArrivalRecorder;
@@ -190,7 +191,12 @@ final class ClientMonitor {
             id -> id.equals(config.node().id()) || gossip.all().ids(MemberState.ALIVE).contains(id),
             alerts::retireNode);
     return new ExpectationsApi(
-        expectations, goneNodes, expectationCounts::get, routing, alerts::retire);
+        expectations,
+        goneNodes,
+        expectationCounts::get,
+        routing,
+        config.publicUrl(),
+        alerts::retire);
   }
 
   /** See {@link Memory#epochMillis}. */
@@ -234,6 +240,8 @@ final class ClientMonitor {
 
   private List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(Cause.JOIN.of(gossip.problems()));
+    problems.addAll(Cause.PEER_PORT.of(gossip.unreachablePorts()));
+    problems.addAll(Cause.LOG.of(Logging.problems()));
     problems.addAll(Cause.KEY_FILES.of(Reloader.problems(vertx)));
     problems.addAll(Cause.TOKEN_KEYS.of(keyProblems.get()));
     problems.addAll(routing.problems());

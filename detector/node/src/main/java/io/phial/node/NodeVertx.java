@@ -8,9 +8,7 @@ import io.phial.node.sockets.BudgetedTransport;
 import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
-import io.vertx.core.dns.AddressResolverOptions;
 import io.vertx.core.file.FileSystemOptions;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -25,19 +23,7 @@ final class NodeVertx {
    */
   private static final int LOOPS_BESIDE_SHARDS = 6;
 
-  private static final int NAME_SECONDS_MAX = 5;
-
   private NodeVertx() {}
-
-  /**
-   * Vert.x would keep an address for its whole TTL, ten minutes in Docker, and /etc/hosts forever.
-   */
-  private static AddressResolverOptions resolverOptions() {
-    return new AddressResolverOptions()
-        .setCacheMaxTimeToLive(NAME_SECONDS_MAX)
-        .setHostsRefreshPeriod(NAME_SECONDS_MAX)
-        .setHostsRefreshPeriodUnit(TimeUnit.SECONDS);
-  }
 
   static VertxOptions options(NodeConfig config) {
     NodeConfig.Node node = config.node();
@@ -47,7 +33,6 @@ final class NodeVertx {
         .setWarningExceptionTime(1)
         // Vert.x would otherwise need a writable temporary directory.
         .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false))
-        .setAddressResolverOptions(resolverOptions())
         .setEventLoopPoolSize(
             node.eventLoops()
                 + LOOPS_BESIDE_SHARDS

@@ -13,6 +13,7 @@ import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.OutboundSettings;
 import io.phial.node.config.Settings;
 import io.phial.node.config.StartException;
 import io.phial.node.disk.Database;
@@ -20,9 +21,12 @@ import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventService;
 import io.phial.node.events.Webhooks;
 import io.phial.node.expect.Changes;
+import io.phial.node.expect.Revocations;
 import io.phial.node.gossip.GossipService;
+import io.phial.node.gossip.PeerPortCheck;
 import io.phial.node.memory.Memory;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.outbound.Outbound;
 import io.phial.node.sockets.ClientAuthorities;
 import io.phial.node.sockets.PemFiles;
 import io.phial.node.store.ClusterBackend;
@@ -138,6 +142,7 @@ public final class PhialNode implements NodeHandle {
         new BackupApi(vertx, config.node().id(), memory.memory, memory.disk::keptSinceMillis));
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
+    api.revocations(new Revocations(memory.memory, authenticator::revoke));
     api.history(
         new HistoryApi(
             vertx, memory.memory, memory.history, clients.uptime(), memory.disk::keptSinceMillis));
@@ -145,6 +150,11 @@ public final class PhialNode implements NodeHandle {
 
   @Override
   public Future<Void> start() {
+    try {
+      Outbound.of(vertx).configure(OutboundSettings.of(config));
+    } catch (StartException e) {
+      return Future.failedFuture(e);
+    }
     Future<Void> keys = authenticator.start();
     return clients
         .start()
@@ -275,7 +285,8 @@ public final class PhialNode implements NodeHandle {
         unlessOff(host, httpPort),
         api.tlsPort(),
         config.get(Settings.NODE_CAPACITY),
-        formats);
+        formats,
+        PeerPortCheck.announcement(config));
   }
 
   private static @Nullable Endpoint unlessOff(String host, int port) {

@@ -399,7 +399,7 @@ class AlertsTest {
             """
                 .formatted(receiver.url("/hook")));
     settings.put("alerts.receivers", "http://" + address + " format=alertmanager");
-    settings.put("alerts.page-url", "https://phial.example/");
+    settings.put("http.public-url", "https://phial.example/");
     try (Program alertmanager =
         Program.start(
             List.of(
@@ -443,7 +443,9 @@ class AlertsTest {
     command.addAll(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp"));
     command.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName(), "node"));
     command.addAll(List.of("--id=n1", "--tcp-port=0", "--udp-port=0", "--http-port=0"));
-    command.addAll(List.of("--gossip-port=" + port, "--hazelcast-port=" + (port + 1)));
+    command.addAll(
+        List.of(
+            "--gossip-port=" + port, "--hazelcast-port=" + (port + 1), "--hazelcast-bus-port=0"));
     settings.forEach((name, value) -> command.add("--" + name.replace('.', '-') + "=" + value));
     PhialNode next = start("n2", port + 2);
     PhialNode last = start("n3", port + 4);

@@ -90,7 +90,7 @@ class FrozenNodeTest {
     awaitAnswer("/v1/alerts", "\"openedAt\":1712004628894");
     assertThat(data).as("copies of damaged files").isDirectoryNotContaining("glob:**.damaged-*");
 
-    awaitAnswer(Files.readString(FILES.resolve("ping-path")).strip(), "backup");
+    awaitAnswer(Files.readString(FILES.resolve("ping-path")).strip(), "OK");
     awaitAnswer("/v1/clients/backup", "\"verdict\":\"ALIVE\"");
   }
 

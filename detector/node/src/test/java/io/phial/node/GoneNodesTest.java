@@ -168,7 +168,7 @@ class GoneNodesTest {
     assertThat(node.memory().nodes().ids()).contains("n2");
     assertThat(phialWith(admin, node, "backup", file)).startsWith("0 ").contains("may lack");
     assertThat(phialWith(admin, node, "forget", "n2")).startsWith("0 node n2 is gone");
-    assertThat(node.memory().nodes().whoDeclaredGone("n2")).startsWith("ann at ");
+    assertThat(node.memory().nodes().whoDeclaredGone("n2")).matches("ann .token \\w{16}. at .*");
     assertThat(phialWith(admin, node, "forget", "nightly")).contains("needs the expect right");
   }
 

@@ -63,6 +63,7 @@ public final class NodeFixture {
     options.put("tcp.port", "0");
     options.put("udp.port", "0");
     options.put("http.port", "0");
+    options.put("hazelcast.bus-port", "0");
     options.put("clients.grace-min", "500ms");
     options.put("clients.reconnect-grace", "500ms");
     options.putAll(more);

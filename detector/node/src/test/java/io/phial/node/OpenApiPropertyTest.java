@@ -119,6 +119,12 @@ class OpenApiPropertyTest {
         assertThat(send(new Call(name, Map.of("level", "255"), 0))).isEqualTo(409);
         continue;
       }
+      if (name.equals("revoke")) {
+        assertThat(send(new Call(name, Map.of("id", "0".repeat(16)), 0)))
+            .as("on an open node")
+            .isEqualTo(409);
+        continue;
+      }
       beat(SERVICE);
       assertThat(send(example(name, Map.of(), 8))).as(name).isEqualTo(200);
       for (Parameter parameter : operation.getParameters()) {
@@ -136,6 +142,9 @@ class OpenApiPropertyTest {
     Map<String, String> all = new HashMap<>(parameters);
     if (operation.matches(".*Beat|sayGoodbye|openSession")) {
       all.put("id", BeatUrlParameters.isRun(parameters) ? "example/job" : SERVICE);
+    }
+    if (parameters.containsKey("post-only")) {
+      all.putAll(Map.of("id", "example/pinged", "interval", "1h"));
     }
     return new Call(operation, all, bodyBytes);
   }

@@ -119,8 +119,7 @@ class PingUrlsTest {
       ping("GET", url + "/fail", "");
       assertThat(ping("HEAD", url + success, "")).startsWith("ALIVE");
     }
-    for (String wrong :
-        List.of("/256", "/-1", "/stop", "/fail/x", "/0?exit=3", "?run=start&exit=3")) {
+    for (String wrong : List.of("/OK", "/stop", "/fail/x", "/0?exit=3", "?run=start&exit=3")) {
       assertThat(status("GET", url + wrong)).isEqualTo(400);
     }
     assertThat(ping("GET", url + "?rid=1&exit=4", "")).matches("DEAD.*exit code 4.*");

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** A third-party program and its child processes. The test is skipped if it is not installed. */
-final class Program implements AutoCloseable {
+public final class Program implements AutoCloseable {
   static final String PYTHON = "/usr/bin/python3";
 
   private final Process process;
@@ -26,7 +26,7 @@ final class Program implements AutoCloseable {
   }
 
   /** Skips the test if the program is missing, and names the Debian package to install. */
-  static void need(String program, String debianPackage) {
+  public static void need(String program, String debianPackage) {
     boolean found =
         Stream.of(System.getenv("PATH").split(":", -1))
             .anyMatch(directory -> Files.isExecutable(Path.of(directory).resolve(program)));

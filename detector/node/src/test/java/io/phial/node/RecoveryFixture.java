@@ -38,13 +38,22 @@ final class RecoveryFixture {
         IntStream.range(0, 4).mapToObj(i -> "127.0.0.1:" + (firstPort + 2 * i)).toList();
     return new HashMap<>(
         Map.of(
-            "cluster.view", "hazelcast",
-            "cluster.name", name,
-            "join", String.join(",", seeds),
-            "gossip.port", Integer.toString(firstPort + 2 * number - 2),
-            "hazelcast.port", Integer.toString(firstPort + 2 * number - 1),
-            "alerts.close-after", "1s",
-            "node.data-dir", data.toString()));
+            "cluster.view",
+            "hazelcast",
+            "cluster.name",
+            name,
+            "join",
+            String.join(",", seeds),
+            "gossip.port",
+            Integer.toString(firstPort + 2 * number - 2),
+            "hazelcast.port",
+            Integer.toString(firstPort + 2 * number - 1),
+            "alerts.close-after",
+            "1s",
+            "hazelcast.bus-port",
+            "0",
+            "node.data-dir",
+            data.toString()));
   }
 
   PhialNode start(int number, Path data) throws Exception {

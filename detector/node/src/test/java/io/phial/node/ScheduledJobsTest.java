@@ -245,7 +245,7 @@ class ScheduledJobsTest {
             "exit=256",
             "run=start&exit=0",
             "cron=x",
-            "cron=@yearly",
+            "cron=0+0+30+2+*",
             "tz=UTC",
             "cron=@daily&interval=1d",
             "exit=0&quiet=1s")) {
@@ -284,13 +284,13 @@ class ScheduledJobsTest {
                 "run",
                 "y",
                 "--cron",
-                "@yearly",
+                "0 0 30 2 *",
                 "--nodes",
                 node.info().tcp().toString(),
                 "--",
                 "true"))
         .isZero();
-    assertThat(cli.errors()).contains("NOT WATCHED", "needs an expectation");
+    assertThat(cli.errors()).contains("NOT WATCHED", "due on a date that exists");
   }
 
   @Test

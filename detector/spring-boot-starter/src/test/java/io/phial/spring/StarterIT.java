@@ -62,6 +62,7 @@ class StarterIT {
             "--udp-port=" + beats,
             "--http-port=" + http,
             "--gossip-port=" + freePort(),
+            "--hazelcast-bus-port=0",
             "--hazelcast-port=" + freePort());
     for (String boot : BOOTS) {
       start(

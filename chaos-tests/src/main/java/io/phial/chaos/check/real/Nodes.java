@@ -127,6 +127,7 @@ final class Nodes {
     args.add("--mqtt-port=" + (node.port() + MQTT));
     args.add("--gossip-port=" + (node.port() + GOSSIP));
     args.add("--hazelcast-port=" + (node.port() + HAZELCAST));
+    args.add("--hazelcast-bus-port=0");
     settings.forEach(setting -> args.add("--set=" + setting));
     Path home = Path.of(System.getProperty("java.home"));
     List<String> command = new ArrayList<>(JavaCommand.node(home, List.of(), args));

@@ -95,7 +95,7 @@ public final class AccessProblems {
     }
     return UNREACHED.matcher(problem).find()
         ? problem
-            + "; start a node with 'phial node', or set --nodes to the port for heartbeats of one (7070 by default; a TLS port needs tls://)"
+            + "; start a node with 'phial node', or set --node to its URL, or to its port for heartbeats (7070 by default; a TLS port needs tls://)"
         : problem;
   }
 }

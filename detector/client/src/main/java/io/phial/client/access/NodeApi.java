@@ -22,14 +22,14 @@ public final class NodeApi {
 
   private final Endpoint name;
   private final InetAddress address;
-  private final boolean tls;
+  private final NodeList nodes;
   private final Credentials credentials;
   private @Nullable FixedAddressSockets sockets;
 
-  private NodeApi(Endpoint name, InetAddress address, boolean tls, Credentials credentials) {
+  private NodeApi(Endpoint name, InetAddress address, NodeList nodes, Credentials credentials) {
     this.name = name;
     this.address = address;
-    this.tls = tls;
+    this.nodes = nodes;
     this.credentials = credentials;
   }
 
@@ -39,7 +39,7 @@ public final class NodeApi {
     for (Endpoint node : nodes.endpoints()) {
       try {
         for (InetAddress address : InetAddress.getAllByName(node.host())) {
-          NodeApi api = new NodeApi(node, address, nodes.tls(), credentials);
+          NodeApi api = new NodeApi(node, address, nodes, credentials);
           found.putIfAbsent(api.address(), api);
         }
       } catch (UnknownHostException e) {
@@ -58,7 +58,8 @@ public final class NodeApi {
 
   /** Prepares a request with the current token. It uses no proxy and follows no redirect. */
   public HttpURLConnection request(String path, int readMillis) throws IOException {
-    URI uri = URI.create((tls ? "https://" + name : "http://" + address()) + path);
+    URI uri =
+        URI.create((nodes.tls() ? "https://" + name : "http://" + address()) + nodes.path() + path);
     var request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
     request.setConnectTimeout(CONNECT_MILLIS);
     request.setReadTimeout(readMillis);
@@ -67,7 +68,7 @@ public final class NodeApi {
     if (credentials.hasToken()) {
       request.setRequestProperty("Authorization", "Bearer " + credentials.token());
     }
-    if (tls) {
+    if (nodes.tls()) {
       sockets(credentials.tlsContext()).serve(request);
     } else {
       credentials.warnIfExposed(address);

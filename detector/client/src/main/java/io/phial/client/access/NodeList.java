@@ -1,18 +1,33 @@
 package io.phial.client.access;
 
 import io.phial.Endpoint;
+import io.phial.common.Bounds;
 import io.phial.common.Secret;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The configured nodes. All or none use TLS, so a failover never drops the encryption.
  *
  * @param endpoints their hosts and ports
  * @param tls whether the ports speak TLS
+ * @param path what comes before each path of an API behind a reverse proxy; empty or with a slash
+ *     first
  */
-public record NodeList(List<Endpoint> endpoints, boolean tls) {
+public record NodeList(List<Endpoint> endpoints, boolean tls, String path) {
   /** No nodes. */
   public static final NodeList EMPTY = new NodeList(List.of(), false);
+
+  private static final Pattern API = Pattern.compile("(?:(https?)://)?([^/]*)((?:/[\\w.~%-]+)*)/*");
+
+  /** Creates a list without a path. */
+  public NodeList(List<Endpoint> endpoints, boolean tls) {
+    this(endpoints, tls, "");
+  }
 
   /** Copies the list. */
   public NodeList {
@@ -24,14 +39,36 @@ public record NodeList(List<Endpoint> endpoints, boolean tls) {
     return parse(nodes, "tls://");
   }
 
-  /** Reads HTTP APIs, given as {@code host:port} with an optional http or https scheme. */
+  /** Returns whether an address names an HTTP API by its URL. */
+  public static boolean isUrl(String node) {
+    return node.startsWith("http://") || node.startsWith("https://");
+  }
+
+  /** Reads HTTP APIs, given as {@code host:port} or as URLs that all have the same path. */
   public static NodeList ofApis(List<String> nodes) {
-    return parse(
-        nodes.stream()
-            .map(node -> node.replaceAll("^http://|/$", ""))
-            .map(node -> node.matches("https://[^:/]+") ? node + ":443" : node)
-            .toList(),
-        "https://");
+    List<String> addresses = new ArrayList<>();
+    Set<String> paths = new HashSet<>();
+    for (String node : nodes) {
+      Matcher parts = API.matcher(node);
+      if (!parts.matches()) {
+        throw new IllegalArgumentException(
+            "nodes must be host:port or a URL such as https://host/phial, was "
+                + Secret.quote(node));
+      }
+      boolean isTls = "https".equals(parts.group(1));
+      boolean hasPort = parts.group(1) == null || parts.group(2).matches(".*:[^\\]]*");
+      addresses.add(
+          (isTls ? "https://" : "") + parts.group(2) + (hasPort ? "" : isTls ? ":443" : ":80"));
+      paths.add(parts.group(3));
+    }
+    Bounds.check(paths.size() <= 1, "nodes", "URLs with the same path", paths.size() + " paths");
+    NodeList bare = parse(addresses, "https://");
+    return new NodeList(bare.endpoints, bare.tls, String.join("", paths));
+  }
+
+  /** Returns a list of one of these nodes. */
+  public NodeList only(int index) {
+    return new NodeList(List.of(endpoints.get(index)), tls, path);
   }
 
   private static NodeList parse(List<String> nodes, String scheme) {

@@ -44,7 +44,11 @@ public record Problem(Cause cause, String text) {
     /** The node's wall clock differs from those of the others. */
     CLOCK,
     /** The node lacks a majority for changes, a second disk, or room for what it must keep. */
-    MEMORY;
+    MEMORY,
+    /** A port of a live node is out of reach. */
+    PEER_PORT,
+    /** The log cannot be written. */
+    LOG;
 
     /** Returns one problem with this cause for each sentence. */
     public List<Problem> of(List<String> texts) {

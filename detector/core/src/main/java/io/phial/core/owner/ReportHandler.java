@@ -224,7 +224,9 @@ final class ReportHandler {
 
   private boolean isOnlyForServices(Report report) {
     if (report instanceof Report.DeclaredBeat beat) {
-      return beat.quietMillis() > 0 || beat.protocol().equals(Report.DeclaredBeat.PROBE);
+      return beat.quietMillis() > 0
+          || beat.protocol().equals(Report.DeclaredBeat.PROBE)
+          || beat.protocol().equals(Report.DeclaredBeat.HTTP_SERVICE);
     } else if (report instanceof Report.ProbeFailed probe) {
       // The agent of one run may report that its program is starting, or has failed.
       return probe.spec().incarnation() == 0 || !shard.runs().isExpected(probe.spec().id());
@@ -821,7 +823,7 @@ final class ReportHandler {
       replace(holder, known, beat.caller(), spec, nowNanos);
       row = shard.rowOf(spec.id());
     }
-    actions.onPayload(spec.id(), beat.protocol(), beat.payload(), nowNanos);
+    actions.onPayload(spec.id(), beat.shownProtocol(), beat.payload(), nowNanos);
     if (beat.quietMillis() > 0) {
       announce(delivery, row, beat.quietMillis(), nowNanos);
     }

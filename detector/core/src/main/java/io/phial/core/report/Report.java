@@ -100,6 +100,14 @@ public sealed interface Report {
     /** The protocol of a node's own probe. */
     public static final String PROBE = "probe";
 
+    /** That of an HTTP beat whose sender is a service, so that it never counts as a run. */
+    public static final String HTTP_SERVICE = "http-service";
+
+    /** Returns the protocol that users see. */
+    public String shownProtocol() {
+      return protocol.equals(HTTP_SERVICE) ? "http" : protocol;
+    }
+
     /** An access node keeps a report for this long. */
     private static final long KEPT_NANOS = 60_000_000_000L;
 

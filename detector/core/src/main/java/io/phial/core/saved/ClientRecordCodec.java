@@ -4,7 +4,7 @@ import io.phial.common.MalformedFrameException;
 import io.phial.common.OptionalFields;
 import io.phial.common.WirePrimitives;
 import io.phial.core.spec.ClientSpec;
-import io.phial.core.spec.Schedule;
+import io.phial.core.spec.Cron;
 import io.phial.phi.PhiModel;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -113,7 +113,7 @@ public final class ClientRecordCodec {
         (int) fields.number(SEQUENCE, 0xFFFF),
         PastVerdictCodec.read(fields.bytes(LAST_VERDICT)),
         fields.number(STATED, Long.MAX_VALUE),
-        fields.number(SILENCE, 2 * Schedule.INTERVAL_NANOS_MAX / 1_000_000),
+        fields.number(SILENCE, 2 * Cron.GAP_NANOS_MAX / 1_000_000),
         fields.number(EXCUSED, 1) == 1,
         fields.number(NEVER_ANSWERED, 1) == 1,
         fields.number(STARTED, Long.MAX_VALUE),

@@ -23,6 +23,11 @@ final class Job {
    */
   private static final long EARLY_MILLIS = 5_000;
 
+  /**
+   * Unless it declares more, a daily run that hangs is reported after an hour, not after twelve.
+   */
+  private static final long USUAL_RUN_NANOS_MAX = 3_600_000 * MILLI;
+
   /** The longest time between two runs, or 0 without a schedule. */
   long intervalNanos;
 
@@ -78,7 +83,9 @@ final class Job {
   long waitNanos(ShardClock clock) {
     if (isRunning) {
       long gapNanos = cron == null ? intervalNanos : cron.gapNanosMin();
-      return runNanosMax > 0 ? runNanosMax : Math.max(graceNanos, gapNanos / 2);
+      return runNanosMax > 0
+          ? runNanosMax
+          : Math.min(USUAL_RUN_NANOS_MAX, Math.max(graceNanos, gapNanos / 2));
     } else if (cron == null) {
       return hasDeadline() ? intervalNanos : NEVER_NANOS;
     } else if (nextEpochMillis == 0) {

@@ -3,12 +3,6 @@ package io.phial.core.spec;
 import static io.phial.common.Bounds.check;
 import static io.phial.common.Nanos.SECOND;
 
-import com.cronutils.model.CronType;
-import com.cronutils.model.definition.CronDefinitionBuilder;
-import com.cronutils.model.field.CronField;
-import com.cronutils.model.field.CronFieldName;
-import com.cronutils.model.time.generator.FieldValueGeneratorFactory;
-import com.cronutils.parser.CronParser;
 import io.phial.common.LruMap;
 import io.phial.protocol.ClientIds;
 import java.time.DateTimeException;
@@ -21,32 +15,37 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A cron expression of five fields in a time zone, with the rules of Vixie cron; see crontab(5) and
- * cron(8). Immutable. Only this class needs cron-utils, which the SDK and the agent do not ship.
- */
-/*
- * The library reads the fields. Its search for the next run is not used: it drops a run in the
- * skipped hour, expects a repeated hour twice for only some expressions, and needs many
- * milliseconds to give up on 31 February.
+ * cron(8). It also reads what only Kubernetes accepts: {@code ?} for a star, and {@code 5/10} for a
+ * range to the end. Immutable.
  */
 public final class Cron {
   /** The longest expression, and the longest name of a zone. */
   public static final int CHARS_MAX = 100;
 
   private static final int DAY_MINUTES = 24 * 60;
-  private static final int LEAP_CYCLE_DAYS = 4 * 365 + 1;
+
+  /** Dates and weekdays repeat after 28 years. */
+  private static final int CYCLE_DAYS = 28 * 365 + 7;
+
+  /** No expression has longer between two runs. */
+  public static final long GAP_NANOS_MAX = CYCLE_DAYS * 86_400L * SECOND;
 
   /** No change of daylight saving time moves the clocks further. */
   private static final int SHIFT_MINUTES_MAX = 120;
 
-  private static final CronParser PARSER =
-      new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
-  private static final Pattern FIELDS = Pattern.compile("([a-z0-9*/,-]+ +){4}[a-z0-9*/,-]+");
-  private static final String RANGES = ", with ranges that rise, as in 5-7 for Friday to Sunday";
+  private static final String BOUND = "five fields such as 0 3 * * 1-5";
+  private static final Pattern ITEM =
+      Pattern.compile("(?:[*?](?:-\\w+)?|(\\w+)(?:-(\\w+))?)(?:/(\\d{1,9}))?");
+  private static final List<String> MONTHS =
+      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
+  private static final List<String> WEEKDAYS =
+      List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
   private static final ZonedDateTime EPOCH = LocalDate.EPOCH.atStartOfDay(ZoneOffset.UTC);
   private static final Map<String, String> NICKNAMES =
       Map.of(
@@ -82,7 +81,7 @@ public final class Cron {
   private long gapMinutesMax;
 
   /**
-   * Returns an expression, which many jobs may share. Reading one takes up to a millisecond.
+   * Returns an expression, which many jobs may share. Reading one takes about a millisecond.
    *
    * @throws IllegalArgumentException with a message for the user
    */
@@ -107,29 +106,27 @@ public final class Cron {
     this.zoneName = zone;
     this.zone = zone(zone);
     String shown = ClientIds.printable(expression);
-    // Vixie cron reads "sun" as 0, even at the end of a range. The library would read 7.
-    String text =
-        NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT).replace("sun", "0");
-    String bound = "five fields such as 0 3 * * 1-5";
     check(expression.length() <= CHARS_MAX, "cron", "at most " + CHARS_MAX + " characters", shown);
-    check(FIELDS.matcher(text).matches(), "cron", bound, shown);
-    try {
-      var fields = PARSER.parse(text);
-      minutes = bits(fields.retrieve(CronFieldName.MINUTE), 0, 59);
-      hours = bits(fields.retrieve(CronFieldName.HOUR), 0, 23);
-      days = bits(fields.retrieve(CronFieldName.DAY_OF_MONTH), 1, 31);
-      months = bits(fields.retrieve(CronFieldName.MONTH), 1, 12);
-      long week = bits(fields.retrieve(CronFieldName.DAY_OF_WEEK), 0, 7);
-      weekdays = week | (week & 1) << 7;
-    } catch (RuntimeException e) {
-      throw new IllegalArgumentException("cron must be " + bound + RANGES + ", was " + shown, e);
-    }
-    String[] words = text.split(" +", -1);
-    isFixedTime = !words[0].startsWith("*") && !words[1].startsWith("*");
-    isEitherDay = !words[2].startsWith("*") && !words[4].startsWith("*");
-    measureGaps();
-    boolean isYearly = gapMinutesMax > 0 && gapNanosMax() <= Schedule.INTERVAL_NANOS_MAX;
-    check(isYearly, "cron", "due at least once a year", shown);
+    String text = NICKNAMES.getOrDefault(expression, expression).toLowerCase(Locale.ROOT);
+    String[] words = text.split("[ \\t]+", -1);
+    check(words.length == 5, "cron", BOUND, shown);
+    minutes = bits(words[0], 0, 59, List.of());
+    hours = bits(words[1], 0, 23, List.of());
+    days = bits(words[2], 1, 31, List.of());
+    months = bits(words[3], 1, 12, MONTHS);
+    long week = bits(words[4], 0, 7, WEEKDAYS);
+    weekdays = week | (week & 1) << 7;
+    isFixedTime = !isStar(words[0]) && !isStar(words[1]);
+    isEitherDay = !isStar(words[2]) && !isStar(words[4]);
+    check(
+        measureGaps(),
+        "cron",
+        "due on a date that exists, with ranges that rise, as in 5-7 for Friday to Sunday",
+        shown);
+  }
+
+  private static boolean isStar(String field) {
+    return field.startsWith("*") || field.startsWith("?");
   }
 
   private static ZoneId zone(String name) {
@@ -141,13 +138,42 @@ public final class Cron {
     }
   }
 
-  private static long bits(CronField field, int first, int last) {
-    var values = FieldValueGeneratorFactory.forCronField(field);
+  /**
+   * Reads a field. As in cron, a range that falls holds nothing, and a step may exceed its range.
+   */
+  private long bits(String field, int first, int last, List<String> names) {
     long bits = 0;
-    for (int value = first; value <= last; value++) {
-      bits |= values.isMatch(value) ? 1L << value : 0;
+    for (String item : field.replaceAll("^,+|,+$", "").split(",+", -1)) {
+      Matcher parts = ITEM.matcher(item.replaceAll("\\+(?=\\d)", ""));
+      require(parts.matches());
+      int step = parts.group(3) == null ? 1 : Integer.parseInt(parts.group(3));
+      int from = parts.group(1) == null ? first : value(parts.group(1), first, names);
+      int to = from;
+      if (parts.group(2) != null) {
+        to = value(parts.group(2), first, names);
+      } else if (parts.group(1) == null || parts.group(3) != null) {
+        // The week ends with Saturday, although 7 is another name of Sunday.
+        to = names.equals(WEEKDAYS) ? Math.max(from, last - 1) : last;
+      }
+      require(step > 0 && Math.min(from, to) >= first && Math.max(from, to) <= last);
+      for (int value = from; value <= to; value += step) {
+        bits |= 1L << value;
+      }
     }
     return bits;
+  }
+
+  /** Of a name, only the first three letters count. */
+  private int value(String word, int first, List<String> names) {
+    if (word.matches("\\d{1,9}")) {
+      return Integer.parseInt(word);
+    }
+    require(word.matches("[a-z]{3,}") && names.contains(word.substring(0, 3)));
+    return first + names.indexOf(word.substring(0, 3));
+  }
+
+  private void require(boolean isWellFormed) {
+    check(isWellFormed, "cron", BOUND, ClientIds.printable(expression));
   }
 
   private static boolean has(long bits, long value) {
@@ -166,8 +192,11 @@ public final class Cron {
     return has(hours, minuteOfDay / 60) && has(minutes, minuteOfDay % 60);
   }
 
-  /** Measures the times between runs on one day, and between the days of any four years. */
-  private void measureGaps() {
+  /**
+   * Measures the times between runs on one day, and between the days of a whole cycle. Returns
+   * false if there is no run.
+   */
+  private boolean measureGaps() {
     int first = -1;
     int last = -1;
     for (int minute = 0; minute < DAY_MINUTES; minute++) {
@@ -180,14 +209,19 @@ public final class Cron {
         last = minute;
       }
     }
-    for (int day = 0, before = -1; first >= 0 && day < LEAP_CYCLE_DAYS; day++) {
+    int endDay = CYCLE_DAYS;
+    int before = -1;
+    for (int day = 0; first >= 0 && day <= endDay; day++) {
       if (isRunDay(day)) {
         if (before >= 0) {
           onGap((day - before) * DAY_MINUTES - last + first);
+        } else {
+          endDay += day;
         }
         before = day;
       }
     }
+    return before >= 0;
   }
 
   private void onGap(int gapMinutes) {
@@ -205,12 +239,12 @@ public final class Cron {
     return gapMinutesMax * 60 * SECOND;
   }
 
-  /** Returns the Unix time of the first run after the given one. Looks two years ahead at most. */
+  /** Returns the Unix time of the first run after the given one. Looks 28 years ahead at most. */
   public long nextMillis(long afterMillis) {
     long offsetSeconds = at(afterMillis).getOffset().getTotalSeconds();
     // Minutes count the zone's clock. When it goes back, an earlier one may come later.
     long minute = Math.floorDiv(afterMillis + offsetSeconds * 1000, 60_000) - SHIFT_MINUTES_MAX;
-    long end = minute + LEAP_CYCLE_DAYS / 2 * DAY_MINUTES;
+    long end = minute + (CYCLE_DAYS + 1L) * DAY_MINUTES;
     long next = end * 60_000;
     for (; minute <= end; minute++) {
       int ofDay = Math.floorMod(minute, DAY_MINUTES);

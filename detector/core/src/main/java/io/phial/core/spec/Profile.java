@@ -113,7 +113,7 @@ public record Profile(
    * set this profile's ceiling or lowered the default one.
    */
   public long jobSilenceNanosMax() {
-    return fixedCeiling || silenceNanosMax < USUAL_NANOS_MAX ? silenceNanosMax : SILENCE_NANOS_MAX;
+    return fixedCeiling || silenceNanosMax < USUAL_NANOS_MAX ? silenceNanosMax : Long.MAX_VALUE;
   }
 
   /**

@@ -5,30 +5,38 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.common.DurationText;
+import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientIds;
 
 /**
  * When a job runs: by a cron expression or at an interval. With neither, a job keeps the schedule
  * that it has. Immutable.
  *
- * @param cron five fields or a nickname such as {@code @daily}; empty for none
+ * @param cron five fields or a nickname such as {@code @daily}; empty for none. {@code @every 1h}
+ *     becomes an interval, and {@code @reboot} no schedule.
  * @param zone the time zone of the expression. Empty becomes UTC if there is an expression.
  * @param intervalNanos the time between runs, up to 400 days; 0 for none
  * @param graceNanos how late a run may be. 0 becomes the default if there is a schedule: half the
  *     shortest time between runs, for an expression at most an hour.
  * @param runNanosMax the longest run time. With 0, it is half the shortest time between runs, or
- *     the grace if that is longer.
+ *     the grace if that is longer, but at most an hour.
  */
 public record Schedule(
     String cron, String zone, long intervalNanos, long graceNanos, long runNanosMax) {
-  /** The longest time between two runs. It has room for "the first Sunday of the year". */
-  public static final long INTERVAL_NANOS_MAX = 400 * 86_400 * SECOND;
+  private static final long INTERVAL_NANOS_MAX = 400 * 86_400 * SECOND;
 
   private static final long CRON_GRACE_NANOS_MAX = 3_600 * SECOND;
+  private static final String EVERY = "@every ";
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
   public Schedule {
     cron = cron.strip();
+    if (cron.equals("@reboot") || cron.startsWith(EVERY)) {
+      check(intervalNanos == 0, "interval", "absent with cron", DurationText.exact(intervalNanos));
+      intervalNanos = cron.startsWith(EVERY) ? everyNanos(cron) : 0;
+      cron = "";
+      zone = "";
+    }
     checkTime("interval", intervalNanos, INTERVAL_NANOS_MAX);
     checkTime("grace", graceNanos, ClientSpec.JOB_NANOS_MAX);
     checkTime("max-run", runNanosMax, ClientSpec.JOB_NANOS_MAX);
@@ -43,6 +51,12 @@ public record Schedule(
     check(
         zone.isEmpty() || !cron.isEmpty(), "tz", "absent without cron", ClientIds.printable(zone));
     graceNanos = graceNanos > 0 ? graceNanos : usualNanos;
+  }
+
+  private static long everyNanos(String cron) {
+    long millis = BeatLine.millis(cron.substring(EVERY.length()).strip());
+    check(millis > 0, "cron", "such as @every 1h30m", ClientIds.printable(cron));
+    return Math.min(millis, Long.MAX_VALUE / MILLI) * MILLI;
   }
 
   private static void checkTime(String name, long nanos, long nanosMax) {

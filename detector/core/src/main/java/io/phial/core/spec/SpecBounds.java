@@ -26,7 +26,7 @@ public final class SpecBounds {
     checkNanos(
         "intervalNanos",
         spec.intervalNanos(),
-        spec.isJob() ? Schedule.INTERVAL_NANOS_MAX : PhiModel.INTERVAL_NANOS_MAX);
+        spec.isJob() ? Cron.GAP_NANOS_MAX : PhiModel.INTERVAL_NANOS_MAX);
   }
 
   private static void checkZone(String text) {

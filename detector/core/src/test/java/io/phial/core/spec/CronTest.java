@@ -85,6 +85,45 @@ class CronTest {
   }
 
   @Test
+  void shouldAcceptWhatDebianOrKubernetesAccepts() {
+    Map<String, String> plainByOdd =
+        Map.of(
+            "*/60 * * * *", "0 * * * *",
+            "0 */24 * * *", "0 0 * * *",
+            "15 5-23/24 * * *", "15 5 * * *",
+            "0 4 */100,1-7 * mon", "0 4 */31,2-7 * 1",
+            "0 3 ? * ?", "0 3 * * *",
+            "+5 *-3 * * *", "5 * * * *",
+            "0 3\t*  * *", "0 3 * * *",
+            "0 0 * * 1/2", "0 0 * * 1,3,5",
+            "0 0 13 Jan-March fri-sun", "0 0 13 1-3 *",
+            "0 22-2,5,,6 * * *", "0 5,6 * * *");
+
+    plainByOdd.forEach(
+        (odd, plain) -> {
+          long millis = 20_000 * DAY_MILLIS;
+          for (int run = 0; run < 50; run++) {
+            long next = Cron.of(plain, "UTC").nextMillis(millis);
+            assertThat(Cron.of(odd, "UTC").nextMillis(millis)).as(odd).isEqualTo(next);
+            millis = next;
+          }
+        });
+    assertThat(new Schedule("@every 1h30m", "UTC", 0, 0, 0))
+        .isEqualTo(new Schedule("", "", 5400 * SECOND, 0, 0));
+    assertThat(new Schedule("@reboot", "UTC", 0, 0, 0)).isEqualTo(new Schedule("", "", 0, 0, 0));
+  }
+
+  @Test
+  void shouldWaitForALeapDay() {
+    Cron sundays = new Cron("0 0 29 2 */7", "UTC");
+    long first = sundays.nextMillis(20_000 * DAY_MILLIS);
+
+    assertThat(sundays.text(first)).startsWith("2032-02-29");
+    assertThat(sundays.text(sundays.nextMillis(first))).startsWith("2060-02-29");
+    assertThat(sundays.gapNanosMax()).isEqualTo(Cron.GAP_NANOS_MAX);
+  }
+
+  @Test
   void shouldRefuseAnExpressionThatARecordCannotHold() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new Cron("0 3 * * sun" + ",sun".repeat(40), "UTC"))
@@ -116,11 +155,11 @@ class CronTest {
     for (String bad :
         List.of(
             "0 0 31 2 *",
-            "0 0 29 2 *",
+            "*/5 * 30 2 *",
             "* * * *",
             "61 * * * *",
             "*/0 * * * *",
-            "@reboot",
+            "@every soon",
             "0 0 L * *",
             "/ - , * *",
             "* * * * * | * * * * *",
@@ -139,7 +178,7 @@ class CronTest {
   @Test
   void shouldGiveUpOnAnExpressionThatIsDueOnlyInTheSkippedHour() {
     assertThat(new Cron("* 2 25-31 3 */7", "Europe/Berlin").nextMillis(20_000 * DAY_MILLIS))
-        .isBetween(20_700 * DAY_MILLIS, 20_800 * DAY_MILLIS);
+        .isBetween(30_200 * DAY_MILLIS, 30_300 * DAY_MILLIS);
   }
 
   /** Santiago changes its clocks at midnight, and Lord Howe by half an hour. */

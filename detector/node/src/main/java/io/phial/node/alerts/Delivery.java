@@ -10,8 +10,8 @@ import io.phial.node.config.DeliverySettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Receiver;
 import io.phial.node.config.Settings;
-import io.phial.node.sockets.HttpReceiver;
-import io.phial.node.sockets.HttpReceiver.Answer;
+import io.phial.node.outbound.HttpReceiver;
+import io.phial.node.outbound.HttpReceiver.Answer;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -236,7 +235,7 @@ public final class Delivery {
       }
     } else {
       notifier.onFailed(answer.retryAfterMillis(), nowMillis);
-      if (errors.put(name, publicText(answer)) == null) {
+      if (errors.put(name, answer.text()) == null) {
         LOG.warn("alert receiver failed name={}, retrying: {}", name, answer.text());
       }
     }
@@ -244,12 +243,7 @@ public final class Delivery {
 
   private synchronized void onWatchdogAnswer(Answer answer) {
     watchdogFailures = answer.isOk() ? 0 : watchdogFailures + 1;
-    watchdogError = publicText(answer);
-  }
-
-  /** Every reader sees the problems, so they leave out the receiver's address. */
-  private static String publicText(Answer answer) {
-    return answer.status() == 0 ? "no answer" : answer.text();
+    watchdogError = answer.text();
   }
 
   /** Returns whether all receivers have heard enough of this closed alert. */
@@ -293,15 +287,6 @@ public final class Delivery {
   private Future<TestResult> test(Receiver receiver) {
     String format = receiver.format().word();
     return send(receiver, messages.apply(0).test(receiver.format(), System.currentTimeMillis()))
-        // Connecting has a timeout of its own, but the command line waits only 10 s in all.
-        .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .otherwise(new Answer(0, "no answer within " + TIMEOUT.toSeconds() + "s", 0))
-        .map(
-            answer ->
-                new TestResult(
-                    receiver.name(),
-                    format,
-                    answer.isOk(),
-                    answer.text().replaceFirst("^[\\w.$]+: ", "")));
+        .map(answer -> new TestResult(receiver.name(), format, answer.isOk(), answer.text()));
   }
 }

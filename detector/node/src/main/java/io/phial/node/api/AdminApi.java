@@ -140,8 +140,8 @@ public final class AdminApi {
   /** Names a caller for the history. */
   static Author author(HttpServerRequest request, Rights rights) {
     String from = String.valueOf(request.connection().remoteAddress());
-    String subject = ClientIds.printable(rights.subject());
-    return new Author(rights.subject().isEmpty() ? from : subject + " at " + from, rights.expect());
+    return new Author(
+        rights.subject().isEmpty() ? from : rights.caller() + " at " + from, rights.expect());
   }
 
   /** Logs a change to this node or the cluster, and adds it to the history. */
@@ -160,6 +160,7 @@ public final class AdminApi {
         .atInfo()
         .addKeyValue("subject", ClientIds.printable(rights.subject()))
         .addKeyValue("from", String.valueOf(request.connection().remoteAddress()))
+        .addKeyValue("token", rights.credential().id())
         .log("an administrator {}", action);
   }
 }

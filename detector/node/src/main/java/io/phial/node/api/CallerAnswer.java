@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 record CallerAnswer(
     boolean open,
     String subject,
+    String tokenId,
     List<String> beat,
     List<String> read,
     List<String> expect,
@@ -18,6 +19,7 @@ record CallerAnswer(
     return new CallerAnswer(
         open,
         rights.subject(),
+        rights.credential().id(),
         rights.pod().isEmpty()
             ? rights.beat()
             : rights.beat().stream().map(prefix -> prefix + "*/" + rights.pod()).toList(),

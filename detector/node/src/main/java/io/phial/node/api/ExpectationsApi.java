@@ -34,6 +34,7 @@ public final class ExpectationsApi {
   private final GoneNodes goneNodes;
   private final Supplier<Future<ExpectationsAnswer>> counts;
   private final ReportSink reports;
+  private final String publicUrl;
   private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
 
   /** Creates the endpoints. The counts must not fail. */
@@ -42,12 +43,14 @@ public final class ExpectationsApi {
       GoneNodes goneNodes,
       Supplier<Future<ExpectationsAnswer>> counts,
       ReportSink reports,
+      String publicUrl,
       BiFunction<String, Rights, Future<Boolean>> retireAlerts) {
     this.retireAlerts = retireAlerts;
     this.table = table;
     this.goneNodes = goneNodes;
     this.counts = counts;
     this.reports = reports;
+    this.publicUrl = publicUrl;
   }
 
   void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings) {
@@ -81,11 +84,15 @@ public final class ExpectationsApi {
     RequestGuard.refuseBody(request, "?min=2");
     // 122 random bits, in the form that some tools insist on.
     String secret = UUID.randomUUID().toString();
+    String id = Objects.requireNonNull(parameters.get("id"));
+    Map<String, String> options = new HashMap<>(parameters);
+    // It protects the ping URL, which a new schedule keeps too.
+    if ((options.containsKey("cron") || options.containsKey("interval")) && table.isPostOnly(id)) {
+      options.putIfAbsent("post-only", "true");
+    }
     Expectation wanted;
     try {
-      wanted =
-          Expectation.of(Objects.requireNonNull(parameters.get("id")), parameters)
-              .withSecretHash(Expectation.hashOf(secret));
+      wanted = Expectation.of(id, options).withSecretHash(Expectation.hashOf(secret));
     } catch (IllegalArgumentException e) {
       throw new Unreadable(String.valueOf(e.getMessage()));
     }
@@ -110,6 +117,9 @@ public final class ExpectationsApi {
               }
               if (result.hasNewSecret()) {
                 body.put("pingPath", Expectation.PING_PATH + secret);
+                if (!publicUrl.isEmpty()) {
+                  body.put("pingUrl", publicUrl + Expectation.PING_PATH + secret);
+                }
                 change += " with a new ping URL";
               }
               AdminApi.audit(request, rights, change);
@@ -132,17 +142,27 @@ public final class ExpectationsApi {
             removed ->
                 (rights.mayExpect(id) ? retire(id) : Future.succeededFuture(false))
                     .onSuccess(done -> AdminApi.audit(request, rights, "forgets " + id))
-                    .compose(retired -> endAlerts(id, rights, removed, retired)));
+                    .compose(
+                        retired ->
+                            endAlerts(
+                                id, rights, AdminApi.author(request, rights), removed, retired)));
   }
 
-  private Future<Outcome> endAlerts(String id, Rights rights, boolean removed, boolean retired) {
+  private Future<Outcome> endAlerts(
+      String id, Rights rights, Changes.Author author, boolean removed, boolean retired) {
     if (!removed && !retired && rights.admin() && goneNodes.isLive(id)) {
       return Future.succeededFuture(
           new Outcome(409, "node " + id + " is ALIVE; only a silent node can be declared gone"));
     }
     return retireAlerts
         .apply(id, rights)
-        .map(alerted -> forgotten(removed, retired, alerted, false));
+        .map(
+            alerted -> {
+              if (!removed && (retired || alerted)) {
+                table.record(id, "forgets " + id, author);
+              }
+              return forgotten(removed, retired, alerted, false);
+            });
   }
 
   /** A client with the same id takes a second call. */

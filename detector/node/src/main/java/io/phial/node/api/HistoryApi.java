@@ -74,6 +74,10 @@ public final class HistoryApi {
     if (parameters.containsKey("kind")) {
       kinds.keySet().retainAll(parameters.get("kind").lines().toList());
     }
+    String author = parameters.getOrDefault("author", "");
+    if (!author.isEmpty()) {
+      kinds.keySet().retainAll(List.of("change"));
+    }
     long fromMillis = time(parameters, "from", 0);
     long toMillis = time(parameters, "to", Long.MAX_VALUE);
     checkOrder(fromMillis, toMillis);
@@ -81,7 +85,8 @@ public final class HistoryApi {
     if (parameters.containsKey("after")) {
       before = Collections.min(List.of(before, HistoryAnswers.position(parameters.get("after"))));
     }
-    var search = new Search(kinds, fromMillis, before, Integer.parseInt(parameters.get("limit")));
+    var search =
+        new Search(kinds, fromMillis, before, Integer.parseInt(parameters.get("limit")), author);
     return () ->
         isPartial()
             .compose(isPartial -> saved.search(search).compose(page -> encode(page, isPartial)));

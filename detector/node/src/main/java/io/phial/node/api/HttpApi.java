@@ -10,6 +10,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.events.EventJournal;
 import io.phial.node.expect.Mutes;
+import io.phial.node.expect.Revocations;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.udp.UdpIngress;
@@ -59,6 +60,7 @@ public final class HttpApi {
   private final EventStreams events;
   private final HttpResponses answers;
   private final HttpRoutes routes;
+  private final boolean isOpen;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
   private final FairShares<HttpServerRequest> lists = new FairShares<>();
   private Function<Rights, Future<ExpectationsAnswer>> expected =
@@ -86,6 +88,7 @@ public final class HttpApi {
     this.bind = bind;
     this.http = http;
     this.queries = queries;
+    this.isOpen = authenticator.isOpen();
     HttpMeters meters = new HttpMeters(metrics.registry(), "phial.http");
     ConnectionLimit room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
     this.events = new EventStreams(vertx, http, journal, room, metrics.registry());
@@ -141,6 +144,27 @@ public final class HttpApi {
   /** Serves mutes too. Call before starting. */
   public void mutes(Mutes mutes) {
     new MutesApi(mutes).addTo(routes, answers);
+  }
+
+  /** Serves revocations too. Call before starting. */
+  public void revocations(Revocations table) {
+    routes.add(
+        "listRevocations",
+        (request, none, rights) -> answers.json(request, 200, Map.of("revocations", table.all())));
+    routes.add(
+        "revoke",
+        (request, parameters, rights) -> {
+          String id = Objects.requireNonNull(parameters.get("id"));
+          Future<ExpectationsApi.Outcome> outcome =
+              isOpen
+                  ? Future.succeededFuture(
+                      new ExpectationsApi.Outcome(409, "this node checks no tokens"))
+                  : table
+                      .add(id, AdminApi.author(request, rights))
+                      .onSuccess(kept -> AdminApi.audit(request, rights, "revokes the token " + id))
+                      .map(kept -> new ExpectationsApi.Outcome(200, kept));
+          ExpectationsApi.answer(answers, request, outcome);
+        });
   }
 
   /** Serves expectations and their ping URLs too. Call before starting. */

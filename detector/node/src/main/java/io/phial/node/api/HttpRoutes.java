@@ -13,6 +13,7 @@ import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.HttpBacklogLimit;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -295,11 +296,23 @@ final class HttpRoutes {
       throws Unreadable {
     String id = parameters.get("id");
     if (id != null && required == RequiredRight.BEAT && !rights.mayBeat(id)) {
-      guard.refuse(request, 403, "this request needs the beat right for " + id + rights.beatHint());
+      guard.refuse(
+          request, rights, 403, "this request needs the beat right for " + id + rights.beatHint());
     } else if (id != null && required == RequiredRight.READ && !rights.mayRead(id)) {
       answers.error(request, 404, "no client " + id);
     } else {
+      if (required == RequiredRight.EXPECT || required == RequiredRight.EXPECT_OR_ADMIN) {
+        request.response().headersEndHandler(head -> logIfForbidden(request, rights, id));
+      }
       action.handle(request, parameters, rights);
+    }
+  }
+
+  /** The action itself checks an expect right, because only it knows what an id covers. */
+  private void logIfForbidden(HttpServerRequest request, Rights rights, @Nullable String id) {
+    if (request.response().getStatusCode() == 403) {
+      guard.logRefusal(
+          request, rights, "no expect right for " + ClientIds.printable(String.valueOf(id)));
     }
   }
 

@@ -50,7 +50,10 @@ final class MutesApi {
     String reason = parameters.getOrDefault("reason", "");
     var mute =
         new Mute(
-            Objects.requireNonNull(parameters.get("id")), mutes.epochMillis() + millis, reason);
+            Objects.requireNonNull(parameters.get("id")),
+            mutes.epochMillis() + millis,
+            reason,
+            AdminApi.author(request, rights).name());
     if (!rights.mayExpect(Mutes.scopeOf(mute.id()))) {
       return ExpectationsApi.forbidden(mute.id());
     }

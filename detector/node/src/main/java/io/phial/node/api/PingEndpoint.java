@@ -6,12 +6,15 @@ import io.phial.node.config.Expectation;
 import io.phial.node.expect.Expectations;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.LineParser;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,6 +27,14 @@ import java.util.stream.Stream;
 record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) {
   private static final int EXIT_CODE_MAX = 255;
   private static final Pattern STEP = Pattern.compile("(?:^|&)(?:exit|run)=([^&]+)?");
+  private static final Pattern STATUS = Pattern.compile("(?:^|&)status=([^&]*)");
+  private static final Pattern SUCCESS = Pattern.compile("(?i)success|ok|up|0");
+
+  /** As in systemd's {@code $EXIT_STATUS}; see signal(7). */
+  private static final Pattern SIGNAL =
+      Pattern.compile(
+          "(?i)(?:SIG)?(HUP|INT|QUIT|ILL|TRAP|ABRT|BUS|FPE|KILL|USR[12]|SEGV|PIPE|ALRM|TERM|STKFLT"
+              + "|XCPU|XFSZ|VTALRM|PROF|IO|POLL|PWR|SYS|RTM(?:IN|AX)(?:(?:[+-]|%2B)\\d\\d?)?)");
 
   /** Answers and returns true if the request is for a ping URL. */
   boolean take(HttpServerRequest request) {
@@ -55,7 +66,9 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
 
   private void answer(HttpServerRequest request, String[] parts, boolean isSure) {
     ClientSpec job = table.jobOf(parts[0]);
-    if (job != null) {
+    if (job != null && RequestGuard.isRead(request) && table.isPostOnly(job.id())) {
+      routes.notAllowed(request, List.of("POST"));
+    } else if (job != null) {
       // Only now may the connection send a long log. More jobs give a tenant no higher rate.
       routes.trust(request, "pings of " + ClientIds.tenant(job.id()));
       ping(request, job, parts[0], suffix(parts.length == 1 ? "" : parts[1], request));
@@ -83,21 +96,48 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
   }
 
   private void ping(HttpServerRequest request, ClientSpec job, String secret, String suffix) {
-    int code = suffix.matches("[0-9]{1,3}") ? Integer.parseInt(suffix) : -1;
+    int code = isExitCode(suffix) ? Integer.parseInt(suffix) : -1;
+    String failure = failure(suffix, request);
     Step step =
-        switch (suffix) {
-          case "" -> Step.SUCCESS;
-          case "start" -> Step.START;
-          case "fail" -> Step.FAILURE;
-          case "log" -> Step.LOG;
-          default ->
-              code < 0 || code > EXIT_CODE_MAX ? null : code == 0 ? Step.SUCCESS : Step.FAILURE;
-        };
+        !failure.isEmpty()
+            ? Step.FAILURE
+            : switch (suffix) {
+              case "" -> Step.SUCCESS;
+              case "start" -> Step.START;
+              case "fail" -> Step.FAILURE;
+              case "log" -> Step.LOG;
+              default -> code < 0 ? null : code == 0 ? Step.SUCCESS : Step.FAILURE;
+            };
     if (step == null) {
-      String suffixes = "/start, /fail, /log or an exit code of 0 to " + EXIT_CODE_MAX;
+      String suffixes = "/start, /fail, /log, an exit code or a signal such as /KILL";
       routes.refuse(request, 400, "the ping URL of " + job.id() + " takes only one of " + suffixes);
     } else {
-      ingress.ping(request, job, step, Math.max(0, code), secret);
+      ingress.ping(request, job, step, Math.max(0, code), failure, secret);
     }
+  }
+
+  private static boolean isExitCode(String suffix) {
+    return suffix.matches("[0-9]{1,3}") && Integer.parseInt(suffix) <= EXIT_CODE_MAX;
+  }
+
+  /**
+   * Returns the reason if a signal, an unusual exit code or a status says that the run has failed,
+   * or else nothing.
+   */
+  private static String failure(String suffix, HttpServerRequest request) {
+    Matcher signal = SIGNAL.matcher(suffix);
+    if (signal.matches()) {
+      return "killed by SIG" + signal.group(1).toUpperCase(Locale.ROOT).replace("%2B", "+");
+    } else if (suffix.matches("-?[1-9]\\d{0,9}") && !isExitCode(suffix)) {
+      return "exit code " + suffix; // Python has negative ones, and Windows large ones.
+    }
+    return STATUS
+        .matcher(Objects.requireNonNullElse(request.query(), ""))
+        .results()
+        .map(status -> status.group(1))
+        .filter(status -> !SUCCESS.matcher(status).matches())
+        .map(status -> LineParser.reason("status=" + status))
+        .findFirst()
+        .orElse("");
   }
 }

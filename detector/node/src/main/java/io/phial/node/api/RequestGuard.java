@@ -75,7 +75,7 @@ final class RequestGuard {
       request.response().putHeader("www-authenticate", CHALLENGE);
       refuse(request, 401, "send a token with " + missing + " as Authorization: Bearer");
     } else if (missing != null) {
-      refuse(request, 403, "this request needs " + missing);
+      refuse(request, rights, 403, "this request needs " + missing);
     } else if (required == RequiredRight.ADMIN && request.getHeader("origin") != null) {
       refuse(request, 403, "web pages cannot administer a node");
     } else if (required == RequiredRight.ADMIN
@@ -127,10 +127,18 @@ final class RequestGuard {
 
   /** Sends a problem document and logs it at a limited rate. */
   void refuse(HttpServerRequest request, int status, String reason) {
-    log.warn(
-        host(request),
-        "refused an HTTP request from " + host(request) + ": " + reason,
-        System.nanoTime());
+    refuse(request, Rights.NONE, status, reason);
+  }
+
+  /** Logs a refusal at a limited rate, with the caller's name if it has one. */
+  void logRefusal(HttpServerRequest request, Rights rights, String reason) {
+    String caller = (rights.subject().isEmpty() ? "" : rights.caller() + " at ") + host(request);
+    log.warn(caller, "refused an HTTP request from " + caller + ": " + reason, System.nanoTime());
+  }
+
+  /** Refuses a caller whose credentials are valid. */
+  void refuse(HttpServerRequest request, Rights rights, int status, String reason) {
+    logRefusal(request, rights, reason);
     if (!isRead(request)) {
       // Skip the body.
       ConnectionCloser.afterAnswer(request);

@@ -9,8 +9,13 @@ import io.phial.node.sockets.ClientAuthorities;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +27,16 @@ public final class AccessControl implements Authenticator {
   private final TokenVerifier tokens;
   private final Counter invalid;
   private final Counter deferred;
+  private final Set<String> revoked = ConcurrentHashMap.newKeySet();
+  private final Predicate<String> isRevoked = revoked::contains;
+  private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
   /** Reads no keys before {@link #start}. */
   public AccessControl(Vertx vertx, AuthSettings settings, MeterRegistry meters) {
     this.vertx = vertx;
     authorities = ClientAuthorities.of(vertx);
-    sources = KeySource.all(settings, meters);
-    tokens = new TokenVerifier(sources, AdmissionBacklog.of(vertx), meters);
+    sources = KeySource.all(vertx, settings, meters);
+    tokens = new TokenVerifier(sources, AdmissionBacklog.of(vertx), isRevoked, meters);
     invalid = meters.counter("phial.auth.failures", "reason", "invalid");
     deferred = meters.counter("phial.auth.failures", "reason", "retry");
     Gauge.builder(
@@ -49,6 +57,18 @@ public final class AccessControl implements Authenticator {
   }
 
   @Override
+  public void revoke(String id) {
+    if (revoked.add(id)) {
+      listeners.forEach(listener -> listener.accept(id));
+    }
+  }
+
+  @Override
+  public void onRevoked(Consumer<String> listener) {
+    listeners.add(listener);
+  }
+
+  @Override
   public void stop() {
     tokens.stop();
   }
@@ -63,7 +83,7 @@ public final class AccessControl implements Authenticator {
   public Future<Rights> authenticate(
       @Nullable String token, @Nullable SSLSession tls, String host, BooleanSupplier isAwaited) {
     if (token == null) {
-      Rights rights = tls == null ? Rights.NONE : CertificateRights.of(tls, authorities);
+      Rights rights = tls == null ? Rights.NONE : CertificateRights.of(tls, authorities, isRevoked);
       return ifValid(rights, "the client certificate ");
     }
     if (token.length() > TOKEN_CHARS_MAX) {

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,12 @@ public interface Authenticator {
   default List<String> problems() {
     return List.of();
   }
+
+  /** Refuses the token or certificate with this {@linkplain Rights.Credential id} from now on. */
+  default void revoke(String id) {}
+
+  /** Adds a listener that gets each newly revoked id, on any thread. */
+  default void onRevoked(Consumer<String> listener) {}
 
   /** Ends its threads. */
   default void stop() {}

@@ -3,10 +3,12 @@ package io.phial.node.auth;
 import io.phial.node.sockets.ClientAuthorities;
 import io.phial.protocol.ClientIds;
 import java.net.URI;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
@@ -26,12 +28,15 @@ final class CertificateRights {
   private CertificateRights() {}
 
   /** Returns rights that hold while one of the CAs vouches for the peer. */
-  static Rights of(SSLSession session, ClientAuthorities authorities) {
+  static Rights of(SSLSession session, ClientAuthorities authorities, Predicate<String> isRevoked) {
     try {
-      return of((X509Certificate) session.getPeerCertificates()[0])
+      var certificate = (X509Certificate) session.getPeerCertificates()[0];
+      String id = Rights.Credential.idOf(certificate.getTBSCertificate());
+      return of(certificate)
+          .from(new Rights.Credential(id, isRevoked))
           .trustedWhile(() -> authorities.vouchesFor(session));
     } catch (SSLPeerUnverifiedException
-        | CertificateParsingException
+        | CertificateException
         | InvalidNameException
         | IllegalArgumentException absentOrMalformed) {
       return Rights.NONE;

@@ -3,18 +3,22 @@ package io.phial.node.auth;
 import static io.phial.node.config.AuthSettings.DISCOVERY_PATH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.client.access.TlsContexts;
 import io.phial.node.config.Url;
+import io.phial.node.outbound.Outbound;
+import io.phial.node.outbound.OutboundHttp;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
-import java.io.ByteArrayOutputStream;
+import io.vertx.core.net.PemTrustOptions;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.HttpURLConnection;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import javax.net.ssl.HttpsURLConnection;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 record KeyLocation(String name, @Nullable Path serviceAccount) {
   static final int TIMEOUT_MILLIS = 3_000;
   private static final int BYTES_MAX = 256 * 1024;
+  private static final String TOO_LONG = "it must be at most " + BYTES_MAX + " bytes";
+  private static final int READ_MILLIS = 8_000;
 
   /** Uses the pod's credentials for its own API server only, so that no other host gets them. */
   static KeyLocation inKubernetes(String name) {
@@ -42,7 +48,7 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
 
   /** True for a file that was deleted or emptied. Blocks. */
   boolean isGone() throws IOException {
-    return !isUrl() && (Files.notExists(Path.of(name)) || read().isBlank());
+    return !isUrl() && (Files.notExists(Path.of(name)) || readFile().isBlank());
   }
 
   /** Leaves out the path and query of a URL, which may hold a secret. */
@@ -52,8 +58,8 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
   }
 
   /** Asks this issuer where its keys are (OpenID Connect Discovery 1.0, section 4). Blocks. */
-  KeyLocation discover() throws IOException {
-    String text = new KeyLocation(name.replaceFirst("/$", "") + DISCOVERY_PATH, null).read();
+  KeyLocation discover(OutboundHttp http) throws IOException {
+    String text = new KeyLocation(name.replaceFirst("/$", "") + DISCOVERY_PATH, null).read(http);
     JsonObject document;
     try {
       document = new JsonObject(text);
@@ -73,44 +79,60 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
   }
 
   /** Returns the content. Blocks. */
-  String read() throws IOException {
+  String read(OutboundHttp http) throws IOException {
     if (!isUrl()) {
-      return readAndClose(Files.newInputStream(Path.of(name)));
+      return readFile();
     }
-    var connection = (HttpURLConnection) URI.create(name).toURL().openConnection();
+    RequestOptions options =
+        new RequestOptions().putHeader("accept", "application/jwk-set+json, application/json, */*");
+    if (serviceAccount != null) {
+      Buffer ca = Buffer.buffer(Files.readAllBytes(serviceAccount.resolve("ca.crt")));
+      String token = Files.readString(serviceAccount.resolve("token")).replaceAll("\\s", "");
+      options.setSslOptions(OutboundHttp.verifying(new PemTrustOptions().addCertValue(ca)));
+      options.putHeader("authorization", "Bearer " + token);
+    }
+    var route = serviceAccount == null ? OutboundHttp.Route.BY_SETTINGS : OutboundHttp.Route.DIRECT;
+    Future<String> content =
+        http.send(
+            Url.parse(name),
+            route,
+            options,
+            READ_MILLIS,
+            request -> request.send().compose(KeyLocation::body));
     try {
-      connection.setConnectTimeout(TIMEOUT_MILLIS);
-      connection.setReadTimeout(TIMEOUT_MILLIS);
-      connection.setInstanceFollowRedirects(false);
-      connection.setRequestProperty("Accept", "application/jwk-set+json, application/json, */*");
-      if (serviceAccount != null && connection instanceof HttpsURLConnection secure) {
-        String ca = Files.readString(serviceAccount.resolve("ca.crt"));
-        secure.setSSLSocketFactory(TlsContexts.trusting(ca).getSocketFactory());
-        String token = Files.readString(serviceAccount.resolve("token")).replaceAll("\\s", "");
-        secure.setRequestProperty("Authorization", "Bearer " + token);
-      }
-      if (connection.getResponseCode() != HttpURLConnection.HTTP_OK) {
-        throw new IOException("HTTP status must be 200, was " + connection.getResponseCode());
-      }
-      return readAndClose(connection.getInputStream());
-    } finally {
-      connection.disconnect();
+      return content.toCompletionStage().toCompletableFuture().get();
+    } catch (ExecutionException e) {
+      throw new IOException(Outbound.describe(content.cause()), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("this node is stopping", e);
     }
   }
 
-  private static String readAndClose(InputStream in) throws IOException {
-    try (in) {
-      long startNanos = System.nanoTime();
-      ByteArrayOutputStream all = new ByteArrayOutputStream();
-      byte[] chunk = new byte[4096];
-      for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
-        all.write(chunk, 0, count);
-        if (all.size() > BYTES_MAX || System.nanoTime() - startNanos > 30_000_000_000L) {
-          throw new IOException(
-              "it must be at most " + BYTES_MAX + " bytes and arrive within 30 s");
-        }
+  private static Future<String> body(HttpClientResponse response) {
+    Promise<String> whole = Promise.promise();
+    Buffer all = Buffer.buffer();
+    if (response.statusCode() != 200) {
+      whole.fail("HTTP status must be 200, was " + response.statusCode());
+    }
+    response.exceptionHandler(whole::tryFail);
+    response.endHandler(end -> whole.tryComplete(all.toString(UTF_8)));
+    response.handler(
+        chunk -> {
+          if (all.length() > BYTES_MAX || all.appendBuffer(chunk).length() > BYTES_MAX) {
+            whole.tryFail(TOO_LONG);
+          }
+        });
+    return whole.future();
+  }
+
+  private String readFile() throws IOException {
+    try (InputStream in = Files.newInputStream(Path.of(name))) {
+      byte[] all = in.readNBytes(BYTES_MAX + 1);
+      if (all.length > BYTES_MAX) {
+        throw new IOException(TOO_LONG);
       }
-      return all.toString(UTF_8);
+      return new String(all, UTF_8);
     }
   }
 }

@@ -5,6 +5,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.phial.node.config.AuthSettings;
 import io.phial.node.config.StartException;
+import io.phial.node.outbound.OutboundHttp;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -36,6 +39,7 @@ final class KeySource {
   private final KeyLocation location;
   private final String issuer;
   private final Function<JsonObject, Rights> rights;
+  private final OutboundHttp http;
   private final Counter changed;
   private final Counter failed;
   private final ScheduledExecutorService thread =
@@ -60,35 +64,40 @@ final class KeySource {
       KeyLocation location,
       String issuer,
       Function<JsonObject, Rights> rights,
+      OutboundHttp http,
       MeterRegistry meters) {
     this.name = name;
     this.location = location;
     this.issuer = issuer;
     this.rights = rights;
+    this.http = http;
     changed = meters.counter("phial.auth.key.reloads", "result", "changed");
     failed = meters.counter("phial.auth.key.reloads", "result", "failed");
   }
 
   /** Returns the configured sources. Service accounts come first, as they get the fewest rights. */
-  static List<KeySource> all(AuthSettings settings, MeterRegistry meters) {
+  static List<KeySource> all(Vertx vertx, AuthSettings settings, MeterRegistry meters) {
+    var http =
+        new OutboundHttp(
+            vertx, new HttpClientOptions().setConnectTimeout(KeyLocation.TIMEOUT_MILLIS));
     List<KeySource> all = new ArrayList<>();
     if (!settings.kubernetesJwks().isEmpty()) {
       KeyLocation keys = KeyLocation.inKubernetes(settings.kubernetesJwks());
       String name = "auth.kubernetes-jwks " + keys;
       all.add(
           new KeySource(
-              name, keys, "", claims -> TokenClaims.ofKubernetes(claims, settings), meters));
+              name, keys, "", claims -> TokenClaims.ofKubernetes(claims, settings), http, meters));
     }
     Function<JsonObject, Rights> declared = claims -> TokenClaims.declared(claims, settings);
     for (String item : settings.issuers()) {
       String[] parts = item.split("=", 2);
       KeyLocation keys = new KeyLocation(parts[parts.length - 1], null);
-      all.add(new KeySource("auth.issuers " + parts[0], keys, parts[0], declared, meters));
+      all.add(new KeySource("auth.issuers " + parts[0], keys, parts[0], declared, http, meters));
     }
     String issuer = settings.issuers().isEmpty() ? "" : TokenClaims.PHIAL;
     for (String item : settings.jwks()) {
       KeyLocation keys = new KeyLocation(item, null);
-      all.add(new KeySource("auth.jwks " + keys, keys, issuer, declared, meters));
+      all.add(new KeySource("auth.jwks " + keys, keys, issuer, declared, http, meters));
     }
     return all;
   }
@@ -168,11 +177,11 @@ final class KeySource {
       KeyLocation source = location;
       if (location.isUrl() && location.name().equals(issuer)) {
         step = AuthSettings.DISCOVERY_PATH + ": ";
-        source = location.discover();
+        source = location.discover(http);
         step = "jwks_uri at " + source + ": ";
       }
       // Emptying or deleting a file withdraws its keys.
-      String next = isLoaded() && location.isGone() ? "{\"keys\":[]}" : source.read();
+      String next = isLoaded() && location.isGone() ? "{\"keys\":[]}" : source.read(http);
       if (!next.equals(content)) {
         Map<String, String> flaws = new HashMap<>();
         keys = Set.copyOf(VerificationKey.parse(next, flaws));

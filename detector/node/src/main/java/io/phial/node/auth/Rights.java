@@ -1,19 +1,24 @@
 package io.phial.node.auth;
 
+import io.phial.common.Secret;
 import io.phial.node.events.VerdictEvent;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a caller may do. Prefixes match as in {@link ClientIds#hasPrefix}. No right implies another.
  * Thread-safe.
  *
- * <p>Rights end when they expire, or when the node no longer trusts the signing key or CA that they
- * came from. Whoever keeps them must ask {@link #whyInvalid}, which covers both. Ended rights allow
- * no change. They still filter a read as before, because an emptied answer would look healthy.
+ * <p>Rights end when they expire, when their token is revoked, or when the node no longer trusts
+ * the signing key or CA that they came from. Whoever keeps them must ask {@link #whyInvalid}, which
+ * covers all three. Ended rights allow no change. They still filter a read as before, because an
+ * emptied answer would look healthy.
  *
  * @param subject names the caller in logs; empty without a token or certificate
  * @param beat prefixes of the ids that it may send beats and goodbyes for
@@ -23,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param expiresAtMillis the Unix time at which these rights end
  * @param pod if not empty, it may beat only for the {@linkplain PodIds ids} of this pod
  * @param isTrusted whether their key or CA is still trusted; must not block. Equality ignores it
+ * @param credential the token or certificate that they came from. Equality ignores it
  */
 public record Rights(
     String subject,
@@ -32,7 +38,27 @@ public record Rights(
     boolean admin,
     long expiresAtMillis,
     String pod,
-    BooleanSupplier isTrusted) {
+    BooleanSupplier isTrusted,
+    Credential credential) {
+  /**
+   * One token or certificate.
+   *
+   * @param id 16 hexadecimal digits that reveal nothing of it; empty if there is none
+   * @param isRevoked tests an id; must not block
+   */
+  public record Credential(String id, Predicate<String> isRevoked) {
+    static final Credential NONE = new Credential("", id -> false);
+
+    /** Returns a token's id. It leaves out the signature, which has several valid spellings. */
+    public static String idOf(String token) {
+      return idOf(token.substring(0, token.lastIndexOf('.') + 1).getBytes(StandardCharsets.UTF_8));
+    }
+
+    static String idOf(byte[] signed) {
+      return HexFormat.of().formatHex(new Secret(signed, false).digest(), 0, 8);
+    }
+  }
+
   /** The rights of every caller of an open node. */
   public static final Rights ALL =
       new Rights("", List.of("*"), List.of("*"), List.of("*"), true, Long.MAX_VALUE);
@@ -55,7 +81,7 @@ public record Rights(
       List<String> expect,
       boolean admin,
       long expiresAtMillis) {
-    this(subject, beat, read, expect, admin, expiresAtMillis, "", () -> true);
+    this(subject, beat, read, expect, admin, expiresAtMillis, "", () -> true, Credential.NONE);
   }
 
   /** Creates rights that do not cover expectations. */
@@ -66,12 +92,25 @@ public record Rights(
 
   /** Returns a copy that ends when the condition fails. */
   public Rights trustedWhile(BooleanSupplier condition) {
-    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, pod, condition);
+    return new Rights(
+        subject, beat, read, expect, admin, expiresAtMillis, pod, condition, credential);
   }
 
   /** Returns a copy that beats only for one pod. It shares the quotas of these rights. */
   public Rights onlyForPod(String name) {
-    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, name, isTrusted);
+    return new Rights(
+        subject, beat, read, expect, admin, expiresAtMillis, name, isTrusted, credential);
+  }
+
+  /** Returns a copy that ends when this token or certificate is revoked. */
+  Rights from(Credential source) {
+    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, pod, isTrusted, source);
+  }
+
+  /** Names the caller for the log and the history, with the id that revokes its token. */
+  public String caller() {
+    return ClientIds.printable(subject)
+        + (credential.id.isEmpty() ? "" : " (token " + credential.id + ")");
   }
 
   /** Returns what to add to the refusal of a beat; may be empty. */
@@ -83,6 +122,8 @@ public record Rights(
   public @Nullable String whyInvalid() {
     if (System.currentTimeMillis() >= expiresAtMillis) {
       return "has expired";
+    } else if (credential.isRevoked.test(credential.id)) {
+      return "was revoked";
     }
     return isTrusted.getAsBoolean() ? null : "comes from a signing key or CA that was withdrawn";
   }

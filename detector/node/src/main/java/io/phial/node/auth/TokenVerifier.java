@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,7 @@ final class TokenVerifier {
 
   private final List<KeySource> sources;
   private final Counter checks;
+  private final Predicate<String> isRevoked;
   private final SignatureQueue queue;
   private final Semaphore awaitingKeys = new Semaphore(AWAITING_KEYS_MAX);
 
@@ -66,7 +68,12 @@ final class TokenVerifier {
           .build();
 
   /** If several sources hold a key, the first one decides the rights. */
-  TokenVerifier(List<KeySource> sources, AdmissionBacklog backlog, MeterRegistry meters) {
+  TokenVerifier(
+      List<KeySource> sources,
+      AdmissionBacklog backlog,
+      Predicate<String> isRevoked,
+      MeterRegistry meters) {
+    this.isRevoked = isRevoked;
     queue = new SignatureQueue(Runtime.getRuntime().maxMemory() / 32, backlog);
     this.sources = sources;
     checks = meters.counter("phial.auth.token.checks");
@@ -74,7 +81,7 @@ final class TokenVerifier {
 
   private static int estimateBytes(String token, Rights rights) {
     int prefixes = rights.beat().size() + rights.read().size() + rights.expect().size();
-    return 300 + token.length() + 100 * prefixes;
+    return 400 + token.length() + 100 * prefixes;
   }
 
   CompletableFuture<Void> start() {
@@ -205,7 +212,11 @@ final class TokenVerifier {
       for (VerificationKey key : source.keys()) {
         boolean isNamed = !keyId.isEmpty() && keyId.equals(key.id());
         if ((isNamed || keyId.isEmpty() || key.id().isEmpty()) && key.hasSigned(token, algorithm)) {
-          Rights rights = source.rightsOf(claims).trustedWhile(() -> source.keys().contains(key));
+          Rights rights =
+              source
+                  .rightsOf(claims)
+                  .trustedWhile(() -> source.keys().contains(key))
+                  .from(new Rights.Credential(Rights.Credential.idOf(token), isRevoked));
           cache.put(token, rights);
           return rights;
         } else if (isNamed) {

@@ -37,9 +37,11 @@ final class AgentCommand implements Callable<Integer> {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM);
-    command.addAll(List.of("-jar", jar().toString()));
+    command.addAll(List.of("-Dphial.agent.child=true", "-jar", jar().toString()));
     command.addAll(arguments);
-    ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    // The agent ends when this pipe closes, as it does if this process is killed.
+    ProcessBuilder builder =
+        new ProcessBuilder(command).inheritIO().redirectInput(ProcessBuilder.Redirect.PIPE);
     passDefaults(builder.environment());
     Process agent = builder.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent)));
@@ -52,7 +54,7 @@ final class AgentCommand implements Callable<Integer> {
     for (String name : hasToken ? List.of("CA_FILE") : List.of("CA_FILE", "TOKEN", "TOKEN_FILE")) {
       environment.putIfAbsent("PHIAL_AGENT_" + name, environment.getOrDefault("PHIAL_" + name, ""));
     }
-    environment.computeIfAbsent("PHIAL_AGENT_NODES", name -> environment.get("PHIAL_NODES"));
+    environment.computeIfAbsent("PHIAL_AGENT_NODES", name -> environment.get(NodeOption.VARIABLE));
     String token = environment.get("PHIAL_AGENT_TOKEN");
     Settings.removeSecrets(environment);
     environment.put("PHIAL_AGENT_TOKEN", token);
@@ -60,7 +62,7 @@ final class AgentCommand implements Callable<Integer> {
 
   // Stop the agent gracefully so that it can send its goodbye.
   private static void end(Process agent) {
-    agent.destroy();
+    agent.toHandle().destroy(); // Process.destroy would also close the pipe.
     try {
       if (!agent.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
         agent.destroyForcibly();

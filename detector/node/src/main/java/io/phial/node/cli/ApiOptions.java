@@ -20,15 +20,12 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Options and HTTP client for commands that query a running node. */
 final class ApiOptions {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final String VARIABLE = "PHIAL_NODE";
-  private static final String DEFAULT = "http://127.0.0.1:8080";
 
   private static final String ADVICE =
       "; start a node with 'phial node', or set --node or PHIAL_NODE to the http.port of one (8080 by default), or to https://HOST:PORT for its http.tls-port";
@@ -38,8 +35,12 @@ final class ApiOptions {
   /** Longer than the largest {@code http.event-keep-alive}. */
   private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(6);
 
-  private String api;
-  private String source = VARIABLE;
+  @Mixin private NodeOption nodes;
+
+  /** The node that was asked last, and its place in the list. */
+  private String api = "";
+
+  private int current;
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
@@ -48,17 +49,7 @@ final class ApiOptions {
 
   ApiOptions(Map<String, String> environment) {
     access = new CredentialOptions(environment);
-    String given = environment.getOrDefault(VARIABLE, "");
-    api = given.isEmpty() ? DEFAULT : given;
-  }
-
-  @Option(
-      names = "--node",
-      paramLabel = "URL",
-      description = {"The HTTP API of any node.", "Default: " + VARIABLE + " or " + DEFAULT})
-  void node(String url) {
-    api = url;
-    source = "--node";
+    nodes = new NodeOption(environment);
   }
 
   /** The server answered with status 404. */
@@ -102,9 +93,7 @@ final class ApiOptions {
    * @throws IOException with a user-facing message if the request fails
    */
   Fields call(String method, String path) throws IOException {
-    HttpURLConnection request = request(path, "application/json", TIMEOUT);
-    request.setRequestMethod(method);
-    try (InputStream body = send(request)) {
+    try (InputStream body = send(connect(method, path, "application/json", TIMEOUT, null))) {
       return Fields.parse(body.readAllBytes());
     } catch (JsonProcessingException e) {
       throw new IOException(api + " sent no JSON" + ADVICE, e);
@@ -113,16 +102,43 @@ final class ApiOptions {
 
   /** Opens a file that the node makes while it sends it. */
   InputStream download(String path, String type) throws IOException {
-    return send(request(path, type, STREAM_TIMEOUT));
+    return send(connect("GET", path, type, STREAM_TIMEOUT, null));
   }
 
   /** Opens the stream of events. */
   InputStream stream(String path, @Nullable String lastEventId) throws IOException {
-    HttpURLConnection request = request(path, "text/event-stream", STREAM_TIMEOUT);
-    if (lastEventId != null) {
-      request.setRequestProperty("last-event-id", lastEventId);
+    return send(connect("GET", path, "text/event-stream", STREAM_TIMEOUT, lastEventId));
+  }
+
+  /** Tries the next node only if nothing was sent, so no change happens twice. */
+  private HttpURLConnection connect(
+      String method, String path, String accept, Duration timeout, @Nullable String lastEventId)
+      throws IOException {
+    for (int left = nodes.apis().size() - 1; ; left--) {
+      HttpURLConnection request = request(path, accept, timeout);
+      request.setRequestMethod(method);
+      if (lastEventId != null) {
+        request.setRequestProperty("last-event-id", lastEventId);
+      }
+      try {
+        request.connect();
+        return request;
+      } catch (IOException e) {
+        if (left == 0) {
+          throw unreached(e);
+        }
+        current = (current + 1) % nodes.apis().size();
+      }
     }
-    return send(request);
+  }
+
+  private IOException unreached(IOException e) {
+    String problem = AccessProblems.describe(e);
+    return new IOException(
+        api
+            + ": "
+            + (e instanceof SSLException ? AccessProblems.withAdvice(problem) : problem + ADVICE),
+        e);
   }
 
   // The JDK's newer HttpClient rejects host names with an underscore.
@@ -153,14 +169,11 @@ final class ApiOptions {
   }
 
   String base() {
+    api = nodes.apis().get(current);
     String hint = "";
     try {
-      // An address copied from the live page ends in a fragment.
-      String bare = api.replaceFirst("/*(#.*)?$", "");
-      String url =
-          bare.contains("://") ? bare : "http://" + bare.replaceFirst("^[\\w.-]+$", "$0:8080");
-      if (Url.parse(url).isHttp() && !url.contains("?")) {
-        return url;
+      if (Url.parse(api).isHttp() && !api.contains("?")) {
+        return api;
       }
     } catch (IllegalArgumentException e) {
       hint = AddressCharacterException.hint(e);
@@ -168,17 +181,15 @@ final class ApiOptions {
     hint += api.matches(".*[@?].*") ? "; pass a token with --token-file or PHIAL_TOKEN" : "";
     throw new ParameterException(
         spec.commandLine(),
-        source + " must be a URL such as http://127.0.0.1:8080, was " + api + hint);
+        nodes.source() + " must be a URL such as http://127.0.0.1:8080, was " + api + hint);
   }
 
   private InputStream send(HttpURLConnection request) throws IOException {
     int status;
     try {
       status = request.getResponseCode();
-    } catch (SSLException e) {
-      throw new IOException(api + ": " + AccessProblems.withAdvice(AccessProblems.describe(e)), e);
     } catch (IOException e) {
-      throw new IOException(api + ": " + AccessProblems.describe(e) + ADVICE, e);
+      throw unreached(e);
     }
     if (status < 0) {
       throw new IOException(api + " does not speak HTTP" + ADVICE);

@@ -39,7 +39,7 @@ final class BeatCommand implements Callable<Integer> {
       names = "--transport",
       paramLabel = "udp|tcp",
       description =
-          "Transport for heartbeats (default: udp, or tcp with --once, --fail, TLS or a token).")
+          "Transport for heartbeats (default: udp, or tcp with --once, --fail, TLS or a token; HTTP for a URL).")
   private @Nullable Transport transport;
 
   @Option(

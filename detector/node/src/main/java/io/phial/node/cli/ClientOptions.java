@@ -4,6 +4,7 @@ import io.phial.Endpoint;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
 import io.phial.client.access.AccessProblems;
+import io.phial.client.access.NodeList;
 import io.phial.common.AddressCharacterException;
 import io.phial.node.config.Durations;
 import java.time.Duration;
@@ -19,15 +20,8 @@ import picocli.CommandLine.Spec;
 
 /** The options of the commands that act as a client. */
 final class ClientOptions {
-  @Option(
-      names = "--nodes",
-      paramLabel = "HOST[:PORT],…",
-      split = ",",
-      description =
-          "Node addresses, with their port for heartbeats. For TLS, start each with tls:// (default: PHIAL_NODES or 127.0.0.1:7070).")
-  private List<String> nodes = List.of();
-
-  private final String nodesOfEnvironment;
+  @Mixin private NodeOption nodes;
+  private boolean usesHttp;
 
   @Option(
       names = "--grace",
@@ -48,7 +42,7 @@ final class ClientOptions {
   @Mixin private CredentialOptions access;
 
   ClientOptions(Map<String, String> environment) {
-    nodesOfEnvironment = environment.getOrDefault("PHIAL_NODES", "");
+    nodes = new NodeOption(environment);
     access = new CredentialOptions(environment);
   }
 
@@ -56,16 +50,16 @@ final class ClientOptions {
    * Gives these options to the builder and takes the last step. Invalid values are usage errors.
    */
   <T> T start(Phial.Builder builder, Function<Phial.Builder, T> last) {
-    String fallback = nodesOfEnvironment.isBlank() ? "127.0.0.1:7070" : nodesOfEnvironment;
-    List<String> given = nodes.isEmpty() ? List.of(fallback.split(",", -1)) : nodes;
-    String source = nodes.isEmpty() ? "PHIAL_NODES" : "--nodes";
-    String[] endpoints =
-        given.stream()
-            .map(String::strip)
-            .map(node -> node.replaceFirst("^[^:]+$", "$0:7070"))
-            .toArray(String[]::new);
+    String[] endpoints = (usesHttp ? nodes.apis() : nodes.beats()).toArray(String[]::new);
     for (String node : endpoints) {
-      read(source, "host:port", node.replaceFirst("^tls://", ""), Endpoint::parse);
+      read(
+          nodes.source(),
+          "a URL or host:port",
+          node,
+          text ->
+              NodeList.isUrl(text)
+                  ? NodeList.ofApis(List.of(text))
+                  : Endpoint.parse(text.replaceFirst("^tls://", "")));
     }
     access.credentials(spec.commandLine()).applyTo(builder);
     try {
@@ -82,6 +76,12 @@ final class ClientOptions {
       boolean isOption = spec.findOption("--" + message.split(" ", 2)[0]) != null;
       throw new ParameterException(spec.commandLine(), (isOption ? "--" : "") + message, e);
     }
+  }
+
+  /** Reports over HTTP if the addresses allow it, and returns whether they do. */
+  boolean useHttp() {
+    usesHttp = nodes.hasApis();
+    return usesHttp;
   }
 
   Duration duration(String option, String text) {

@@ -62,8 +62,14 @@ final class ExpectCommand extends QueryCommand {
   @Option(
       names = "--max-run",
       paramLabel = "DURATION",
-      description = "The longest time from a run's start to its end.")
+      description = "The longest time from a run's start to its end. Default: at most 1h.")
   private String runMax = "";
+
+  @Option(
+      names = "--post-only",
+      description =
+          "Count only a POST as a ping, so that the preview of a link is none. It stays until --post-only=false.")
+  private @Nullable Boolean isPostOnly;
 
   @Option(names = "--new-url", description = "Print a new ping URL. The old one stops working.")
   private boolean isNewUrl;
@@ -91,6 +97,7 @@ final class ExpectCommand extends QueryCommand {
             + ApiOptions.parameter("interval", interval)
             + ApiOptions.parameter("grace", grace)
             + ApiOptions.parameter("max-run", runMax)
+            + ApiOptions.parameter("post-only", isPostOnly)
             + (isNewUrl ? "&new-url=true" : "");
     return query.replaceFirst("&", "?");
   }
@@ -106,8 +113,10 @@ final class ExpectCommand extends QueryCommand {
     String url =
         answer.has("pingPath")
             ? "Its ping URL is a secret, and is shown only now:\n"
-                + api.base()
-                + Terminal.escape(answer.text("pingPath"))
+                + Terminal.escape(
+                    answer.has("pingUrl")
+                        ? answer.text("pingUrl")
+                        : api.base() + answer.text("pingPath"))
             : "Its ping URL stays the same. If you do not have it, --new-url replaces it.";
     return "Expecting the job "
         + name

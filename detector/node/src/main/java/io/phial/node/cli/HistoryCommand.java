@@ -53,6 +53,12 @@ final class HistoryCommand extends QueryCommand {
   private List<String> kinds = new ArrayList<>();
 
   @Option(
+      names = "--author",
+      paramLabel = "NAME",
+      description = "Only the changes by this subject, or by the token with this id.")
+  private String author = "";
+
+  @Option(
       names = "--limit",
       paramLabel = "N",
       description = {"Show the newest N entries.", "Default: 50"})
@@ -76,6 +82,8 @@ final class HistoryCommand extends QueryCommand {
         limit >= 1 && limit <= LIMIT_MAX, "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
     require(isAvailability || min == null, "--min needs --availability");
     require(!isAvailability || kinds.isEmpty(), "give either --availability or --kind, not both");
+    require(
+        !isAvailability || author.isEmpty(), "give either --availability or --author, not both");
     String query =
         parameter("prefix", prefix)
             + parameter("from", millis("--from", from))
@@ -85,7 +93,7 @@ final class HistoryCommand extends QueryCommand {
       output.print(answer, terminal -> availability(answer, terminal) + warning(answer));
     } else {
       String each = kinds.stream().map(it -> parameter("kind", it)).collect(Collectors.joining());
-      Fields answer = pages(query + each);
+      Fields answer = pages(query + each + parameter("author", author));
       output.print(answer, terminal -> entries(answer, terminal) + warning(answer));
     }
     return Main.OK;

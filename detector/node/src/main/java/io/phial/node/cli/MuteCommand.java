@@ -53,10 +53,12 @@ final class MuteCommand extends QueryCommand {
   }
 
   private static String table(Fields answer, Terminal terminal) {
-    TextTable table = new TextTable("PREFIX", "UNTIL", "REASON");
+    TextTable table = new TextTable("PREFIX", "UNTIL", "REASON", "BY");
     answer
         .objects("mutes")
-        .forEach(mute -> table.row(mute.text("id"), until(mute), mute.text("reason")));
+        .forEach(
+            mute ->
+                table.row(mute.text("id"), until(mute), mute.text("reason"), mute.text("author")));
     return (answer.list("mutes").isEmpty() ? "Nothing is muted.\n" : table.render(terminal))
         + (answer.is("partial") ? "The list may be out of date.\n" : "");
   }

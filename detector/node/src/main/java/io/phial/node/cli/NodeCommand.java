@@ -67,6 +67,11 @@ final class NodeCommand implements Callable<Integer> {
   public Integer call() throws ConfigException, InterruptedException {
     ConfigLoader.Loaded loaded = flags.load(environment);
     NodeConfig config = loaded.config();
+    // Tools such as logrotate send it to ask a server to read its files again.
+    signals.onHangUp(
+        () ->
+            LOG.info(
+                "ignored SIGHUP: keys and certificates are reloaded anyway, and other settings need a restart"));
     signals.install(config.get(Settings.NODE_STOP_TIMEOUT).toMillis());
     // Bypass the lock in System.err, since only one thread writes the log.
     OutputStream err = new FileOutputStream(FileDescriptor.err);
@@ -164,7 +169,7 @@ final class NodeCommand implements Callable<Integer> {
         .addKeyValue("udp", Objects.toString(info.udp(), "off"))
         .addKeyValue("http", Objects.toString(info.http(), "off"))
         .addKeyValue("data", dataDir.isEmpty() ? "none" : dataDir)
-        .addKeyValue("page", info.url() + "/")
+        .addKeyValue("page", (config.publicUrl().isEmpty() ? info.url() : config.publicUrl()) + "/")
         .log("node ready");
   }
 

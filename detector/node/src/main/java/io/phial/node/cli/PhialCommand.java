@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
       "Exit codes: 0 ok, 1 run-time failure, 2 bad usage or configuration."
     })
 final class PhialCommand {
-  private static final String SHARED_OPTION = "(--node|--token-file|--ca-file|--output|-o)(=.*)?";
+  private static final String SHARED_OPTION = "(--nodes?|--token-file|--ca-file|--output|-o)(=.*)?";
 
   /** Returns the arguments as picocli takes them, with the command or an option first. */
   static List<String> canonical(String[] args) {

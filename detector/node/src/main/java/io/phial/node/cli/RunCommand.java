@@ -35,6 +35,7 @@ final class RunCommand implements Callable<Integer> {
   private static final int SIGTERM = 15;
 
   private final StopSignals signals;
+  private final OutputTail output = new OutputTail();
   private @Nullable Process process;
   private volatile String refusal = "";
 
@@ -72,8 +73,14 @@ final class RunCommand implements Callable<Integer> {
       names = "--max-run",
       paramLabel = "DURATION",
       description =
-          "Be DEAD when a run takes longer; the command goes on (default: half the time between runs, or the grace if that is longer).")
+          "Be DEAD when a run takes longer; the command goes on (default: half the time between runs, or the grace if that is longer, but at most 1h).")
   private @Nullable String runMax;
+
+  @Option(
+      names = "--send-output",
+      description =
+          "If the command fails, send the last 1,024 bytes of its output, which alerts then show. Uses the HTTP API.")
+  private boolean sendsOutput;
 
   @Mixin private ClientOptions options;
 
@@ -94,7 +101,7 @@ final class RunCommand implements Callable<Integer> {
           .getErr()
           .println("phial: NOT WATCHED: " + Secret.quote(String.valueOf(e.getMessage())));
       try {
-        return start().waitFor();
+        return start(false).waitFor();
       } catch (IOException failure) {
         notStarted(failure);
         return NOT_STARTED;
@@ -103,14 +110,31 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private int runJob() throws InterruptedException {
+    boolean isPiped = sendsOutput && options.useHttp();
+    if (sendsOutput && !isPiped) {
+      spec.commandLine()
+          .getErr()
+          .println("phial: sends no output, because --node names only a TCP port; give a URL");
+    }
     JobRun run =
         options.start(
             Phial.builder().id(id),
             builder -> scheduled(builder).listener(new Refusals()).startRun());
     try {
-      int exitCode = start().waitFor();
+      int exitCode = start(isPiped).waitFor();
+      output.settle();
+      boolean hasLostOutput = exitCode == 0 && !output.failure().isEmpty();
       // Only Windows has other exit codes.
-      return finish(run.end(exitCode >>> 8 == 0 ? exitCode : 255), exitCode);
+      boolean isConfirmed =
+          hasLostOutput
+              ? run.fail(output.failure())
+              : run.end(exitCode >>> 8 == 0 ? exitCode : 255, exitCode == 0 ? "" : output.text());
+      output.awaitEnd();
+      if (!output.failure().isEmpty()) {
+        spec.commandLine().getErr().println("phial: " + id + ": " + output.failure());
+        exitCode = exitCode == 0 ? Main.FAILED : exitCode;
+      }
+      return finish(isConfirmed, exitCode);
     } catch (IOException e) {
       return finish(run.fail(notStarted(e)), NOT_STARTED);
     }
@@ -124,7 +148,11 @@ final class RunCommand implements Callable<Integer> {
     } else if (cron != null) {
       String zone = timeZone == null ? ZoneId.systemDefault().getId() : timeZone;
       Schedule checked = new Schedule(cron, zone, 0, 0, 0);
-      builder.cron(checked.cron(), ZoneId.of(checked.zone()));
+      if (!checked.cron().isEmpty()) {
+        builder.cron(checked.cron(), ZoneId.of(checked.zone()));
+      } else if (checked.intervalNanos() > 0) {
+        builder.interval(Duration.ofNanos(checked.intervalNanos()));
+      }
     } else if (every != null) {
       builder.interval(options.duration("--every", every));
     }
@@ -142,11 +170,11 @@ final class RunCommand implements Callable<Integer> {
   }
 
   // The lock makes a signal that arrives during the start wait for the process.
-  private synchronized Process start() throws IOException {
+  private synchronized Process start(boolean isPiped) throws IOException, InterruptedException {
     signals.forwardTo(this::forward);
     ProcessBuilder builder = new ProcessBuilder(RawArguments.exact(command)).inheritIO();
     Settings.removeSecrets(builder.environment());
-    process = builder.start();
+    process = isPiped ? output.start(builder) : builder.start();
     return process;
   }
 
@@ -157,13 +185,14 @@ final class RunCommand implements Callable<Integer> {
     }
     try {
       if (signal == SIGTERM) {
-        running.destroy();
+        // Process.destroy would also close the pipes of the output.
+        running.toHandle().destroy();
       } else {
         new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + running.pid()).start();
       }
     } catch (IOException e) {
       // Without a shell, Java can only send SIGTERM.
-      running.destroy();
+      running.toHandle().destroy();
     }
   }
 

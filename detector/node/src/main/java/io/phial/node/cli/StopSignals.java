@@ -19,11 +19,13 @@ import org.jspecify.annotations.Nullable;
 public final class StopSignals {
   private static final List<String> NAMES = List.of("TERM", "INT", "HUP");
   private static final int SIGNALLED = 128;
+  private static final int SIGHUP = 1;
 
   private final CountDownLatch requested = new CountDownLatch(1);
   private final CountDownLatch finished = new CountDownLatch(1);
   private final boolean isOfProcess;
   private volatile @Nullable IntConsumer forward;
+  private volatile @Nullable Runnable onHangUp;
 
   private StopSignals(boolean isOfProcess) {
     this.isOfProcess = isOfProcess;
@@ -62,6 +64,11 @@ public final class StopSignals {
   void forwardTo(IntConsumer receiver) {
     forward = receiver;
     install(0);
+  }
+
+  /** Lets SIGHUP run this instead of requesting a stop. */
+  void onHangUp(Runnable action) {
+    onHangUp = action;
   }
 
   /** Asks for a graceful stop. */
@@ -105,6 +112,11 @@ public final class StopSignals {
     IntConsumer receiver = forward;
     if (receiver != null) {
       receiver.accept(number);
+      return null;
+    }
+    Runnable action = onHangUp;
+    if (number == SIGHUP && action != null) {
+      action.run();
       return null;
     }
     if (isRequested()) {

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -30,7 +31,7 @@ public final class ConfigLoader {
    */
   private static final Pattern FOREIGN_VARIABLE =
       Pattern.compile(
-          "PHIAL_NODES?|PHIAL_JAVA_OPTS|PHIAL_TOKEN(_FILE)?|PHIAL_CA_FILE|PHIAL_AGENT_.*"
+          "PHIAL_NODE|PHIAL_JAVA_OPTS|PHIAL_TOKEN(_FILE)?|PHIAL_CA_FILE|PHIAL_AGENT_.*"
               + "|.*_SERVICE_(HOST|PORT(_.+)?)|.*_PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?");
 
   private final List<String> problems = new ArrayList<>();
@@ -80,6 +81,7 @@ public final class ConfigLoader {
     Map<String, String> inFile = file == null ? Map.of() : YamlFile.read(file, problems);
     List<String> profiles = profiles(inFile, environment, flags);
     List<Setting<?>> options = Settings.with(profiles);
+    OutboundSettings.VARIABLES.forEach((option, name) -> putCommon(option, name, environment));
     inFile.forEach((name, text) -> put(name, text, "file " + file));
     new TreeMap<>(environment).forEach((name, text) -> putVariable(options, name, text));
     flags.forEach(this::putFlag);
@@ -153,6 +155,16 @@ public final class ConfigLoader {
 
   private void put(String name, String text, String source) {
     given.put(name, new Given(Secret.of(text.strip()), source));
+  }
+
+  /** Reads a variable that other programs know too. As for curl, the one in lower case wins. */
+  private void putCommon(Setting<?> option, String name, Map<String, String> environment) {
+    for (String spelling : List.of(name, name.toLowerCase(Locale.ROOT))) {
+      String text = environment.getOrDefault(spelling, "");
+      if (!text.isBlank()) {
+        put(option.name(), text, "environment " + spelling);
+      }
+    }
   }
 
   private void putVariable(List<Setting<?>> options, String name, String text) {

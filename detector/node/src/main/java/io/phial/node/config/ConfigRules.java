@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks constraints between settings and builds the {@link NodeConfig}. */
@@ -349,7 +350,18 @@ final class ConfigRules {
         of(Settings.HTTP_QUERY_TIMEOUT),
         DerivedLimits.EVENT_READERS,
         of(Settings.HTTP_EVENT_KEEP_ALIVE),
-        of(Settings.HTTP_CORS_ORIGINS));
+        Stream.concat(of(Settings.HTTP_CORS_ORIGINS).stream(), publicOrigin()).distinct().toList());
+  }
+
+  String publicUrl() {
+    return of(Settings.HTTP_PUBLIC_URL).replaceFirst("/+$", "");
+  }
+
+  private Stream<String> publicOrigin() {
+    return Settings.HTTP_CORS_ORIGINS
+        .kind()
+        .parse(publicUrl().replaceFirst("(://[^/]*).*", "$1"))
+        .stream();
   }
 
   private ClientProtocolSettings protocols() {

@@ -35,7 +35,7 @@ public record DeliverySettings(
     return new DeliverySettings(
         receivers,
         rules.of(Settings.ALERTS_REMIND),
-        rules.of(Settings.ALERTS_PAGE_URL).replaceFirst("/+$", ""),
+        rules.publicUrl(),
         watchdog.isEmpty() ? null : watchdog.get(0));
   }
 }

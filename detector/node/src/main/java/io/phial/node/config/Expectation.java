@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  * @param min the group's minimum, or 0 for a single client
  * @param schedule makes a single client a job; otherwise null
  * @param secretHash the {@linkplain #hashOf hash} of a job's ping secret; empty for none
+ * @param isPostOnly whether only a POST counts as a ping, so that the preview of a link does not
  */
-public record Expectation(String id, int min, @Nullable Schedule schedule, String secretHash) {
+public record Expectation(
+    String id, int min, @Nullable Schedule schedule, String secretHash, boolean isPostOnly) {
 
   /** The most expectations in the settings. */
   public static final int COUNT_MAX = 1_000;
@@ -32,11 +34,11 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
   public static final String PING_PATH = "/ping/";
 
   private static final Set<String> SCHEDULE_OPTIONS =
-      Set.of("cron", "tz", "interval", "grace", "max-run");
+      Set.of("cron", "tz", "interval", "grace", "max-run", "post-only");
 
   private static final Pattern LAST_OPTION =
       Pattern.compile(
-          " (min|cron|tz|interval|grace|max-run|secret-file)=('[^']*'|\"[^\"]*\"|\\S+)$");
+          " (min|cron|tz|interval|grace|max-run|post-only|secret-file)=('[^']*'|\"[^\"]*\"|\\S+)$");
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
   public Expectation {
@@ -57,7 +59,7 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
 
   /** Expects a client or a group without a schedule. */
   public Expectation(String id, int min) {
-    this(id, min, null, "");
+    this(id, min, null, "", false);
   }
 
   /** Reads {@code min} and the {@link #scheduleOptions}, and ignores other options. */
@@ -71,7 +73,12 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
                 nanos("interval", options),
                 nanos("grace", options),
                 nanos("max-run", options));
-    return new Expectation(id, Integer.parseInt(options.getOrDefault("min", "0")), schedule, "");
+    return new Expectation(
+        id,
+        Integer.parseInt(options.getOrDefault("min", "0")),
+        schedule,
+        "",
+        ValueTypes.truth().parse(options.getOrDefault("post-only", "false")));
   }
 
   private static long nanos(String name, Map<String, String> options) {
@@ -93,6 +100,7 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
       options.put("interval", DurationText.exact(schedule.intervalNanos()));
       options.put("grace", DurationText.exact(schedule.graceNanos()));
       options.put("max-run", DurationText.exact(schedule.runNanosMax()));
+      options.put("post-only", isPostOnly ? "true" : "");
     }
     options.values().removeIf(value -> value.isEmpty() || value.equals("0s"));
     return options;
@@ -105,7 +113,7 @@ public record Expectation(String id, int min, @Nullable Schedule schedule, Strin
 
   /** Returns a copy with another ping secret. */
   public Expectation withSecretHash(String hash) {
-    return new Expectation(id, min, schedule, hash);
+    return new Expectation(id, min, schedule, hash, isPostOnly);
   }
 
   /** Returns a prefix without its final slashes, unless it would then select other groups. */

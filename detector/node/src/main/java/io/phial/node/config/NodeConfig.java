@@ -35,6 +35,11 @@ public record NodeConfig(
     return (T) Objects.requireNonNull(values.get(setting.name()));
   }
 
+  /** Returns {@code http.public-url} without a final slash; empty if it is not set. */
+  public String publicUrl() {
+    return delivery.pageUrl();
+  }
+
   /**
    * Process settings.
    *

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A service that nodes probe because it sends no heartbeats. The syntax is {@code id url
- * [interval=5s] [timeout=1s] [expect=200]}. The timeout defaults to one second or the interval,
- * whichever is shorter. Immutable.
+ * [interval=5s] [timeout=1s] [expect=200] [proxy=true]}. The timeout defaults to one second or the
+ * interval, whichever is shorter. Immutable.
  *
  * @param id the client id; each successful probe counts as its beat
  * @param kind the probe protocol
@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param expect the HTTP status of a success, 100 to 599
  * @param interval between two probes
  * @param timeout of one probe, at most the interval
+ * @param usesProxy whether an HTTP probe goes through {@code outbound.http-proxy}
  */
 public record ProbeTarget(
     String id,
@@ -28,7 +29,8 @@ public record ProbeTarget(
     String path,
     int expect,
     Duration interval,
-    Duration timeout) {
+    Duration timeout,
+    boolean usesProxy) {
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(1);
   private static final Duration INTERVAL_MAX = Duration.ofHours(24);
@@ -37,7 +39,7 @@ public record ProbeTarget(
   public enum Kind {
     /** Succeeds if the target accepts a connection and does not close it at once. */
     TCP,
-    /** Succeeds if a GET returns the expected status. */
+    /** Succeeds if a GET returns the expected status, maybe after redirects on the same host. */
     HTTP,
     /** Succeeds if the health check returns SERVING. */
     GRPC
@@ -62,6 +64,7 @@ public record ProbeTarget(
     Duration interval = Duration.ofSeconds(5);
     @Nullable Duration timeout = null;
     int expect = 200;
+    boolean usesProxy = false;
     for (int i = 2; i < words.length; i++) {
       int equals = words[i].indexOf('=');
       String value = words[i].substring(equals + 1);
@@ -69,6 +72,7 @@ public record ProbeTarget(
         case "interval" -> interval = Durations.parse(value);
         case "timeout" -> timeout = Durations.parse(value);
         case "expect" -> expect = Integer.parseInt(value);
+        case "proxy" -> usesProxy = ValueTypes.truth().parse(value);
         default -> throw new IllegalArgumentException("unknown parameter in target: " + words[i]);
       }
     }
@@ -81,7 +85,8 @@ public record ProbeTarget(
         path(url.uri(), kind),
         expect,
         interval,
-        limit);
+        limit,
+        usesProxy);
   }
 
   private static Duration shorter(Duration one, Duration other) {
@@ -96,6 +101,7 @@ public record ProbeTarget(
         || timeout.compareTo(interval) > 0
         || port < 1
         || port > 65_535
+        || (usesProxy && kind != Kind.HTTP)
         || expect < 100
         || expect > 599) {
       throw new IllegalArgumentException("target " + id + " is out of bounds");

@@ -53,7 +53,8 @@ public final class Settings {
   static final Setting<String> NODE_ADVERTISE =
       option("node.advertise", ValueTypes.address(true), "")
           .alias("--advertise")
-          .help("Address that others use to reach this node. Empty: `node.bind`.");
+          .help(
+              "Address that others use to reach this node. Behind NAT, publish each port under its own number. Empty: `node.bind`.");
   static final Setting<Integer> NODE_EVENT_LOOPS =
       option("node.event-loops", ValueTypes.integer(0, 64), "0")
           .help(
@@ -136,9 +137,8 @@ public final class Settings {
       option("hazelcast.port", ValueTypes.integer(1, 65535), "5701")
           .help("TCP port of Hazelcast. It has no TLS: open it to nodes only.");
   public static final Setting<Integer> HAZELCAST_BUS_PORT =
-      option("hazelcast.bus-port", ValueTypes.integer(0, 65535), "0")
-          .help(
-              "TCP port of the event bus. Choose a fixed port if a firewall separates the nodes.");
+      option("hazelcast.bus-port", ValueTypes.integer(0, 65535), "5702")
+          .help("TCP port of the event bus, for other nodes. 0 picks a free one.");
 
   public static final Setting<Integer> TCP_PORT =
       option("tcp.port", ValueTypes.port(), "7070").help("Port for TCP heartbeats.");
@@ -164,6 +164,11 @@ public final class Settings {
               "Time between comments on a quiet event stream. Longer: less traffic. "
                   + "Shorter: proxies keep it open and readers notice a broken one sooner.");
 
+  static final Setting<String> HTTP_PUBLIC_URL =
+      option("http.public-url", ValueTypes.url(), "")
+          .help(
+              "Where people and jobs reach the cluster, such as `https://example.com/phial`. Links and"
+                  + " ping URLs use it, and its pages may use the API. Empty: each node's own address.");
   static final Setting<List<String>> HTTP_CORS_ORIGINS =
       option("http.cors-origins", ValueTypes.origins(64), "")
           .help(
@@ -312,14 +317,27 @@ public final class Settings {
           .help(
               "Time until a chat is reminded of open alerts, 0s for never. Longer: fewer"
                   + " messages. Shorter: an alert is not forgotten.");
-  static final Setting<String> ALERTS_PAGE_URL =
-      option("alerts.page-url", ValueTypes.url(), "")
-          .help("Address of the live page for links in alerts. Empty: that of the sending node.");
   static final Setting<List<Receiver>> ALERTS_WATCHDOG_URL =
       option("alerts.watchdog-url", ValueTypes.watchdog(), "")
           .help(
               "URL that gets a POST every minute while the cluster can judge clients and deliver"
                   + " alerts. Let it alert you when the requests stop.");
+
+  static final Setting<List<Url>> OUTBOUND_HTTPS_PROXY =
+      option("outbound.https-proxy", ValueTypes.proxy(), "")
+          .help(
+              "Proxy for the https URLs of receivers, webhooks, the watchdog and keys. Default: `HTTPS_PROXY`.");
+  static final Setting<List<Url>> OUTBOUND_HTTP_PROXY =
+      option("outbound.http-proxy", ValueTypes.proxy(), "")
+          .help("The same for http URLs, and for probes with `proxy=true`. Default: `HTTP_PROXY`.");
+  static final Setting<String> OUTBOUND_NO_PROXY =
+      option("outbound.no-proxy", ValueTypes.noProxy(), "")
+          .help(
+              "What nodes call directly, besides loopback. Example: `corp.example,10.0.0.0/8`. Default: `NO_PROXY`.");
+  static final Setting<String> OUTBOUND_CA_FILE =
+      option("outbound.ca-file", ValueTypes.path(), "")
+          .help(
+              "PEM file with the CAs that a node trusts when it calls others, besides those of Java.");
 
   static final Setting<Duration> MEMBER_INTERVAL =
       option("member.interval", ValueTypes.duration("20ms", "60s"), "500ms")
@@ -379,7 +397,7 @@ public final class Settings {
       option("clients.silence-max", ValueTypes.duration("10s", "62d"), "2d")
           .help(
               "Longest silence before DEAD, and longest quiet time. Phi alone never waits beyond 30"
-                  + " intervals or 30s, whichever is longer, unless a profile allows more. Jobs may be silent for 62d, unless this is"
+                  + " intervals or 30s, whichever is longer, unless a profile allows more. Jobs follow their schedules, unless this is"
                   + " below 2d. Shorter: one heartbeat cannot hide a death for as long.");
   static final Setting<Duration> CLIENTS_RECONNECT_GRACE =
       option("clients.reconnect-grace", ValueTypes.duration("0s", "1h"), "3s")

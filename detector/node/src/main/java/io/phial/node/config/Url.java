@@ -77,6 +77,27 @@ public record Url(URI uri, String host, int port, Secret authorization) {
     return "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
   }
 
+  /** Returns whether the scheme is https. */
+  public boolean isTls() {
+    return "https".equals(uri.getScheme());
+  }
+
+  /** Returns the host without the brackets of IPv6. */
+  public String bareHost() {
+    return host.replaceAll("[\\[\\]]", "");
+  }
+
+  /** Returns the port of an HTTP URL, also if it is the default. */
+  public int usedPort() {
+    return port > 0 ? port : isTls() ? 443 : 80;
+  }
+
+  /** Returns the path and the query, as a request names them. */
+  public String target() {
+    return (uri.getRawPath().isEmpty() ? "/" : uri.getRawPath())
+        + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery());
+  }
+
   /** Returns a numeric host as it is, and of a name only the last two labels. */
   public String maskedHost() {
     return host.replaceFirst("^.+(\\.[^.]+\\.[A-Za-z][^.]*\\.?)$", Secret.MASK + "$1");

@@ -78,7 +78,7 @@ final class ValueTypes {
     return list(
         max,
         "of id tcp://, http:// or grpc://host:port[/path]"
-            + " [interval=5s] [timeout=1s] [expect=200], separated by commas",
+            + " [interval=5s] [timeout=1s] [expect=200] [proxy=true], separated by commas",
         text -> itemsWithUrls(text, max, ProbeTarget::parse),
         all -> isDistinct(all.stream().map(ProbeTarget::id)));
   }
@@ -88,7 +88,7 @@ final class ValueTypes {
     return list(
         Expectation.COUNT_MAX,
         "different ids, separated by commas, each with [min=N] or with [cron='0 3 * * *' [tz=UTC]]"
-            + " [interval=1h] [grace=1h] [max-run=2h] and its own [secret-file=PATH]",
+            + " [interval=1h] [grace=1h] [max-run=2h] [post-only=true] and its own [secret-file=PATH]",
         text ->
             each(
                 EXPECTATION
@@ -238,9 +238,31 @@ final class ValueTypes {
         .withSecrets();
   }
 
+  /** No proxy or one, which may have a password. As for curl, its scheme is optional. */
+  static ValueType<List<Url>> proxy() {
+    return new ValueType<>(
+        "empty or a proxy such as http://user:password@proxy:3128",
+        text -> {
+          if (text.isEmpty()) {
+            return List.of();
+          }
+          Url url = Url.parseWithUser(text.contains("://") ? text : "http://" + text);
+          require(!url.isTls());
+          return List.of(url);
+        },
+        true);
+  }
+
+  static ValueType<String> noProxy() {
+    return text(
+        "domains, addresses or networks, separated by commas", text -> text.matches("[\\s!-~]*"));
+  }
+
   /** An HTTP or HTTPS URL that holds no secret; empty if unset. */
   static ValueType<String> url() {
-    return text("an http or https address", text -> text.isEmpty() || Url.parse(text).isHttp());
+    return text(
+        "an http or https address without a query",
+        text -> text.isEmpty() || (Url.parse(text).isHttp() && !text.matches(".*[?#].*")));
   }
 
   static ValueType<List<Receiver>> receivers() {

@@ -56,7 +56,8 @@ public final class SavedHistory {
    * @param kinds the wanted subjects of each wanted kind
    * @param limit 1 or more
    */
-  public record Search(Map<String, Subjects> kinds, long fromMillis, Position before, int limit) {}
+  public record Search(
+      Map<String, Subjects> kinds, long fromMillis, Position before, int limit, String author) {}
 
   /**
    * Rows, newest first.

@@ -7,7 +7,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Url;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
-import io.phial.node.sockets.HttpReceiver;
+import io.phial.node.outbound.HttpReceiver;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

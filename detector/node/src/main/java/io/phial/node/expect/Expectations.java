@@ -174,6 +174,12 @@ public final class Expectations {
         : ClientSpec.of(job.id()).withSchedule(job.schedule());
   }
 
+  /** Returns whether only a POST counts as a ping of this job. */
+  public boolean isPostOnly(String id) {
+    Expectation job = all.get(id);
+    return job != null && job.isPostOnly();
+  }
+
   /**
    * Completes when {@link #jobOf} can be trusted not to know a secret: it was revoked, or a
    * majority has been asked. Fails with {@link NotKeptException} if this node cannot tell.
@@ -290,6 +296,11 @@ public final class Expectations {
           onRows(rows);
           return new Stored(next, hasNewSecret);
         });
+  }
+
+  /** Adds a change that touches no expectation to the history. */
+  public void record(String id, String text, Author author) {
+    Changes.record(memory, id, text, author.name());
   }
 
   /** The author's right does not cover the expectation that has this id. */

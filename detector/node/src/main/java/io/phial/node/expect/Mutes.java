@@ -34,7 +34,7 @@ public final class Mutes {
    * @param id a prefix as in {@link ClientIds#hasPrefix}
    * @param until when it ends, in Unix milliseconds
    */
-  public record Mute(String id, long until, String reason) {}
+  public record Mute(String id, long until, String reason, String author) {}
 
   private static final String KIND = "mute";
 
@@ -66,7 +66,13 @@ public final class Mutes {
 
   private static @Nullable Mute read(Row fact) {
     return Details.read(
-        fact, it -> new Mute(fact.text().subject(), it.getLong("until"), it.getString("reason")));
+        fact,
+        it ->
+            new Mute(
+                fact.text().subject(),
+                it.getLong("until"),
+                it.getString("reason"),
+                fact.text().author()));
   }
 
   /** Returns a text that only a right for all ids with this prefix covers. */

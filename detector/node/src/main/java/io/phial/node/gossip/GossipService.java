@@ -47,6 +47,7 @@ public final class GossipService implements MembershipSource {
   private final SeedResolver seedNames;
   private volatile @Nullable GossipLoop loop;
   private volatile @Nullable SoleSurvivorCheck soleSurvivor;
+  private volatile @Nullable PeerPortCheck peerPorts;
 
   /** Creates the service without opening the port. */
   public GossipService(Vertx vertx, NodeConfig config, MeterRegistry meters) {
@@ -122,6 +123,7 @@ public final class GossipService implements MembershipSource {
     SoleSurvivorCheck started = new SoleSurvivorCheck(id, storeSize, this::heard);
     soleSurvivor = started;
     started.start(vertx);
+    peerPorts = PeerPortCheck.start(vertx, id, this::heard);
   }
 
   /** Declares a silent node DEAD on an operator's word. */
@@ -160,6 +162,12 @@ public final class GossipService implements MembershipSource {
   /** Returns the misconfigurations that gossip has noticed. */
   public List<String> problems() {
     return problems.present(System.nanoTime());
+  }
+
+  /** Returns a sentence for each port of a live node that this node cannot reach. */
+  public List<String> unreachablePorts() {
+    PeerPortCheck check = peerPorts;
+    return check == null ? List.of() : check.problems();
   }
 
   private GossipLoop.Snapshot heard() {

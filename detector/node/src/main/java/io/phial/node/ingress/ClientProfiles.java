@@ -130,16 +130,12 @@ public final class ClientProfiles {
     // Without a grace, a service must be able to lose one beat.
     boolean isFixed = spec.isJob() || spec.hasTimeout();
     long nanos = spec.intervalNanos() + (isFixed ? spec.graceNanos() : spec.intervalNanos());
-    if (!exceeds(limitNanos(spec), Math.max(nanos, spec.runNanosMax()))) {
+    if (!exceeds(
+        profiles.of(spec.profile()).jobSilenceNanosMax(), Math.max(nanos, spec.runNanosMax()))) {
       return null;
     }
     String what = nanos < spec.runNanosMax() ? "max-run is " : "interval plus grace is ";
-    return (isFixed ? what : "twice the interval is ") + above(spec);
-  }
-
-  private long limitNanos(ClientSpec spec) {
-    Profile profile = profiles.of(spec.profile());
-    return profile.jobSilenceNanosMax();
+    return (isFixed ? what : "twice the interval is ") + above(spec.profile());
   }
 
   /** Returns why the profile forbids this quiet time, or null. */
@@ -171,7 +167,7 @@ public final class ClientProfiles {
 
   /** Returns {@link #scheduleProblem} as a refusal that is short enough for a datagram, or null. */
   public @Nullable Refused refuseDatagrams(ClientSpec spec) {
-    return scheduleProblem(spec) == null ? null : new Refused(above(spec), RETRY_MILLIS);
+    return scheduleProblem(spec) == null ? null : new Refused(above(spec.profile()), RETRY_MILLIS);
   }
 
   private boolean exceeds(long limitNanos, long nanos) {
@@ -180,12 +176,6 @@ public final class ClientProfiles {
       silenceExceeded.increment();
     }
     return isAbove;
-  }
-
-  private String above(ClientSpec spec) {
-    return limitNanos(spec) > profiles.of(spec.profile()).silenceNanosMax()
-        ? "above " + DurationText.exact(limitNanos(spec)) + "; such a job needs an expectation"
-        : above(spec.profile());
   }
 
   private String above(String name) {

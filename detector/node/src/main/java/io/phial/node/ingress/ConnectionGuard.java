@@ -15,6 +15,8 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLSession;
@@ -45,6 +47,9 @@ public final class ConnectionGuard {
   private final Quota byTenant = new Quota();
   private final SubjectAllowances allowances;
   private final int tlsWeight;
+
+  /** The id of the token or certificate that admitted each connection. */
+  private final Map<Channel, String> credentials = new ConcurrentHashMap<>();
 
   /**
    * Creates the guard of an HTTP port. It counts a TLS connection like a plain one.
@@ -86,6 +91,16 @@ public final class ConnectionGuard {
     this.pool =
         new UntrustedPool(
             room, Runtime.getRuntime().maxMemory() / 32, expelled, AdmissionBacklog.of(vertx));
+    authenticator.onRevoked(id -> closeAll(credentials, id));
+  }
+
+  private static void closeAll(Map<Channel, String> credentials, String revoked) {
+    credentials.forEach(
+        (channel, id) -> {
+          if (id.equals(revoked)) {
+            var unused = channel.close();
+          }
+        });
   }
 
   /** True if this node checks nothing. */
@@ -168,7 +183,7 @@ public final class ConnectionGuard {
 
   /**
    * Decides whether a connection may beat for an id, and trusts it if so. A connection can be
-   * admitted for one id only, and keeps that id when its rights end.
+   * admitted for one id only, and keeps that id when its rights end, unless they are revoked.
    *
    * @param id null to ask only for valid credentials, and keep the limits
    * @return null if it may
@@ -177,6 +192,10 @@ public final class ConnectionGuard {
     UntrustedConnection caller = untrusted(channel);
     if (caller == null || isOpen()) {
       return isOpen() ? null : Denial.NO_CREDENTIALS;
+    }
+    // This comes before the check, so that no revocation can slip in between.
+    if (credentials.put(channel, caller.rights.credential().id()) == null) {
+      channel.closeFuture().addListener(closed -> credentials.remove(channel));
     }
     // A TCP client may name its id long after it sent its token.
     String ended = caller.rights.whyInvalid();
@@ -189,7 +208,11 @@ public final class ConnectionGuard {
     if (!caller.rights.mayBeat(id)) {
       return new Denial(
           Denial.Kind.FORBIDDEN,
-          "no beat right for " + ClientIds.printable(id) + caller.rights.beatHint(),
+          "no beat right for "
+              + ClientIds.printable(id)
+              + caller.rights.beatHint()
+              + "; the caller is "
+              + caller.rights.caller(),
           0);
     }
     String subject = caller.rights.holder();

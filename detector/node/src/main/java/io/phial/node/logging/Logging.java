@@ -8,6 +8,7 @@ import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /** Configures logging for the process. Logs go to stderr, because stdout is reserved for data. */
@@ -58,6 +59,8 @@ public final class Logging implements AutoCloseable {
       context.getLogger(HAZELCAST).setLevel(Level.ERROR);
       // Vert.x logs malformed input as an error if it arrives before a handler is set.
       context.getLogger(CONNECTIONS).setLevel(Level.OFF);
+      // It prints a stack trace for each attempt. A problem names the port that is out of reach.
+      context.getLogger("io.vertx.core.eventbus.impl.clustered").setLevel(Level.ERROR);
       // Without a network card, Netty names its channels with random bytes, which does no harm.
       context.getLogger("io.netty.util.internal.MacAddressUtil").setLevel(Level.ERROR);
       // The broker connector reports failed attempts itself, at a bounded rate.
@@ -76,6 +79,16 @@ public final class Logging implements AutoCloseable {
   /** Changes the level of Phial's own loggers. Libraries keep theirs, as they may log secrets. */
   public static void setLevel(LogLevel level) {
     ((Logger) LoggerFactory.getLogger(OWN)).setLevel(level(level));
+  }
+
+  /** Returns a sentence while log lines cannot be written. */
+  public static List<String> problems() {
+    String failure =
+        LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME) instanceof Logger root
+                && root.getAppender(APPENDER) instanceof QueueAppender appender
+            ? appender.failure()
+            : "";
+    return failure.isEmpty() ? List.of() : List.of("this node cannot write its log: " + failure);
   }
 
   /** Waits up to one second for queued lines to be written. */

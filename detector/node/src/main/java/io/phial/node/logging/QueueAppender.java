@@ -10,6 +10,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -17,8 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Writes log lines on a background thread, so that a full stderr pipe cannot block an event loop.
- * The queue holds {@value #LINES_MAX} lines. Further lines are dropped, and their count is logged
- * once the queue has drained.
+ * The queue holds {@value #LINES_MAX} lines. Further lines are dropped, as are those that cannot be
+ * written. Their count is logged as soon as that works.
  */
 final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   static final int LINES_MAX = 8192;
@@ -31,6 +32,7 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private final OutputStream out;
   private final Thread writer = new Thread(this::write, "phial-log");
   private long droppedTold;
+  private volatile String failure = "";
 
   QueueAppender(LineFormat line, OutputStream out) {
     this.line = line;
@@ -81,32 +83,55 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private void write() {
     try {
       while (isStarted()) {
-        write(text(queue.take()));
-        if (queue.isEmpty()) {
-          tellDropped();
-          out.flush();
-        }
+        writeOrDrop(queue.take());
         written.incrementAndGet();
       }
     } catch (InterruptedException e) {
       // Stopped. Callers that need the remaining lines flush first.
-    } catch (IOException e) {
-      addError("log lines cannot be written", e);
     }
+  }
+
+  /** A disk may be full for only a moment. */
+  private void writeOrDrop(ILoggingEvent event) {
+    try {
+      write(text(event));
+      if (queue.isEmpty()) {
+        tellDropped();
+        out.flush();
+      }
+      failure = "";
+    } catch (IOException e) {
+      dropped.incrementAndGet();
+      failure = String.valueOf(e.getMessage());
+    }
+  }
+
+  /** Returns why the last line could not be written, or nothing if it was. Thread-safe. */
+  String failure() {
+    if (!failure.isEmpty() && queue.isEmpty()) {
+      // A quiet node would otherwise never find out that it can write again.
+      append(warning("the log could not be written: " + failure));
+    }
+    return failure;
   }
 
   private void tellDropped() throws IOException {
     long now = dropped.get();
     if (now != droppedTold) {
-      LoggingEvent event = new LoggingEvent();
-      event.setLevel(Level.WARN);
-      event.setLoggerName(QueueAppender.class.getName());
-      event.setThreadName(Thread.currentThread().getName());
-      event.setInstant(Instant.now());
-      event.setMessage("log lines dropped: " + (now - droppedTold));
-      write(line.of(event));
+      write(line.of(warning("log lines dropped: " + (now - droppedTold))));
       droppedTold = now;
     }
+  }
+
+  private static LoggingEvent warning(String text) {
+    LoggingEvent event = new LoggingEvent();
+    event.setLevel(Level.WARN);
+    event.setLoggerName(QueueAppender.class.getName());
+    event.setThreadName(Thread.currentThread().getName());
+    event.setInstant(Instant.now());
+    event.setMDCPropertyMap(Map.of());
+    event.setMessage(text);
+    return event;
   }
 
   /**

@@ -65,6 +65,7 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
     return new ClusterOptions(
         config.node().id(),
         config.get(Settings.CLUSTER_NAME),
+        config.node().bind(),
         config.node().advertise(),
         config.get(Settings.HAZELCAST_PORT),
         config.get(Settings.HAZELCAST_BUS_PORT),

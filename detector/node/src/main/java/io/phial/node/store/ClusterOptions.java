@@ -9,10 +9,10 @@ import java.util.List;
  * @param nodeId this node's id; unique in the cluster, at most one live process may use it
  * @param clusterName separates this cluster from others that reach its port; the same on all
  *     members
- * @param bindAddress the address that Hazelcast and the event bus bind and advertise; an IP
- *     literal, never a wildcard
+ * @param bindAddress where Hazelcast and the event bus listen; an IP literal, maybe a wildcard
+ * @param advertisedAddress where the other nodes reach both; an IP literal
  * @param hazelcastPort the Hazelcast port; there is no fallback if it is in use
- * @param busPort the event bus port; 0 picks a free port, which is hard to allow in a firewall
+ * @param busPort the event bus port; 0 picks a free port
  * @param members {@code host:port} of the members to contact; may include this one
  * @param operationTimeout timeout per operation. To survive the loss of a member that owns the
  *     data, set it above the few seconds that gossip needs to declare a hung node DEAD
@@ -23,6 +23,7 @@ public record ClusterOptions(
     String nodeId,
     String clusterName,
     String bindAddress,
+    String advertisedAddress,
     int hazelcastPort,
     int busPort,
     List<String> members,

@@ -32,12 +32,19 @@ final class ClusterSeal {
   private final AtomicBoolean warned = new AtomicBoolean();
   private volatile @Nullable View lastView;
 
-  ClusterSeal(String clusterName, @Nullable CurrentKeyRing keys, ClusterMeters meters) {
+  ClusterSeal(
+      String clusterName,
+      String advertisedAddress,
+      @Nullable CurrentKeyRing keys,
+      ClusterMeters meters) {
     this.meters = meters;
     this.keys = keys;
     this.values = keys == null ? null : new ValueSeal(clusterName, keys);
     this.bus = new BusSeal(keys == null ? null : new ValueSeal(clusterName, keys), meters);
-    this.gate = keys == null ? null : new PeerGate(new ValueSeal(clusterName, keys), meters);
+    this.gate =
+        keys == null
+            ? null
+            : new PeerGate(new ValueSeal(clusterName, keys), advertisedAddress, meters);
     // Fixed for this process. If it changed, a rejoining node would not find its cluster.
     this.hazelcastName = keys == null ? clusterName : clusterName + "-" + keys.ring().clusterId();
   }

@@ -101,7 +101,7 @@ final class FounderElection {
   private boolean isOwn(InetSocketAddress member) {
     try {
       return member.getPort() == options.hazelcastPort()
-          && member.getAddress().equals(InetAddress.getByName(options.bindAddress()));
+          && member.getAddress().equals(InetAddress.getByName(options.advertisedAddress()));
     } catch (UnknownHostException e) {
       return false; // cannot happen for an IP literal
     }

@@ -15,6 +15,9 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.transport.Transport;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.ScheduledFuture;
@@ -54,7 +57,7 @@ final class GatedBusTransport implements Transport {
     return new NioTransport() {
       @Override
       public ChannelFactory<? extends Channel> channelFactory(boolean domain) {
-        return with(super.channelFactory(domain), ProofWriter::new);
+        return with(super.channelFactory(domain), Caller::new);
       }
 
       @Override
@@ -73,57 +76,115 @@ final class GatedBusTransport implements Transport {
     };
   }
 
-  private final class ProofWriter extends ChannelOutboundHandlerAdapter {
+  /** Tells Vert.x of a connection only when the other end has proved the key. */
+  private final class Caller extends ChannelOutboundHandlerAdapter {
     @Override
     public void connect(
         ChannelHandlerContext context, SocketAddress to, SocketAddress from, ChannelPromise done) {
-      // The proof waits in the channel's buffer and leaves with the first message.
-      var unusedWrite = context.write(Unpooled.wrappedBuffer(gate.proof(to)));
-      var unusedConnect = context.connect(to, from, done);
+      Channel channel = context.channel();
+      var peer = (InetSocketAddress) to;
+      byte[] greeting = gate.greeting(peer);
+      ProofReader reader =
+          new ProofReader(channel) {
+            @Override
+            boolean onProof(byte[] answer) {
+              if (!gate.isAnswer(answer, greeting, peer.getAddress())) {
+                return false;
+              }
+              send(channel, gate.answer(answer));
+              channel.pipeline().remove(this);
+              return done.trySuccess();
+            }
+          };
+      channel.pipeline().addFirst(reader);
+      channel
+          .closeFuture()
+          .addListener(closed -> done.tryFailure(new IOException(to + " did not prove the key")));
+      context
+          .connect(to, from)
+          .addListener(
+              connected -> {
+                if (connected.isSuccess()) {
+                  send(channel, greeting);
+                } else {
+                  done.tryFailure(connected.cause());
+                }
+              });
     }
+  }
+
+  private static void send(Channel channel, byte[] proof) {
+    // Bypasses the handlers of Vert.x.
+    var unused = channel.pipeline().firstContext().writeAndFlush(Unpooled.wrappedBuffer(proof));
   }
 
   private final class Acceptor extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext server, Object accepted) {
       var connection = (SocketChannel) accepted;
-      connection.pipeline().addFirst(new ProofReader(connection));
+      connection.pipeline().addFirst(new Called(connection));
       server.fireChannelRead(connection);
     }
   }
 
-  private final class ProofReader extends ByteToMessageDecoder {
+  private final class Called extends ProofReader {
     private final SocketChannel connection;
-    private final Runnable close;
+    private byte @Nullable [] answer;
+
+    Called(SocketChannel connection) {
+      super(connection);
+      this.connection = connection;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+      waiting.add(close, connection.remoteAddress().getAddress());
+      super.channelActive(context);
+    }
+
+    @Override
+    boolean onProof(byte[] proof) {
+      InetAddress from = connection.remoteAddress().getAddress();
+      if (answer == null && gate.isGreeting(proof, from, connection.localAddress().getPort())) {
+        answer = gate.answer(proof);
+        send(connection, answer);
+        return true;
+      } else if (answer != null && gate.isAnswer(proof, answer, from)) {
+        connection.pipeline().remove(this);
+        return true;
+      }
+      return false;
+    }
+  }
+
+  /** Passes nothing on until it removes itself. Closes the connection if that takes too long. */
+  private abstract class ProofReader extends ByteToMessageDecoder {
+    final Runnable close;
     private @Nullable ScheduledFuture<?> timeout;
 
-    ProofReader(SocketChannel connection) {
-      this.connection = connection;
+    ProofReader(Channel connection) {
       this.close =
           () -> {
             var unused = connection.pipeline().firstContext().close();
           };
     }
 
+    /** Returns false to close the connection. */
+    abstract boolean onProof(byte[] proof);
+
     @Override
     public void channelActive(ChannelHandlerContext context) {
       timeout =
           context.executor().schedule(close, PeerGate.PROOF_MILLIS_MAX, TimeUnit.MILLISECONDS);
-      waiting.add(close, connection.remoteAddress().getAddress());
       context.fireChannelActive();
     }
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-      if (in.readableBytes() >= PeerGate.PROOF_BYTES) {
-        byte[] proof = ByteBufUtil.getBytes(in.readSlice(PeerGate.PROOF_BYTES));
-        if (gate.admits(
-            proof, connection.remoteAddress().getAddress(), connection.localAddress())) {
-          context.pipeline().remove(this);
-        } else {
-          in.skipBytes(in.readableBytes());
-          close.run();
-        }
+      if (in.readableBytes() >= PeerGate.PROOF_BYTES
+          && !onProof(ByteBufUtil.getBytes(in.readSlice(PeerGate.PROOF_BYTES)))) {
+        in.skipBytes(in.readableBytes());
+        close.run();
       }
     }
 

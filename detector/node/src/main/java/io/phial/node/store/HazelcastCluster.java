@@ -109,7 +109,7 @@ public final class HazelcastCluster implements ClusterStore {
     this.incarnation = incarnation;
     this.isPeer = isPeer;
     this.meters = new ClusterMeters(registry);
-    this.seal = new ClusterSeal(options.clusterName(), keys, meters);
+    this.seal = new ClusterSeal(options.clusterName(), options.advertisedAddress(), keys, meters);
     this.handlers = new BusHandlers(vertx);
     this.hints = new ViewChangeNotifier(handlers);
     this.retired =

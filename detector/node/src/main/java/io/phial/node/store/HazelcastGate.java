@@ -7,20 +7,26 @@ import com.hazelcast.instance.impl.NodeExtension;
 import com.hazelcast.internal.nio.IOUtil;
 import com.hazelcast.nio.MemberSocketInterceptor;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Properties;
 
 /** Applies the {@link PeerGate} before Hazelcast reads from a connection. Thread-safe; blocks. */
 final class HazelcastGate implements MemberSocketInterceptor {
   /** Each waiting connection blocks one of the 16 threads that also open outgoing connections. */
-  private static final int WAITING_MAX = 8;
+  private static final int WAITING_MAX = 6;
 
   private final PeerGate gate;
-  private final PeerGate.Waiting waiting;
+  private final PeerGate.Waiting silent;
+
+  /** These have greeted. Strangers, who cannot, must not displace them. */
+  private final PeerGate.Waiting greeted;
 
   HazelcastGate(PeerGate gate) {
     this.gate = gate;
-    this.waiting = gate.new Waiting(WAITING_MAX);
+    this.silent = gate.new Waiting(WAITING_MAX);
+    this.greeted = gate.new Waiting(WAITING_MAX);
   }
 
   /** Returns the extension through which a member finds this gate. */
@@ -37,30 +43,74 @@ final class HazelcastGate implements MemberSocketInterceptor {
   public void init(Properties properties) {}
 
   @Override
-  public void onConnect(Socket socket) throws IOException {
-    socket.getOutputStream().write(gate.proof(socket.getRemoteSocketAddress()));
+  public void onConnect(Socket socket) {
+    try {
+      if (isToPeer(socket)) {
+        return;
+      }
+    } catch (IOException e) {
+      // A node that hangs or stops deserves no warning.
+    }
+    try {
+      socket.getChannel().shutdownOutput();
+      refuse(socket);
+    } catch (IOException e) {
+      IOUtil.closeResource(socket);
+    }
+  }
+
+  private boolean isToPeer(Socket socket) throws IOException {
+    byte[] greeting = gate.greeting((InetSocketAddress) socket.getRemoteSocketAddress());
+    socket.getOutputStream().write(greeting);
+    byte[] answer = read(socket);
+    if (answer.length == 0 || !gate.isAnswer(answer, greeting, socket.getInetAddress())) {
+      return false;
+    }
+    socket.getOutputStream().write(gate.answer(answer));
+    return true;
   }
 
   @Override
   public void onAccept(Socket socket) {
-    Runnable close = () -> refuse(socket);
     try {
-      socket.setSoTimeout(PeerGate.PROOF_MILLIS_MAX);
-      if (socket.getInputStream().available() < PeerGate.PROOF_BYTES) {
-        waiting.add(close, socket.getInetAddress());
-      }
-      byte[] proof = socket.getInputStream().readNBytes(PeerGate.PROOF_BYTES);
-      socket.setSoTimeout(0);
-      // Starting nodes test the port without sending anything, which deserves no warning.
-      if (proof.length == 0
-          || !gate.admits(proof, socket.getInetAddress(), socket.getLocalSocketAddress())) {
-        close.run();
+      if (!isFromPeer(socket)) {
+        refuse(socket);
       }
     } catch (IOException e) {
-      close.run();
+      refuse(socket);
+    }
+  }
+
+  private boolean isFromPeer(Socket socket) throws IOException {
+    InetAddress from = socket.getInetAddress();
+    byte[] greeting = await(socket, silent);
+    // Nodes test the port without sending anything, which deserves no warning.
+    if (greeting.length == 0 || !gate.isGreeting(greeting, from, socket.getLocalPort())) {
+      return false;
+    }
+    byte[] answer = gate.answer(greeting);
+    socket.getOutputStream().write(answer);
+    byte[] last = await(socket, greeted);
+    return last.length > 0 && gate.isAnswer(last, answer, from);
+  }
+
+  private static byte[] await(Socket socket, PeerGate.Waiting waiting) throws IOException {
+    Runnable close = () -> refuse(socket);
+    if (socket.getInputStream().available() < PeerGate.PROOF_BYTES) {
+      waiting.add(close, socket.getInetAddress());
+    }
+    try {
+      return read(socket);
     } finally {
       waiting.remove(close);
     }
+  }
+
+  private static byte[] read(Socket socket) throws IOException {
+    socket.setSoTimeout(PeerGate.PROOF_MILLIS_MAX);
+    byte[] proof = socket.getInputStream().readNBytes(PeerGate.PROOF_BYTES);
+    socket.setSoTimeout(0);
+    return proof;
   }
 
   /**

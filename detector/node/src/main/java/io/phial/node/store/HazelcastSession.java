@@ -112,7 +112,11 @@ final class HazelcastSession {
       if (gate != null) {
         builder.withTransport(new GatedBusTransport(gate));
       }
-      vertx = await("event bus", seconds, builder.buildClustered());
+      vertx =
+          await(
+              "event bus on hazelcast.bus-port " + options.busPort(),
+              seconds,
+              builder.buildClustered());
       bus =
           new HazelcastBus(
               options.nodeId(), manager.getNodeId(), vertx, seal.bus(), handlers, meters);
@@ -127,6 +131,7 @@ final class HazelcastSession {
     EventBusOptions bus =
         new EventBusOptions()
             .setHost(options.bindAddress())
+            .setClusterPublicHost(options.advertisedAddress())
             .setPort(options.busPort())
             .setConnectTimeout(3_000)
             .setClusterPingInterval(5_000)

@@ -13,6 +13,7 @@ import com.hazelcast.config.MultiMapConfig.ValueCollectionType;
 import com.hazelcast.config.ServerSocketEndpointConfig;
 import com.hazelcast.config.SocketInterceptorConfig;
 import com.hazelcast.map.listener.MapListener;
+import io.phial.Endpoint;
 import java.util.UUID;
 
 /**
@@ -85,7 +86,8 @@ final class HazelcastSettings {
   private static void network(Config config, ClusterOptions options, HazelcastSeedResolver names) {
     ServerSocketEndpointConfig endpoint = new ServerSocketEndpointConfig();
     endpoint.setPort(options.hazelcastPort()).setPortAutoIncrement(false).setReuseAddress(true);
-    endpoint.getInterfaces().setEnabled(true).addInterface(options.bindAddress());
+    endpoint.setPublicAddress(
+        new Endpoint(options.advertisedAddress(), options.hazelcastPort()).toString());
     endpoint
         .setSocketConnectTimeoutSeconds(3)
         .setSocketKeepAlive(true)
@@ -150,6 +152,9 @@ final class HazelcastSettings {
     set(config, "hazelcast.local.localAddress", options.bindAddress());
     set(config, "hazelcast.prefer.ipv4.stack", options.bindAddress().indexOf(':') < 0);
     set(config, "hazelcast.socket.bind.any", false);
+    // Outgoing connections would start at the advertised address, which a node behind NAT lacks.
+    boolean isTranslated = !options.bindAddress().equals(options.advertisedAddress());
+    set(config, "hazelcast.socket.client.bind", !isTranslated);
     set(config, "hazelcast.phone.home.enabled", false);
     set(config, "hazelcast.shutdownhook.enabled", false);
     set(config, "hazelcast.logging.type", "slf4j");

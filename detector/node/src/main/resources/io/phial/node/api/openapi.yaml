@@ -192,6 +192,10 @@ paths:
           in: query
           description: The longest run time, up to 31d. Needs `cron` or `interval`.
           schema: {type: string}
+        - name: post-only
+          in: query
+          description: Only a POST counts as a ping, so the preview of a link in a chat does not. It stays until you give `false`. Needs `cron` or `interval`.
+          schema: {type: boolean}
         - name: new-url
           in: query
           description: Replaces the job's ping URL.
@@ -386,6 +390,14 @@ paths:
           pattern: '^[A-Za-z0-9._-]{1,64}$'
           examples: [host-12]
           x-must-be: 1 to 64 of A-Z a-z 0-9 . _ -
+      - name: service
+        in: query
+        description: With `true`, the beat is refused if the id is that of a job. Otherwise it would count as a run.
+        schema: {type: boolean}
+      - name: follow
+        in: query
+        description: With `false`, the client keeps its interval although it names a profile.
+        schema: {type: boolean}
       - name: cron
         in: query
         description: Makes the client a job that runs at these times. Replaces `interval`.
@@ -451,6 +463,14 @@ paths:
           in: query
           description: Makes the client DEAD with this reason, cut to 100 ASCII characters.
           schema: {type: string, examples: [disk-full]}
+        - name: check
+          in: query
+          description: For agents, with `failure`. What the agent concludes from a failed check, as in the `DOWN` line of TCP.
+          schema: {type: string, enum: [starting, silent, failed, cancelled]}
+        - name: wait
+          in: query
+          description: How much longer a program that is starting may take, up to 24h.
+          schema: *jobTime
       responses:
         '200':
           description: The client is now LEFT, or DEAD after a failure.
@@ -605,6 +625,10 @@ paths:
             type: array
             maxItems: 6
             items: {type: string, enum: [client, run, alert, change, node, phial]}
+        - name: author
+          in: query
+          description: Only the changes by this subject, or by the token with this id.
+          schema: *idText
         - name: from
           in: query
           description: Only entries at or after this Unix time in milliseconds.
@@ -721,6 +745,50 @@ paths:
           description: Without it, the node returns to `log.level`.
           schema: {type: string, enum: [trace, debug, info, warn, error]}
       responses: *levelResponses
+
+  /v1/admin/revocations:
+    get:
+      operationId: listRevocations
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: List the revoked tokens
+      responses:
+        '200':
+          description: The revocations that this node knows.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Revocations'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/admin/revocations/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The id of a token or client certificate, as `/v1/whoami`, the history and the log show it.
+        schema:
+          type: string
+          pattern: '^[0-9a-f]{16}$'
+          examples: [5bd1c3a60c524f0e]
+          x-must-be: 16 hexadecimal digits
+    put:
+      operationId: revoke
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Revoke one token for good
+      description: All nodes refuse it, and close the connections and streams that it has opened.
+      responses:
+        '200':
+          description: The cluster has stored the revocation.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Revocation'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: The node checks no tokens, or there are too many revocations.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/admin/format-level:
     put:

@@ -429,7 +429,7 @@ Expectation:
     source: {type: string, enum: [api, settings], description: Where it was declared.}
     schedule: &schedule
       type: object
-      description: Only for a job. The parameters `cron`, `tz`, `interval`, `grace` and `max-run` that apply.
+      description: Only for a job. The parameters `cron`, `tz`, `interval`, `grace`, `max-run` and `post-only` that apply.
       additionalProperties: {type: string}
 
 ExpectReply:
@@ -441,6 +441,7 @@ ExpectReply:
     min: {type: integer, description: The group's minimum. 0 for a single client.}
     schedule: *schedule
     pingPath: {type: string, description: The path of a new ping URL. No other response has it.}
+    pingUrl: {type: string, description: 'The whole URL, if `http.public-url` is set.'}
 
 ForgetReply:
   description: What was forgotten.
@@ -463,11 +464,28 @@ Mutes:
 Mute:
   description: Receivers hear of no new alert about these clients.
   type: object
-  required: [id, until, reason]
+  required: [id, until, reason, author]
   properties:
     id: {type: string, description: A client's id or a prefix.}
     until: {$ref: '#/Time', description: When the mute ends.}
     reason: {type: string, description: 'Why, or empty.'}
+    author: {type: string, description: Who set it.}
+
+Revocations:
+  description: The tokens and certificates that no node accepts.
+  type: object
+  required: [revocations]
+  properties:
+    revocations: {type: array, items: {$ref: '#/Revocation'}, description: The newest first.}
+
+Revocation:
+  description: One revoked token or certificate.
+  type: object
+  required: [id, at, author]
+  properties:
+    id: {type: string, description: Its id.}
+    at: {$ref: '#/Time', description: When it was revoked.}
+    author: {type: string, description: Who revoked it.}
 
 UnmuteReply:
   description: Confirms the end of a mute.
@@ -715,10 +733,11 @@ Health:
 Caller:
   description: What the caller may do.
   type: object
-  required: [open, subject, beat, read, expect, admin, expiresAt]
+  required: [open, subject, tokenId, beat, read, expect, admin, expiresAt]
   properties:
     open: {type: boolean, description: The node checks no credentials.}
     subject: {type: string, description: The caller's name. Empty without credentials.}
+    tokenId: {type: string, description: The id that revokes its token or certificate. Empty without one.}
     beat: {type: array, items: {type: string}, description: The id prefixes that it may beat for. A pod has `NAMESPACE/*/POD`.}
     read: {type: array, items: {type: string}, description: The id prefixes that it may see.}
     expect: {type: array, items: {type: string}, description: The id prefixes that it may expect.}

@@ -15,7 +15,7 @@ import io.phial.core.health.Health;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.memory.MemoriesFixture;
-import io.phial.node.sockets.HttpReceiver;
+import io.phial.node.outbound.HttpReceiver;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -8,7 +8,7 @@ import io.phial.core.alert.AlertTable.Row;
 import io.phial.core.alert.Problem;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.sockets.HttpReceiver.Answer;
+import io.phial.node.outbound.HttpReceiver.Answer;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -33,7 +33,7 @@ class DeliveryTest {
             receivers,
             "PHIAL_ALERTS_WATCHDOG_URL",
             "http://dog/",
-            "PHIAL_ALERTS_PAGE_URL",
+            "PHIAL_HTTP_PUBLIC_URL",
             "http://page/");
     delivery =
         new Delivery(

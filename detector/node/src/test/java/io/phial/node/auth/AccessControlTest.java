@@ -81,14 +81,16 @@ class AccessControlTest {
 
   @Test
   void shouldShareOneCheckBetweenConcurrentCallers() {
-    TokenVerifier notStarted = new TokenVerifier(List.of(), new AdmissionBacklog(), meters);
+    TokenVerifier notStarted =
+        new TokenVerifier(List.of(), new AdmissionBacklog(), id -> false, meters);
     assertThat(notStarted.verify(TOKEN, "10.0.0.1", () -> true))
         .isSameAs(notStarted.verify(TOKEN, "10.0.0.2", () -> true));
   }
 
   @Test
   void shouldSkipACheckOnlyWhenItsOnlyCallerHasGone() {
-    TokenVerifier verifier = new TokenVerifier(List.of(), new AdmissionBacklog(), meters);
+    TokenVerifier verifier =
+        new TokenVerifier(List.of(), new AdmissionBacklog(), id -> false, meters);
     var abandoned = verifier.verify("abandoned", "10.0.0.1", () -> false);
     var unused = verifier.verify("shared", "10.0.0.1", () -> false);
     var shared = verifier.verify("shared", "10.0.0.1", () -> true);
@@ -453,7 +455,7 @@ class AccessControlTest {
       until("the second key", () -> isAccepted(next));
       assertThat(isAccepted(old)).isFalse();
     }
-    until("the outage is named", () -> refusal(old).getMessage().contains("ConnectException"));
+    until("the outage is named", () -> refusal(old).getMessage().contains("connection refused"));
     assertThat(isAccepted(next)).isTrue();
   }
 

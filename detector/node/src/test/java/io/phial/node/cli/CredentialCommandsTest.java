@@ -117,12 +117,13 @@ class CredentialCommandsTest {
 
   @Test
   void shouldTakeTheNodesFromTheEnvironmentUnlessGiven() {
-    var environment = new HashMap<>(Map.of("PHIAL_NODES", "a:7070,b:none"));
+    var environment = new HashMap<>(Map.of("PHIAL_NODE", "a:7070,b:none"));
     assertThat(phial.run(environment, "beat", "--id", "x")).isEqualTo(2);
     assertThat(phial.run(environment, "beat", "--id", "x", "--nodes", "c:none")).isEqualTo(2);
     assertThat(phial.err.toString())
         .contains(
-            "PHIAL_NODES must be host:port, was b:none", "--nodes must be host:port, was c:none");
+            "PHIAL_NODE must be a URL or host:port, was b:none",
+            "--node must be a URL or host:port, was c:none");
     assertThat(phial.run(environment, "config")).isZero();
     AgentCommand.passDefaults(environment);
     assertThat(environment).containsEntry("PHIAL_AGENT_NODES", "a:7070,b:none");

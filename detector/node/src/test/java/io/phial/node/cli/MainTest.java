@@ -91,7 +91,7 @@ class MainTest {
         "beat|--id",
         "beat --id a --interval 5|--interval must be a duration such as 500ms, was 5",
         "beat --id a --transport smoke|[UDP, TCP]",
-        "beat --id a --nodes a,no:where|--nodes must be host:port, was no:where",
+        "beat --id a --nodes a,no:where|--node must be a URL or host:port, was no:where",
         "beat --id a --count -1|--count must be 0 or more, was -1",
         "beat --id ' '|id must be"
       })
@@ -266,6 +266,6 @@ class MainTest {
   @Test
   void shouldNameTheOptionWhenNoNodeTakesBeats() {
     assertThat(phial.run("beat", "--id=a", "--once", "--nodes=127.0.0.1:1")).isOne();
-    assertThat(phial.errors()).contains("cannot connect", "--nodes");
+    assertThat(phial.errors()).contains("cannot connect", "--node");
   }
 }

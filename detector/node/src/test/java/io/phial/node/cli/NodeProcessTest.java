@@ -83,7 +83,7 @@ class NodeProcessTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"TERM,15", "INT,2", "HUP,1"})
+  @CsvSource({"TERM,15", "INT,2"})
   void shouldStopGracefullyOnASignal(String name, int number) throws Exception {
     assumeNotIgnored(number);
     Process process = start("node", "--print-events", "--log-format", "json");

@@ -26,7 +26,8 @@ class ProbeTargetTest {
                 "/health?x=1",
                 204,
                 Duration.ofSeconds(2),
-                Duration.ofMillis(500)));
+                Duration.ofMillis(500),
+                false));
     assertThat(ProbeTarget.parse("db tcp://db.local:5432").path()).isEmpty();
     assertThat(ProbeTarget.parse("db tcp://h:1").timeout()).isEqualTo(Duration.ofSeconds(1));
     assertThat(ProbeTarget.parse("db tcp://h:1 interval=200ms").timeout())

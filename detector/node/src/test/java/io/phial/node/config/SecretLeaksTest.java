@@ -55,6 +55,10 @@ class SecretLeaksTest {
           HEX,
           "mqtt.broker.password",
           "pass-%M!",
+          "outbound.https-proxy",
+          "http://%M:%M@127.0.0.1:%PORT",
+          "outbound.http-proxy",
+          "http://%M:%M@127.0.0.1:%PORT",
           "webhooks.urls",
           URL + ", http://%M.phial.invalid/, http://127.0.0.1:1/%M",
           "alerts.receivers",
@@ -144,7 +148,7 @@ class SecretLeaksTest {
         "members|--token|%M|PHIAL_TOKEN",
         "members|--token-file|" + TOKEN + "|must be a path",
         "members|--ca-file|" + TOKEN + "|must be a path",
-        "beat|--id=a|--nodes=tls://u:%M@a:1|--nodes must be",
+        "beat|--id=a|--nodes=tls://u:%M@a:1|--node must be",
         "beat|--id=a|--transport=udp|--session-urls=https://u:%M@a:1|not allowed",
         "token|--read=a|--key=" + PEM + "|--key must be"
       })
@@ -380,7 +384,11 @@ class SecretLeaksTest {
   private Process node(Map<String, String> environment, int port, String... more) throws Exception {
     List<String> args = new ArrayList<>(List.of("node", "--log-level=trace", "--print-events"));
     args.addAll(List.of("--id=n1", "--tcp-port=0", "--udp-port=0", "--http-port=" + port));
-    args.addAll(List.of("--gossip-port=" + freePort(), "--hazelcast-port=" + freePort()));
+    args.addAll(
+        List.of(
+            "--gossip-port=" + freePort(),
+            "--hazelcast-port=" + freePort(),
+            "--hazelcast-bus-port=0"));
     args.addAll(List.of(more));
     Process node = start(environment, args.toArray(String[]::new));
     await(node, () -> log().contains("node ready"));

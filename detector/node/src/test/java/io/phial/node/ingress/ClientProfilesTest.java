@@ -82,7 +82,7 @@ class ClientProfilesTest {
     assertThat(
             profiles.scheduleProblem(
                 ClientSpec.of("a").withSchedule(new Schedule("@yearly", "", 0, 0, 0))))
-        .isEqualTo("interval plus grace is above 62d; such a job needs an expectation");
+        .isNull();
   }
 
   @Example

@@ -127,7 +127,7 @@ class ConnectionRightsTest {
     assertThat(exchange("AUTH busy\n" + lines)).isEqualTo("ERR busy, retry after 1500 ms\n");
     assertThat(exchange("AUTH " + "x".repeat(16_386))).contains("at most 16384");
     assertThat(exchange("AUTH shop\nHEARTBEAT bank/1\n" + lines))
-        .isEqualTo("ERR forbidden: no beat right for bank/1\n");
+        .isEqualTo("ERR forbidden: no beat right for bank/1; the caller is till\n");
     assertThat(exchange("AUTH pod\nHEARTBEAT shop/web/web-1\n")).contains("a pod's token");
     assertThat(sink.calls).isEmpty();
 

@@ -41,15 +41,15 @@ class MutedAlertsTest {
     "*, PHIAL, n1, true"
   })
   void shouldCoverOnlyWholeSubjects(String prefix, Kind kind, String subject, boolean isMuted) {
-    memories.await(mutes.put(new Mute(prefix, end, ""), ALL));
+    memories.await(mutes.put(new Mute(prefix, end, "", ""), ALL));
     assertThat(mutes.until(row(kind, subject, 1), end - 1)).isEqualTo(isMuted ? end : 0);
     assertThat(mutes.until(row(kind, subject, 1), end)).isZero();
   }
 
   @Test
   void shouldMuteAFoldOnlyWhileAllItsClientsAreMuted() {
-    memories.await(mutes.put(new Mute("shop/web-", end, ""), ALL));
-    memories.await(mutes.put(new Mute("shop/db", end + 1, ""), ALL));
+    memories.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
+    memories.await(mutes.put(new Mute("shop/db", end + 1, "", ""), ALL));
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1", "shop/db"), 0)).isEqualTo(end);
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1", "shop/cart"), 0)).isZero();
     assertThat(mutes.until(row(Kind.MANY, "shop/", 2, "shop/web-1"), 0))
@@ -59,7 +59,7 @@ class MutedAlertsTest {
 
   @Test
   void shouldNotSendWhatRecoveredDuringTheMute() {
-    memories.await(mutes.put(new Mute("shop/web-", end, ""), ALL));
+    memories.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
     Row failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
     Row recovering = new Row(failing.alert(), List.of(), 0, end - 1, 0, false, 0);
 
@@ -75,9 +75,9 @@ class MutedAlertsTest {
     MemoriesFixture.Node other = memories.node("n2");
     Mutes copy = new Mutes(other.memory);
     other.start();
-    memories.await(mutes.put(new Mute("shop", end, "first"), ALL));
+    memories.await(mutes.put(new Mute("shop", end, "first", ""), ALL));
     other.isCutOff = true;
-    memories.await(copy.put(new Mute("shop", end, "second"), ALL));
+    memories.await(copy.put(new Mute("shop", end, "second", ""), ALL));
     memories.pass(1_000);
     memories.await(mutes.end("shop", ALL));
     other.isCutOff = false;
@@ -90,11 +90,11 @@ class MutedAlertsTest {
   @Test
   void shouldBringTheLongestMuteToANodeThatStartsLater() {
     String longest = "\"".repeat(128);
-    memories.await(mutes.put(new Mute(longest, end, longest), ALL));
+    memories.await(mutes.put(new Mute(longest, end, longest, ""), ALL));
     MemoriesFixture.Node other = memories.node("n2");
     Mutes copy = new Mutes(other.memory);
     other.start();
     memories.pass(2_000);
-    assertThat(copy.active()).containsExactly(new Mute(longest, end, longest));
+    assertThat(copy.active()).containsExactly(new Mute(longest, end, longest, ALL.name()));
   }
 }

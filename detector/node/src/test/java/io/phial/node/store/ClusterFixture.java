@@ -162,6 +162,7 @@ final class ClusterFixture {
         nodeId,
         cluster,
         bind,
+        bind,
         port,
         0,
         members,

@@ -74,7 +74,8 @@ final class ClusterValuesTest {
   @Property(tries = 2_000)
   void shouldOpenSealedValuesOrRefuseThem(@ForAll long seed) {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    ClusterSeal seal = new ClusterSeal("test", ClusterFixture.KEYS, new ClusterMeters(meters));
+    ClusterSeal seal =
+        new ClusterSeal("test", "127.0.0.1", ClusterFixture.KEYS, new ClusterMeters(meters));
     RecordChunk chunk = new RecordChunk();
     chunk.put(ClusterFixture.record("a", "n1", 5), 0);
     byte[] valid = seal.pack("7", chunk);

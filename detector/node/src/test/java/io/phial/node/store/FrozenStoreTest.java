@@ -29,7 +29,8 @@ class FrozenStoreTest {
   private final byte[] value = {1, 2};
   private final ClusterMeters meters = new ClusterMeters(new SimpleMeterRegistry());
   private final ClusterSeal seal =
-      new ClusterSeal("phial", new CurrentKeyRing(KeyRing.parse(KEYS), () -> 5), meters);
+      new ClusterSeal(
+          "phial", "127.0.0.1", new CurrentKeyRing(KeyRing.parse(KEYS), () -> 5), meters);
   private final Config config =
       HazelcastSettings.config(
           ClusterFixture.options("n1", "phial", "127.0.0.1", 5701, List.of("127.0.0.1:5701")),
@@ -96,7 +97,7 @@ class FrozenStoreTest {
     FROZEN.bytes(
         "proof",
         seal.gate()
-            .proof(
+            .greeting(
                 new InetSocketAddress(
                     NetUtil.createInetAddressFromIpAddressString("10.0.0.1"), 5701)));
   }

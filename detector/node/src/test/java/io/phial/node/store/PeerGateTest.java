@@ -19,22 +19,40 @@ final class PeerGateTest {
   private static PeerGate gate(String key) {
     return new PeerGate(
         new ValueSeal("test", ClusterFixture.keys(ClusterFixture.CLUSTER + key)),
+        "127.0.0.1",
         new ClusterMeters(new SimpleMeterRegistry()));
   }
 
   @Test
-  void shouldAcceptAProofOnceAndOnlyAtItsAddress() {
-    byte[] proof = gate(ClusterFixture.KEY).proof(PORT);
+  void shouldAcceptAGreetingOnlyAtItsAddress() throws Exception {
+    PeerGate caller = gate(ClusterFixture.KEY);
+    var deadNode = new InetSocketAddress(InetAddress.getByAddress(new byte[] {10, 0, 0, 9}), 5701);
 
-    assertThat(gate.admits(proof, HOST, new InetSocketAddress(HOST, 5702))).isFalse();
-    assertThat(gate.admits(proof, HOST, PORT)).isTrue();
-    assertThat(gate.admits(proof, HOST, PORT)).isFalse();
+    assertThat(gate.isGreeting(caller.greeting(PORT), HOST, 5701)).isTrue();
+    assertThat(gate.isGreeting(caller.greeting(PORT), HOST, 5702)).isFalse();
+    assertThat(gate.isGreeting(caller.greeting(deadNode), HOST, 5701)).isFalse();
+  }
+
+  @Test
+  void shouldAcceptNoAnswerThatWasRecordedOrEchoed() {
+    PeerGate caller = gate(ClusterFixture.KEY);
+    byte[] greeting = caller.greeting(PORT);
+    byte[] answer = gate.answer(greeting);
+    byte[] last = caller.answer(answer);
+
+    assertThat(caller.isAnswer(answer, greeting, HOST)).isTrue();
+    assertThat(gate.isAnswer(last, answer, HOST)).isTrue();
+    assertThat(caller.isAnswer(greeting, greeting, HOST)).isFalse();
+    assertThat(caller.isAnswer(answer, caller.greeting(PORT), HOST)).isFalse();
+    assertThat(gate.isAnswer(last, gate.answer(greeting), HOST)).isFalse();
   }
 
   @Test
   void shouldRefuseAnotherKeyAndAShortProof() {
-    assertThat(gate.admits(gate("7: AQIDBAUGBwgJCgsMDQ4PEA==").proof(PORT), HOST, PORT)).isFalse();
-    assertThat(gate.admits(new byte[3], HOST, PORT)).isFalse();
+    byte[] foreign = gate("7: AQIDBAUGBwgJCgsMDQ4PEA==").greeting(PORT);
+
+    assertThat(gate.isGreeting(foreign, HOST, 5701)).isFalse();
+    assertThat(gate.isGreeting(new byte[3], HOST, 5701)).isFalse();
   }
 
   @Test

@@ -25,7 +25,7 @@ final class RecordWriterTest {
       new RecordWriter(
           queue,
           ClusterFixture.options("n1", "test", "127.0.0.1", 5701, List.of()),
-          new ClusterSeal("test", ClusterFixture.KEYS, METERS),
+          new ClusterSeal("test", "127.0.0.1", ClusterFixture.KEYS, METERS),
           METERS,
           () -> new RecordWriter.Target(map(), 0),
           threads);

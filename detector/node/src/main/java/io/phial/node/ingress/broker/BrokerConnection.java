@@ -1,7 +1,9 @@
 package io.phial.node.ingress.broker;
 
 import io.netty.handler.codec.mqtt.MqttQoS;
+import io.phial.Endpoint;
 import io.phial.node.config.BrokerSettings;
+import io.phial.node.outbound.Outbound;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -9,6 +11,7 @@ import io.vertx.core.net.PemTrustOptions;
 import io.vertx.mqtt.MqttClient;
 import io.vertx.mqtt.MqttClientOptions;
 import io.vertx.mqtt.MqttConnectionException;
+import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +38,7 @@ final class BrokerConnection {
 
   private final BrokerSettings settings;
   private final MqttClient client;
+  private final Outbound outbound;
   private final Listener listener;
   private boolean subscribed;
   private boolean closed;
@@ -45,6 +49,7 @@ final class BrokerConnection {
   BrokerConnection(Vertx vertx, BrokerSettings settings, String clientId, Listener listener) {
     this.settings = settings;
     this.listener = listener;
+    this.outbound = Outbound.of(vertx);
     MqttClientOptions options = new MqttClientOptions();
     options.setClientId(clientId).setAutoKeepAlive(false);
     options.setMaxMessageSize(2 * PacketTruncator.BYTES_MAX);
@@ -60,6 +65,8 @@ final class BrokerConnection {
     options.setSsl(settings.isTls()).setHostnameVerificationAlgorithm("HTTPS");
     if (!settings.caFile().isEmpty()) {
       options.setTrustOptions(new PemTrustOptions().addCertPath(settings.caFile()));
+    } else {
+      options.setTrustOptions(outbound.trust());
     }
     client = MqttClient.create(vertx, options);
   }
@@ -91,8 +98,12 @@ final class BrokerConnection {
             listener.onPong(++pongs);
           }
         });
-    Future.succeededFuture(settings.address())
-        .compose(address -> client.connect(address.port(), address.host()))
+    Endpoint broker = settings.address();
+    outbound
+        .connect(
+            broker.host(),
+            SILENT_TICKS_MAX * BrokerConnector.TICK_MILLIS,
+            address -> connect(broker, address))
         .compose(
             accepted -> {
               PacketTruncator.install(client, () -> silentTicks = 0);
@@ -101,13 +112,19 @@ final class BrokerConnection {
         .onFailure(e -> fail(describe(e)));
   }
 
+  private Future<?> connect(Endpoint broker, InetAddress address) {
+    return closed
+        ? Future.failedFuture("closed")
+        : client.connect(broker.port(), address.getHostAddress(), broker.host());
+  }
+
   private static String describe(Throwable e) {
     if (e instanceof MqttConnectionException refusal) {
       return refusal.code() + "; check mqtt.broker.username and mqtt.broker.password";
     }
     return e instanceof SSLException
         ? e + "; check mqtt.broker.ca-file and the host in mqtt.broker.url"
-        : e.toString();
+        : Outbound.describe(e);
   }
 
   void tick() {

@@ -21,7 +21,10 @@ import io.phial.node.ingress.Payloads;
 import io.phial.node.ingress.Problem;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ConnectionCloser;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.BeatLine;
 import io.phial.protocol.ClientTraits;
+import io.phial.protocol.FailedCheck;
 import io.phial.protocol.LineParser;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -31,6 +34,7 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -99,9 +103,12 @@ public final class HttpIngress {
       HttpServerRequest request, Map<String, String> parameters, Rights rights, long sinceNanos)
       throws Unreadable {
     String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
-    String failure = parameters.get("failure");
+    boolean isCheck = parameters.containsKey("check");
+    String failure = parameters.getOrDefault("failure", isCheck ? "check failed" : null);
     if (request.method().equals(HttpMethod.DELETE) && failure == null) {
-      Report goodbye = new Report.Goodbye(new Sender.Named(id), "");
+      // It may retire a job that has failed, so the history must say who sent it.
+      String how = rights.subject().isEmpty() ? "" : "said goodbye, sent by " + rights.caller();
+      Report goodbye = new Report.Goodbye(new Sender.Named(id), how);
       body(request, 0, ignored -> report(request, id, goodbye, sinceNanos));
       return;
     }
@@ -113,19 +120,42 @@ public final class HttpIngress {
       body(request, bytesMax, payload -> report(request, id, run.with(payload), sinceNanos));
       return;
     }
-    ClientSpec spec = profiled(declared, BeatUrlParameters.usage(parameters));
+    ClientSpec spec =
+        profiled(
+            declared,
+            BeatUrlParameters.usage(parameters),
+            !"false".equals(parameters.get("follow")));
+    if (failure != null && isCheck) {
+      var down = new Report.ProbeFailed(spec, caller, failedCheck(parameters, failure));
+      body(request, 0, ignored -> report(request, id, down, sinceNanos));
+      return;
+    }
+    String protocol =
+        "true".equals(parameters.get("service")) ? Report.DeclaredBeat.HTTP_SERVICE : "http";
     int quietMillis = BeatUrlParameters.silenceMillis(parameters.get("quiet"));
     body(
         request,
         bytesMax(spec),
         payload -> {
-          var beat = new Report.DeclaredBeat(spec, caller, "http", payload, quietMillis);
+          var beat = new Report.DeclaredBeat(spec, caller, protocol, payload, quietMillis);
           if (failure != null) {
             reportFailure(request, beat, LineParser.reason(failure), sinceNanos);
           } else if (isWithinProfile(request, beat)) {
             report(request, id, beat, sinceNanos);
           }
         });
+  }
+
+  private static FailedCheck failedCheck(Map<String, String> parameters, String failure) {
+    return new FailedCheck(
+        FailedCheck.State.valueOf(String.valueOf(parameters.get("check")).toUpperCase(Locale.ROOT)),
+        (int)
+            Math.max(
+                0,
+                Math.min(
+                    BeatLine.millis(parameters.getOrDefault("wait", "0s")),
+                    BeatCodec.SILENCE_MILLIS_MAX)),
+        LineParser.reason(failure));
   }
 
   /**
@@ -160,10 +190,16 @@ public final class HttpIngress {
   /**
    * Handles a request to the ping URL of an expected job. The body is its log.
    *
+   * @param reason of a failure; may be empty
    * @param secret the URL's secret, which verbose tools write into their logs
    */
   public void ping(
-      HttpServerRequest request, ClientSpec job, Step step, int exitCode, String secret) {
+      HttpServerRequest request,
+      ClientSpec job,
+      Step step,
+      int exitCode,
+      String reason,
+      String secret) {
     long sinceNanos = sink.inputSinceNanos();
     ClientSpec spec = profiles.profiled(job, ClientTraits.NONE, false);
     Caller caller = new Caller(address(request));
@@ -175,8 +211,24 @@ public final class HttpIngress {
         end -> {
           String text = new String(end, UTF_8).replace(secret, "*".repeat(secret.length()));
           byte[] log = Payloads.end(text.getBytes(UTF_8), bytesMax);
-          report(request, spec.id(), new Report.Run(spec, caller, step, exitCode, log), sinceNanos);
+          Report run = new Report.Run(spec, caller, step, exitCode, log, reason);
+          request(
+              request,
+              run,
+              sinceNanos,
+              REPEATS_MAX,
+              reply -> answerPing(request, spec.id(), run, reply));
         });
+  }
+
+  /** Scripts that were written for healthchecks.io look for the word OK. */
+  private void answerPing(HttpServerRequest request, String id, Report run, Reply reply) {
+    if (reply instanceof Reply.Applied) {
+      counters.beats.increment();
+      send(request, 200, HttpHeaderValues.TEXT_PLAIN, "OK");
+    } else {
+      answer(request, id, run, reply);
+    }
   }
 
   /** Answers a beat that exceeds a limit of its profile, and then returns false. */
@@ -274,8 +326,8 @@ public final class HttpIngress {
   }
 
   /** A client that names a profile is expected to follow the interval in each response. */
-  private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
-    boolean follows = !usage.profile().isEmpty();
+  private ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayFollow) {
+    boolean follows = mayFollow && !usage.profile().isEmpty();
     ClientSpec profiled = profiles.profiled(spec, usage, follows);
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
@@ -345,19 +397,24 @@ public final class HttpIngress {
   }
 
   private void send(HttpServerRequest request, int status, String body, int retryAfterSeconds) {
+    if (retryAfterSeconds > 0 && !request.response().ended()) {
+      request.response().putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(retryAfterSeconds));
+    }
+    send(
+        request,
+        status,
+        status < 400 ? HttpHeaderValues.APPLICATION_JSON : Problem.CONTENT_TYPE,
+        body);
+  }
+
+  private void send(HttpServerRequest request, int status, CharSequence type, String body) {
     if (request.response().ended() || request.response().closed()) {
       return;
     }
-    if (retryAfterSeconds > 0) {
-      request.response().putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(retryAfterSeconds));
-    }
-
     request
         .response()
         .setStatusCode(status)
-        .putHeader(
-            HttpHeaders.CONTENT_TYPE,
-            status < 400 ? HttpHeaderValues.APPLICATION_JSON : Problem.CONTENT_TYPE)
+        .putHeader(HttpHeaders.CONTENT_TYPE, type)
         .putHeader(HttpHeaders.CACHE_CONTROL, HttpHeaderValues.NO_STORE)
         .end(body)
         .onFailure(failure -> counters.unsent.increment());

@@ -1,11 +1,11 @@
 package io.phial.node.ingress.probe;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.phial.node.sockets.UnpooledRequest;
+import io.phial.node.config.Url;
+import io.phial.node.outbound.OutboundHttp;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
@@ -22,12 +22,13 @@ final class HealthClient {
   // Closes connections to servers that accept but never respond.
   private static final int IDLE_SECONDS_MAX = 120;
 
-  private final HttpClientAgent client;
+  private final OutboundHttp client;
 
   /** Creates a client that abandons connection attempts after this time. */
   HealthClient(Vertx vertx, int connectMillis) {
     client =
-        vertx.createHttpClient(
+        new OutboundHttp(
+            vertx,
             new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
                 .setIdleTimeout(IDLE_SECONDS_MAX)
@@ -44,14 +45,12 @@ final class HealthClient {
     RequestOptions options =
         new RequestOptions()
             .setMethod(HttpMethod.POST)
-            .setHost(host)
-            .setPort(port)
-            .setURI(HealthMessages.CHECK_PATH)
             .putHeader("content-type", "application/grpc+proto")
             .putHeader("te", "trailers");
     Buffer question = HealthMessages.framed(HealthMessages.request(service));
-    return UnpooledRequest.send(
-        client,
+    return client.send(
+        Url.parse("http://" + host + ":" + port + HealthMessages.CHECK_PATH),
+        OutboundHttp.Route.DIRECT,
         options,
         timeoutMillis,
         request -> request.send(question).compose(HealthClient::isServing));

@@ -4,8 +4,6 @@ import static io.phial.common.Nanos.MILLI;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.netty.channel.ConnectTimeoutException;
-import io.netty.resolver.dns.DnsNameResolver;
 import io.phial.Transport;
 import io.phial.common.DurationText;
 import io.phial.core.report.Caller;
@@ -15,29 +13,26 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.config.Url;
 import io.phial.node.ingress.ConnectionTimingWheel;
+import io.phial.node.outbound.Outbound;
+import io.phial.node.outbound.OutboundHttp;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.DedicatedEventLoop;
-import io.phial.node.sockets.UnpooledRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
-import java.net.UnknownHostException;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,14 +46,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class Prober {
   private static final long STAY_OPEN_MILLIS_MAX = 250;
-  private static final int CAUSE_CHARACTERS_MAX = 100;
+  private static final int REDIRECTS_MAX = 10;
   private static final byte[] NOTHING = {};
   private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
 
   private final Vertx vertx;
   private final ClientProtocolSettings.Probes config;
   private final ReportSink sink;
-  private final HttpClientAgent http;
+  private final OutboundHttp http;
   private final NetClient tcp;
   private final HealthClient grpc;
   private final Counter succeeded;
@@ -85,8 +80,8 @@ public final class Prober {
         config.targets().stream().mapToInt(t -> (int) t.timeout().toMillis()).max().orElse(0);
     // Each probe opens a new connection, to verify that the target still accepts connections.
     this.http =
-        vertx.createHttpClient(
-            new HttpClientOptions().setKeepAlive(false).setConnectTimeout(longestMillis));
+        new OutboundHttp(
+            vertx, new HttpClientOptions().setKeepAlive(false).setConnectTimeout(longestMillis));
     this.tcp = vertx.createNetClient(new NetClientOptions());
     this.grpc = new HealthClient(vertx, longestMillis);
     this.succeeded = meters.counter("phial_probes", "outcome", "succeeded");
@@ -166,25 +161,9 @@ public final class Prober {
   }
 
   static String cause(ProbeTarget target, Throwable failure) {
-    if (failure instanceof UnknownHostException) {
-      return DnsNameResolver.isTransportOrTimeoutError(failure)
-          ? "no answer from the name server"
-          : "no such host";
-    }
-    if (failure instanceof TimeoutException || failure instanceof ConnectTimeoutException) {
-      return "timed out after " + DurationText.exact(target.timeout());
-    }
-    String text = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
-    if (ConnectFailures.isRefused(failure)) {
-      return "connection refused";
-    }
-    if (failure instanceof IllegalArgumentException) {
-      // The parser quotes a malformed answer, and that may echo a secret in the request.
-      return "the answer is not HTTP";
-    }
-    // The message may quote what the target sent.
-    return text.substring(0, Math.min(text.length(), CAUSE_CHARACTERS_MAX))
-        .replaceAll("[^ -~]", "?");
+    return Outbound.isTimeout(failure)
+        ? "timed out after " + DurationText.exact(target.timeout())
+        : Outbound.describe(failure);
   }
 
   // A tenth of the interval keeps healthy targets well below the concurrency limit.
@@ -217,42 +196,71 @@ public final class Prober {
     long millis = Math.max(1, target.timeout().toMillis());
     return switch (target.kind()) {
       case TCP ->
-          tcp.connect(
-                  new ConnectOptions()
-                      .setHost(target.host())
-                      .setPort(target.port())
-                      // Otherwise the attempt would run for a minute, outside the concurrency
-                      // limit.
-                      .setTimeout((int) millis))
+          Outbound.of(vertx)
+              .connect(
+                  target.host(),
+                  millis,
+                  address ->
+                      tcp.connect(
+                          new ConnectOptions()
+                              .setHost(address.getHostAddress())
+                              .setPort(target.port())
+                              // Otherwise the attempt would run for a minute, outside the
+                              // concurrency
+                              // limit.
+                              .setTimeout((int) millis)))
               .compose(socket -> staysOpen(socket, stayOpenMillis(target)));
-      case HTTP -> get(target, millis);
+      case HTTP ->
+          get(
+              target,
+              Url.parse("http://" + target.host() + ":" + target.port() + target.path()),
+              REDIRECTS_MAX);
       case GRPC ->
           grpc.isServing(target.host(), target.port(), target.path(), millis)
               .compose(serving -> require(serving, "not SERVING"));
     };
   }
 
-  private Future<Void> get(ProbeTarget target, long millis) {
+  /** As the kubelet does, this follows a redirect only on the same host. */
+  private Future<Void> get(ProbeTarget target, Url url, int redirectsLeft) {
     RequestOptions options =
         new RequestOptions()
-            .setMethod(HttpMethod.GET)
-            .setHost(target.host())
-            .setPort(target.port())
-            .setURI(target.path())
             .putHeader("user-agent", "phial-probe")
             .putHeader("connection", "close");
-    return UnpooledRequest.send(
-        http,
-        options,
-        millis,
-        request -> request.send().compose(response -> hasStatus(response, target.expect())));
+    var route = target.usesProxy() ? OutboundHttp.Route.BY_SETTINGS : OutboundHttp.Route.DIRECT;
+    // Only the head matters, so skip the body.
+    return http.send(
+            url,
+            route,
+            options,
+            Math.max(1, target.timeout().toMillis()),
+            request -> request.send().map(response -> response.exceptionHandler(bodyCutOff -> {})))
+        .compose(
+            response -> {
+              int status = response.statusCode();
+              Url next = status == target.expect() ? null : redirect(url, response);
+              if (next == null) {
+                return require(
+                    status == target.expect(),
+                    "status " + status + " instead of " + target.expect());
+              }
+              return redirectsLeft == 1
+                  ? Future.failedFuture(REDIRECTS_MAX + " redirects in a row")
+                  : get(target, next, redirectsLeft - 1);
+            });
   }
 
-  // Only the status matters, so skip the body.
-  private static Future<Void> hasStatus(HttpClientResponse response, int expected) {
-    int status = response.statusCode();
-    response.exceptionHandler(bodyCutOff -> {});
-    return require(status == expected, "status " + status + " instead of " + expected);
+  private static @Nullable Url redirect(Url from, HttpClientResponse response) {
+    String location = response.getHeader("location");
+    if (response.statusCode() / 100 != 3 || location == null) {
+      return null;
+    }
+    try {
+      Url to = Url.parse(from.uri().resolve(location).toString());
+      return to.isHttp() && to.host().equalsIgnoreCase(from.host()) ? to : null;
+    } catch (IllegalArgumentException malformed) {
+      return null;
+    }
   }
 
   private final class Turn implements ConnectionTimingWheel.Item {

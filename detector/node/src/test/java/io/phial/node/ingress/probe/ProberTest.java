@@ -10,6 +10,7 @@ import io.phial.node.ingress.Await;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServer;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -94,6 +96,48 @@ class ProberTest {
             "off: connection refused");
     Await.until(() -> expected.stream().filter(sink.calls::contains).toList(), expected);
     assertThat(Prober.cause(targets.get(0), new UnknownHostException())).isEqualTo("no such host");
+  }
+
+  @Test
+  void shouldFollowRedirectsOnTheSameHost() throws Exception {
+    Map<String, String> locations =
+        Map.of(
+            "/sick",
+            "sick/",
+            "/well",
+            "/well/",
+            "/loop",
+            "/loop",
+            "/away",
+            "http://other.invalid/");
+    HttpServer server =
+        vertx
+            .createHttpServer()
+            .requestHandler(
+                request -> {
+                  String next = locations.getOrDefault(request.path(), "");
+                  int status = request.path().equals("/sick/") ? 503 : next.isEmpty() ? 200 : 302;
+                  request.response().setStatusCode(status).putHeader("location", next).end();
+                });
+    int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+    List<ProbeTarget> targets =
+        locations.keySet().stream()
+            .map(
+                path ->
+                    ProbeTarget.parse(
+                        path.substring(1) + " http://localhost:" + port + path + " interval=1s"))
+            .toList();
+    Await.completed(
+        new Prober(vertx, new ClientProtocolSettings.Probes(targets, 64), sink, meters).start());
+
+    List<String> expected =
+        List.of(
+            "sick: status 503 instead of 200",
+            "well 1000 probe ",
+            "loop: 10 redirects in a row",
+            "away: status 302 instead of 200");
+    Await.until(() -> expected.stream().filter(sink.calls::contains).toList(), expected);
+    Await.completed(server.close());
   }
 
   private ProbeTarget target(String idAndScheme, Consumer<NetSocket> server) throws Exception {

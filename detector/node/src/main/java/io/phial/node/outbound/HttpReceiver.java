@@ -1,11 +1,10 @@
-package io.phial.node.sockets;
+package io.phial.node.outbound;
 
 import io.netty.handler.codec.DateFormatter;
 import io.phial.node.config.Url;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
@@ -25,13 +24,13 @@ public final class HttpReceiver {
 
   private final Url url;
   private final long timeoutMillis;
-  private final HttpClientAgent client;
+  private final OutboundHttp client;
 
   /**
    * How a request ended.
    *
    * @param status 0 if there was no answer
-   * @param text the status or the failure in words, without secrets
+   * @param text the status or the failure in words, without the receiver's address
    * @param retryAfterMillis the pause that the receiver asks for, 0 to one hour
    */
   public record Answer(int status, String text, long retryAfterMillis) {
@@ -44,36 +43,27 @@ public final class HttpReceiver {
   /**
    * Creates a receiver without connecting.
    *
-   * @param timeout for connecting, and again for the answer
+   * @param timeout for each request, with its lookup
    */
   public HttpReceiver(Vertx vertx, Url url, Duration timeout) {
     this.url = url;
     this.timeoutMillis = timeout.toMillis();
     this.client =
-        vertx.createHttpClient(new HttpClientOptions().setConnectTimeout((int) timeoutMillis));
+        new OutboundHttp(vertx, new HttpClientOptions().setConnectTimeout((int) timeoutMillis));
   }
 
   /** Posts a body and discards that of the answer. The future never fails. */
   public Future<Answer> post(Map<String, String> headers, Buffer body) {
-    RequestOptions options =
-        new RequestOptions().setMethod(HttpMethod.POST).setAbsoluteURI(url.uri().toString());
-    if (!url.authorization().isEmpty()) {
-      options.putHeader("authorization", url.authorization().text());
-    }
+    RequestOptions options = new RequestOptions().setMethod(HttpMethod.POST);
     headers.forEach(options::putHeader);
-    return UnpooledRequest.send(
-            client,
+    return client
+        .send(
+            url,
+            OutboundHttp.Route.BY_SETTINGS,
             options,
             timeoutMillis,
             request -> request.send(body).compose(HttpReceiver::read))
-        .otherwise(cause -> new Answer(0, describe(cause), 0));
-  }
-
-  private String describe(Throwable cause) {
-    // The parser quotes a malformed answer, and that may echo the request.
-    return cause instanceof IllegalArgumentException
-        ? "the answer is not HTTP"
-        : cause.toString().replace(url.host(), url.maskedHost());
+        .otherwise(cause -> new Answer(0, Outbound.describe(cause), 0));
   }
 
   private static Future<Answer> read(HttpClientResponse response) {

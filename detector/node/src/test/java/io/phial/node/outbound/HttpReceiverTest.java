@@ -1,4 +1,4 @@
-package io.phial.node.sockets;
+package io.phial.node.outbound;
 
 import static io.phial.node.api.ApiFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,0 +1,261 @@
+package io.phial.client;
+
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+
+import io.phial.client.Statement.Kind;
+import io.phial.common.Bounds;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.LineParser;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends beats and statements as HTTP requests, one at a time. That passes any reverse proxy, but no
+ * closed connection tells the cluster of a crash. Not thread-safe.
+ */
+final class HttpBeater extends Beater {
+  private static final long PAUSE_NANOS_MIN = 100 * MILLI;
+  private static final long PAUSE_NANOS_MAX = 5 * SECOND;
+
+  /** A statement waits for the cluster's disks. */
+  private static final int ANSWER_MILLIS_MAX = 5_000;
+
+  private static final int ANSWER_MILLIS_MIN = 1_000;
+  private static final Pattern CHECK = Pattern.compile("state=(\\w+)(?: wait=(\\S+))? reason=(.*)");
+
+  /** A request to the client's beat URL at one of the nodes. */
+  record Request(int node, String method, String target, String body, int timeoutMillis) {}
+
+  /**
+   * How a request has ended.
+   *
+   * @param status 0 if no node has answered
+   * @param problem empty after a success
+   * @param intervalMillis what the node asks for, or 0
+   */
+  record Answer(int status, String problem, long intervalMillis) {}
+
+  private final Consumer<Request> network;
+  private boolean isWaiting;
+  private @Nullable Statement sent;
+  private long sentNanos;
+  private boolean isBeatDue;
+  private long beatNanos;
+  private long notBeforeNanos;
+  private int failures;
+  private boolean isBackground;
+
+  /** A node has refused the last beat, because this id is that of a job. */
+  private boolean isJob;
+
+  /** The network must call {@link #onAnswer} once for each request. */
+  HttpBeater(
+      BeaterOptions options,
+      ConnectionStatusListener listener,
+      RandomGenerator random,
+      Consumer<Request> network) {
+    super(options, listener, random);
+    this.network = network;
+  }
+
+  @Override
+  void start(long nowNanos) {
+    schedule.start(nowNanos);
+    notBeforeNanos = nowNanos;
+    onWake(nowNanos);
+  }
+
+  @Override
+  void onWake(long nowNanos) {
+    statements.onWake(nowNanos);
+    if (nowNanos - schedule.nextNanos() >= 0) {
+      schedule.advance(nowNanos);
+      if (!options.manual()) {
+        beat("", nowNanos);
+      }
+    }
+    sendIfDue(nowNanos);
+  }
+
+  @Override
+  void beat(String text, long nowNanos) {
+    payload = text.isEmpty() ? payload : text;
+    isBeatDue = true;
+    beatNanos = nowNanos;
+    sendIfDue(nowNanos);
+  }
+
+  @Override
+  void onStatement(long nowNanos) {
+    notBeforeNanos = nowNanos;
+    beat("", nowNanos);
+  }
+
+  @Override
+  void background(boolean value, long nowNanos) {
+    isBackground = value;
+  }
+
+  @Override
+  long wakeAtNanos() {
+    boolean isPausing = !isWaiting && (isBeatDue || statements.isPending());
+    long nextNanos = schedule.nextNanos();
+    return statements.wakeAtNanos(
+        isPausing && notBeforeNanos - nextNanos < 0 ? notBeforeNanos : nextNanos);
+  }
+
+  private void sendIfDue(long nowNanos) {
+    // A beat that could not be sent in time no longer shows that the program is alive.
+    isBeatDue &=
+        !statements.forbidsBeats()
+            && !statements.isIdle()
+            && nowNanos - beatNanos <= schedule.intervalNanos();
+    if (isWaiting
+        || isDone()
+        || nowNanos - notBeforeNanos < 0
+        || !(isBeatDue || statements.isPending())) {
+      return;
+    }
+    sent = statements.pending();
+    if (statements.is(Kind.GOODBYE) && isJob) {
+      statements.fail(tally.problem(), nowNanos); // It would retire that job.
+      return;
+    }
+    isWaiting = true;
+    sentNanos = nowNanos;
+    if (sent == null) {
+      isBeatDue = false;
+      tally.beat();
+      long millis =
+          Math.max(
+              ANSWER_MILLIS_MIN, Math.min(schedule.intervalNanos() / MILLI, ANSWER_MILLIS_MAX));
+      network.accept(new Request(tally.node(), "PUT", target(service()), payload, (int) millis));
+    } else {
+      network.accept(request(sent));
+    }
+  }
+
+  private Request request(Statement statement) {
+    String how = statement.how();
+    boolean isFailedRun = statements.isRun() && ("&" + how).contains("&failure=");
+    String query =
+        switch (statement.kind()) {
+          case QUIET, HANDOVER ->
+              service() + "&quiet=" + Math.max(10, statement.silenceMillis()) + "ms";
+          case GOODBYE -> "";
+          case FAILURE, UNHEALTHY -> service() + failure(how.isEmpty() ? "failed" : how);
+          case FAILED_CHECK -> service() + failedCheck(how);
+          // A failure needs DELETE, and only an exit code makes that the end of a run.
+          case RUN_START, RUN_END ->
+              "&" + how.replaceAll("[\"<>\\\\^`{|}]", "?") + (isFailedRun ? "&exit=0" : "");
+        };
+    boolean isPut =
+        (statements.isRun() && !isFailedRun)
+            || statements.is(Kind.QUIET)
+            || statements.is(Kind.HANDOVER);
+    return new Request(
+        tally.node(), isPut ? "PUT" : "DELETE", target(query), statement.log(), ANSWER_MILLIS_MAX);
+  }
+
+  private static String failedCheck(String encoded) {
+    Matcher parts = CHECK.matcher(encoded);
+    Bounds.check(parts.matches(), "check", "as FailedCheck writes it", encoded);
+    String wait = parts.group(2) == null ? "" : "&wait=" + parts.group(2);
+    return "&check=" + parts.group(1) + wait + failure(parts.group(3));
+  }
+
+  private static String failure(String how) {
+    return "&failure=" + encoded(LineParser.reason(how));
+  }
+
+  private String target(String query) {
+    return "/v1/clients/"
+        + encoded(options.id())
+        + "/beat?incarnation="
+        + options.incarnation()
+        + query;
+  }
+
+  private static String encoded(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8);
+  }
+
+  /** Returns the parameters that declare this client. */
+  private String service() {
+    ClientTraits usage = options.usage();
+    return "&service=true"
+        + (options.leavesInterval() && follows()
+            ? ""
+            : "&interval=" + options.intervalNanos() / MILLI + "ms")
+        + (follows() ? "" : "&follow=false")
+        + (usage.graceMillis() == 0 ? "" : "&grace=" + usage.graceMillis() + "ms")
+        + (usage.profile().isEmpty() ? "" : "&profile=" + usage.profile())
+        + (usage.zone().isEmpty() ? "" : "&zone=" + usage.zone())
+        + (usage.machine().isEmpty() ? "" : "&machine=" + usage.machine())
+        + (follows() ? "&mode=" + (isBackground ? "background" : "foreground") : "");
+  }
+
+  private boolean follows() {
+    return !options.manual() && !options.keepsInterval() && !options.usage().profile().isEmpty();
+  }
+
+  void onAnswer(Answer answer, long nowNanos) {
+    isWaiting = false;
+    isJob = answer.status == 409 || (isJob && answer.status != 200);
+    boolean isCurrent = sent != null && sent.equals(statements.pending());
+    // Nobody needs to leave who was never listed.
+    if (answer.status == 200 || (answer.status == 404 && answer.problem.startsWith("no client "))) {
+      failures = 0;
+      if (isCurrent) {
+        statements.confirm();
+      } else if (sent == null) {
+        onAcknowledged(answer, nowNanos);
+      }
+    } else {
+      onFailed(answer, isCurrent, nowNanos);
+    }
+    sendIfDue(nowNanos);
+  }
+
+  private void onAcknowledged(Answer answer, long nowNanos) {
+    if (follows() && answer.intervalMillis > 0) {
+      schedule.interval(answer.intervalMillis * MILLI, nowNanos);
+    }
+    if (!tally.isRegistered()) {
+      tally.registered(tally.node(), schedule.intervalNanos());
+    }
+    tally.acknowledged(tally.node(), nowNanos - sentNanos);
+  }
+
+  /** Tries each node at once, and then pauses for longer after each round. */
+  private void onFailed(Answer answer, boolean isCurrent, long nowNanos) {
+    failures++;
+    int rounds = failures / tally.size();
+    long pauseNanos =
+        failures % tally.size() == 0
+            ? Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN << Math.min(rounds, 8))
+            : 0;
+    // A longer pause would keep a program silent after the cluster is back.
+    pauseNanos = Math.min(pauseNanos, statements.isPending() ? SECOND : schedule.intervalNanos());
+    notBeforeNanos = nowNanos + pauseNanos;
+    isBeatDue |= sent == null;
+    tally.unregistered();
+    if (answer.status / 100 == 4) {
+      tally.refused(tally.node(), answer.problem, pauseNanos);
+    } else {
+      tally.unreachable(tally.node(), failures, answer.problem);
+    }
+    statements.unreachable(answer.status == 0 && rounds > 0);
+    // Another attempt would get the same answer. A token may be renewed, though.
+    if (isCurrent && (answer.status == 400 || answer.status == 403 || answer.status == 409)) {
+      statements.fail(tally.problem(), nowNanos);
+    }
+    tally.redirect(tally.after(tally.node()));
+  }
+}

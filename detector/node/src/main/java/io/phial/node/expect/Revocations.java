@@ -1,0 +1,75 @@
+package io.phial.node.expect;
+
+import io.phial.core.memory.Row;
+import io.phial.node.expect.Changes.Author;
+import io.phial.node.memory.Memory;
+import io.vertx.core.Future;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The tokens and certificates that no node accepts any more. Each is a fact that is never removed.
+ * Thread-safe; no method blocks.
+ */
+public final class Revocations {
+  private static final String KIND = "revocation";
+  private static final int COUNT_MAX = 10_000;
+
+  /**
+   * See the schema {@code Revocation}.
+   *
+   * @param at in Unix milliseconds
+   */
+  public record Revocation(String id, long at, String author) {}
+
+  private final Memory memory;
+  private final Changes changes;
+  private final Consumer<String> refuse;
+
+  /**
+   * Creates the table. Do so before the memory loads.
+   *
+   * @param refuse gets each revoked id, maybe more than once
+   */
+  public Revocations(Memory memory, Consumer<String> refuse) {
+    this.memory = memory;
+    this.changes = new Changes(memory);
+    this.refuse = refuse;
+    memory.listen(
+        rows ->
+            rows.stream()
+                .filter(row -> row.text().kind().equals(KIND))
+                .forEach(row -> refuse.accept(row.text().subject())));
+  }
+
+  /** Returns all revocations, the newest first. */
+  public List<Revocation> all() {
+    return memory.facts(KIND).stream()
+        .map(Revocations::read)
+        .sorted(Comparator.comparingLong(Revocation::at).reversed())
+        .toList();
+  }
+
+  private static Revocation read(Row fact) {
+    return new Revocation(fact.text().subject(), fact.atMillis(), fact.text().author());
+  }
+
+  /** Revokes an id. Fails like {@link Mutes#put}: a leak cannot wait for a majority. */
+  public Future<Revocation> add(String id, Author author) {
+    return changes.run(
+        author,
+        Memory.Quorum.TWO_OR_ONE,
+        rows -> {
+          Row fact = memory.present(KIND, id);
+          if (fact == null) {
+            changes.checkRoom("revocations", memory.facts(KIND).size(), 0, COUNT_MAX, author);
+            fact = memory.declare(new Row.Text(KIND, id, "", "{}", author.name()));
+            rows.add(Changes.record(memory, "", "revokes the token " + id, author.name()));
+          }
+          rows.add(fact);
+          refuse.accept(id);
+          return read(fact);
+        });
+  }
+}
