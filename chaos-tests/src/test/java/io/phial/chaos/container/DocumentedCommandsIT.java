@@ -38,7 +38,7 @@ class DocumentedCommandsIT {
   private static final Duration LIMIT = Duration.ofMinutes(4);
   private static final String KUBERNETES = "docs/guides/kubernetes.md";
   private static final String ACCESS = "docs/guides/access-control.md";
-  private static final String ISOLATED =
+  static final String ISOLATED =
       "exec unshare --map-root-user --net --pid --mount-proc --kill-child ";
   private static final Pattern BLOCK =
       Pattern.compile("```sh\n(.*?)```\n(?:<!-- ([a-z ]+): ([^\n]*) -->)?", Pattern.DOTALL);
@@ -146,7 +146,7 @@ class DocumentedCommandsIT {
         .isZero();
   }
 
-  private static void assumeRunnable(String script) throws Exception {
+  static void assumeRunnable(String script) throws Exception {
     assumeTrue(
         System.getProperty("os.name").equals("Linux") && succeeds(ISOLATED + "ip link set lo up"),
         "needs Linux namespaces and iproute2");
