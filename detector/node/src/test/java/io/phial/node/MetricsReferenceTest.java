@@ -94,6 +94,8 @@ class MetricsReferenceTest {
       }
       get(node, "/v1/nodes");
       get(node, "/v1/expectations");
+      // The first scrape loads many classes, and may time out on a busy machine.
+      NodeFixture.until("a scrape", () -> get(node, "/metrics").statusCode() == 200);
       return get(node, "/metrics").body();
     } finally {
       await(node.stop());
