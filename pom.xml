@@ -117,7 +117,7 @@
     <!-- Libraries set this to false, and get sources, Javadoc and a standalone POM in a release. -->
     <module.internal>true</module.internal>
     <javadoc.show>protected</javadoc.show>
-    <surefire.timeout>1500</surefire.timeout>
+    <surefire.timeout>2400</surefire.timeout>
     <!-- Error Prone is slow, so only the profile `slow` applies it to tests. -->
     <errorprone.excluded>.*/(generated-|src/test/java/).*</errorprone.excluded>
     <!-- Frameworks fill the excluded fields. Tests may pass null on purpose, so they are left out. -->

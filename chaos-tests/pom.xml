@@ -15,7 +15,7 @@
   <properties>
     <slow.jvm>-XX:TieredStopAtLevel=4</slow.jvm>
     <main.class>io.phial.chaos.Main</main.class>
-    <forkCount>3</forkCount>
+    <forkCount>2</forkCount>
   </properties>
   <dependencies>
     <dependency>

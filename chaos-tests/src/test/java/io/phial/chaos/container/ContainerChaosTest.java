@@ -12,6 +12,7 @@ import com.github.dockerjava.api.DockerClient;
 import io.phial.client.Phial;
 import io.phial.demo.Sighting;
 import io.phial.demo.VerdictEvent;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -44,13 +45,20 @@ class ContainerChaosTest {
   private static final long FRESH_MILLIS = 250;
 
   @AutoClose private PodCluster pods;
+
+  @SuppressWarnings("UnusedVariable") // JUnit closes it.
+  @AutoClose
+  private FileChannel turn;
+
   private DockerClient docker;
 
   private long faultMillis;
   private int canaries;
 
   @BeforeAll
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void start(@TempDir Path dir) throws Exception {
+    turn = Engine.awaitTurn();
     pods = new PodCluster("dev", dir);
     docker = Engine.client();
     pods.start();

@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,9 +35,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>The access guide runs as a reader pastes it: in one go, without root, and with no repetition.
  */
+@Timeout(value = 9, unit = TimeUnit.MINUTES)
 class DocumentedCommandsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final Duration LIMIT = Duration.ofMinutes(4);
+  private static final Duration LIMIT = Duration.ofMinutes(8);
   private static final String KUBERNETES = "docs/guides/kubernetes.md";
   private static final String ACCESS = "docs/guides/access-control.md";
   static final String ISOLATED =

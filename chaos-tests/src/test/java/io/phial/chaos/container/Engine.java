@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.github.dockerjava.api.DockerClient;
 import io.phial.harness.Tool;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +46,18 @@ final class Engine {
         Boolean.parseBoolean(System.getenv("TESTCONTAINERS_RYUK_DISABLED")),
         "the containers are removed by label, so set TESTCONTAINERS_RYUK_DISABLED=true");
     assumeTrue(DockerClientFactory.instance().isDockerAvailable(), "no container engine answers");
+  }
+
+  /**
+   * Waits until no other test JVM runs a cluster in containers. Close the result to let the next
+   * one start. Two such clusters on two cores keep each other from starting.
+   */
+  static FileChannel awaitTurn() throws IOException {
+    FileChannel file =
+        FileChannel.open(
+            Path.of("target/containers.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    var unused = file.lock();
+    return file;
   }
 
   static boolean succeeds(String... command) throws IOException, InterruptedException {

@@ -10,6 +10,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.testcontainers.containers.GenericContainer;
@@ -27,7 +30,7 @@ import org.testcontainers.containers.wait.strategy.Wait;
  * Three nodes as Docker runs them on three hosts. Each has a network of its own, and the others
  * reach it only through the ports that it has published on the host.
  */
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Timeout(value = 8, unit = TimeUnit.MINUTES)
 class PublishedPortsTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final String KEYS =
@@ -43,6 +46,16 @@ class PublishedPortsTest {
   private final List<GenericContainer<?>> nodes = new ArrayList<>();
   private final List<Network> networks = new ArrayList<>();
   private String host = "";
+
+  @SuppressWarnings("UnusedVariable") // JUnit closes it.
+  @AutoClose
+  private FileChannel turn;
+
+  @BeforeEach
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void awaitTurn() throws IOException {
+    turn = Engine.awaitTurn();
+  }
 
   @AfterEach
   void stop() {
@@ -117,10 +130,10 @@ class PublishedPortsTest {
     container
         .withNetwork(networks.get(node))
         .withEnv("PHIAL_GOSSIP_KEYS", KEYS)
-        .withEnv("JAVA_TOOL_OPTIONS", "-Xmx256m");
+        .withEnv("JAVA_TOOL_OPTIONS", "-Xmx256m -XX:TieredStopAtLevel=1");
     container
         .withCommand(command.toArray(String[]::new))
-        .waitingFor(Wait.forLogMessage(".*node starting.*", 1));
+        .waitingFor(Wait.forLogMessage(".*node ready.*", 1).withStartupTimeout(LIMIT));
     container.setPortBindings(published);
     nodes.add(container);
     container.start();

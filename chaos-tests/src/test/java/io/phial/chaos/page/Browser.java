@@ -26,7 +26,7 @@ import org.openqa.selenium.logging.LogType;
 
 /** The installed Chromium, without a window. Skips the test if it is missing. */
 final class Browser implements AutoCloseable {
-  static final Duration LIMIT = Duration.ofMinutes(2);
+  static final Duration LIMIT = Duration.ofMinutes(4);
   static final int WIDE_PIXELS = 1280;
   static final int NARROW_PIXELS = 380;
   private static final Path SCREENSHOTS = Path.of("target/screenshots");
