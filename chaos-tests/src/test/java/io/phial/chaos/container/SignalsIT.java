@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What signals and pipes do to the packaged programs. */
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs signals, /proc and /dev/full")
 class SignalsIT {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 

@@ -93,7 +93,7 @@ class OverHttpTest {
   }
 
   @Test
-  @DisabledOnOs(OS.WINDOWS)
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command needs sh")
   void shouldSendTheEndOfTheOutputOnlyOfAFailedCommand() throws Exception {
     String failing = "echo the last words >&2; exit 4";
     assertThat(
