@@ -261,7 +261,7 @@ final class AlertRules {
                     .count();
             yield live < Story.GROUP_MIN ? "" : live + " members were live";
           }
-          case MACHINE -> "there is no machine";
+          case MACHINE, CERTIFICATE -> "there is no machine and no probe";
           case PHIAL, BLIND ->
               hasFault(notice, fromMillis, untilMillis) ? "" : "there was no such fault";
         };

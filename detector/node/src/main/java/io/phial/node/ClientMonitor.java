@@ -16,6 +16,8 @@ import io.phial.node.alerts.AlertService;
 import io.phial.node.alerts.ClusterSurvey;
 import io.phial.node.alerts.Delivery;
 import io.phial.node.api.ExpectationsApi;
+import io.phial.node.auth.Rights;
+import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
@@ -25,11 +27,14 @@ import io.phial.node.events.EventService;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.expect.Certificates;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.ExpectedClients;
 import io.phial.node.expect.GoneNodes;
 import io.phial.node.expect.Mutes;
+import io.phial.node.expect.OwnExpectations;
 import io.phial.node.gossip.GossipService;
+import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
 import io.phial.node.logging.Logging;
@@ -97,9 +102,13 @@ final class ClientMonitor {
   private final Mutes mutes;
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
+  private final Certificates certificates;
+  private final Prober prober;
   private final AlertService alerts;
   private final UptimeRecorder uptime;
   private final DarkMachineService machines;
+  private volatile List<String> awaitingRestart = List.of();
+  private volatile boolean isStopping;
   private volatile boolean isInMinority;
   private volatile boolean isNodeAway;
   private volatile boolean isCatchingUp;
@@ -131,7 +140,7 @@ final class ClientMonitor {
     database = nodeMemory.database;
     expectations =
         new Expectations(
-            memory, config.get(Settings.EXPECT_IDS), config.get(Settings.EXPECT_WITHIN).toNanos());
+            memory, config.expectations(), config.get(Settings.EXPECT_WITHIN).toNanos());
     jobs =
         new JobFacts(
             memory, config.get(Settings.CLIENTS_DEAD_RETENTION).toNanos(), this::onJobsChanged);
@@ -163,7 +172,18 @@ final class ClientMonitor {
             warm::memory,
             this::problemTexts);
     mutes = new Mutes(memory);
-    expectationCounts = new ExpectationCounts(expectations, shards, queries, bus, meters);
+    certificates = new Certificates(memory, expectations);
+    prober =
+        new Prober(
+            vertx,
+            DerivedLimits.CONCURRENT_PROBES,
+            config.get(Settings.PROBE_LINK_LOCAL),
+            routing,
+            certificates::onSeen,
+            meters);
+    delivery.notes(expectations::notesOf);
+    expectationCounts =
+        new ExpectationCounts(expectations, certificates, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
     var survey =
         new ClusterSurvey(
@@ -175,6 +195,7 @@ final class ClientMonitor {
             gossip,
             expectations,
             expectationCounts,
+            certificates,
             machines,
             id -> memory.nodes().whoDeclaredGone(id) != null,
             this::problems);
@@ -191,12 +212,7 @@ final class ClientMonitor {
             id -> id.equals(config.node().id()) || gossip.all().ids(MemberState.ALIVE).contains(id),
             alerts::retireNode);
     return new ExpectationsApi(
-        expectations,
-        goneNodes,
-        expectationCounts::get,
-        routing,
-        config.publicUrl(),
-        alerts::retire);
+        expectations, goneNodes, expectationCounts::get, routing, config, alerts::retire);
   }
 
   /** See {@link Memory#epochMillis}. */
@@ -250,6 +266,13 @@ final class ClientMonitor {
     problems.addAll(Cause.DATA_DIR.of(warm.problems()));
     problems.addAll(Cause.DEVICES_REFUSED.of(ingressProblems.get()));
     problems.addAll(Cause.MACHINES.of(machines.problems()));
+    problems.addAll(Cause.PROBES.of(prober.problems()));
+    if (!awaitingRestart.isEmpty()) {
+      problems.add(
+          new Problem(
+              Cause.RESTART_NEEDED,
+              "these changed settings need a restart: " + String.join(", ", awaitingRestart)));
+    }
     problems.addAll(memory.problems());
     problems.addAll(Cause.MEMORY.of(expectations.problems()));
     if (!database.isOnDisk() && expectations.hasStored()) {
@@ -338,6 +361,39 @@ final class ClientMonitor {
         .compose(loaded -> alerts.load())
         .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
         .compose(deployed -> startRecording());
+  }
+
+  /** Starts to probe, and to retire what is no longer expected. Call once this node has joined. */
+  void startProbes() {
+    var own =
+        new OwnExpectations(
+            memory,
+            expectations,
+            routing,
+            jobs::contains,
+            prober::follow,
+            id -> alerts.retire(id, Rights.ALL));
+    memory
+        .loop()
+        .every(
+            500,
+            () -> {
+              if (!isStopping) {
+                own.tick();
+              }
+            });
+  }
+
+  void stopProbes() {
+    isStopping = true;
+    prober.stop();
+  }
+
+  /** Takes the receivers and the expectations of new settings. */
+  void reconfigure(NodeConfig next, List<String> needRestart) {
+    expectations.reload(next.expectations());
+    delivery.reconfigure(next.delivery());
+    awaitingRestart = needRestart;
   }
 
   /** Passes on whether this node has caught up, and which nodes an operator has declared gone. */

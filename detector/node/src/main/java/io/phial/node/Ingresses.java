@@ -22,7 +22,6 @@ import io.phial.node.ingress.broker.BrokerConnector;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.mqtt.MqttIngress;
 import io.phial.node.ingress.mqtt.MqttIngressOptions;
-import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.tcp.TcpIngress;
 import io.phial.node.ingress.tcp.TcpIngressOptions;
 import io.phial.node.ingress.udp.SessionIssuer;
@@ -91,7 +90,6 @@ final class Ingresses {
   private final HttpIngress http;
   private final @Nullable WebSocketIngress webSocket;
   private final @Nullable MqttIngress mqtt;
-  private final @Nullable Prober prober;
   private final @Nullable BrokerConnector broker;
   private Future<List<ClientEndpoints>> others = Future.succeededFuture(List.of());
 
@@ -170,8 +168,6 @@ final class Ingresses {
             ? null
             : new MqttIngress(
                 vertx, mqttOptions, sockets, m.tlsPort(), authenticator, sink, profiles, meters);
-    ClientProtocolSettings.Probes probes = protocols.probes();
-    prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sink, meters);
     broker =
         protocols.broker() == null
             ? null
@@ -182,8 +178,7 @@ final class Ingresses {
    * Returns how many extra event loops the optional protocols need, one for each enabled protocol.
    */
   static int loops(ClientProtocolSettings config) {
-    int loops = config.probes().targets().isEmpty() ? 0 : 1;
-    loops += config.broker() == null ? 0 : 1;
+    int loops = config.broker() == null ? 0 : 1;
     loops += config.webSocket().isOff() ? 0 : 1;
     return loops + (config.mqtt().isOff() ? 0 : 1);
   }
@@ -214,9 +209,6 @@ final class Ingresses {
     }
     if (mqtt != null) {
       opening.add(mqtt.start());
-    }
-    if (prober != null) {
-      opening.add(prober.start());
     }
     return Future.all(opening).onSuccess(opened -> logPorts()).mapEmpty();
   }
@@ -304,9 +296,6 @@ final class Ingresses {
     }
     if (mqtt != null) {
       stopping.add(mqtt.stop(toMqtt(known)));
-    }
-    if (prober != null) {
-      stopping.add(prober.stop());
     }
     return Future.join(stopping).mapEmpty();
   }

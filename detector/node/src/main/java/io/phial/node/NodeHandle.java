@@ -1,11 +1,10 @@
 package io.phial.node;
 
 import io.phial.membership.wire.NodeInfo;
-import io.phial.node.config.EffectiveSetting;
+import io.phial.node.config.SettingsSource;
 import io.phial.node.events.EventJournal;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.List;
 
 /**
  * The interface through which the command line controls a node.
@@ -28,8 +27,8 @@ public interface NodeHandle {
   /** Returns the node's journal of the cluster's verdicts. */
   EventJournal events();
 
-  /** Gives the node the settings to show to administrators. Call it before the start. */
-  default void show(List<EffectiveSetting> settings) {}
+  /** Gives the node the source of its settings, to show and to reload. Call it before the start. */
+  default void follow(SettingsSource source) {}
 
   /** Completes when an administrator asks for a {@link #stop}. */
   default Future<Void> drainRequested() {

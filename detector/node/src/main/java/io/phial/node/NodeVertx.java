@@ -18,10 +18,13 @@ final class NodeVertx {
   private static final Logger LOG = LoggerFactory.getLogger(NodeVertx.class);
 
   /**
-   * One each for TCP, routing, gossip, the view and the memory, and one for the API, timers and the
-   * bus.
+   * One each for TCP, routing, gossip, probes, the view and the memory, and one for the API, timers
+   * and the bus.
    */
-  private static final int LOOPS_BESIDE_SHARDS = 6;
+  private static final int LOOPS_BESIDE_SHARDS = 7;
+
+  /** Probes mostly end at once. The general reserve of open files covers the rest. */
+  private static final int PROBE_FILES = 64;
 
   private NodeVertx() {}
 
@@ -45,9 +48,7 @@ final class NodeVertx {
     Vertx opened = BudgetedTransport.open(options(config));
     // A node on loopback has few clients. It still warns when it has to refuse one.
     Level level = OriginPolicy.isLoopback(config.node().bind()) ? Level.INFO : Level.WARN;
-    OpenFileBudget.of(opened)
-        .fitToProcess(
-            config.clients().connectionsMax(), config.protocols().probes().concurrencyMax(), level);
+    OpenFileBudget.of(opened).fitToProcess(config.clients().connectionsMax(), PROBE_FILES, level);
     if (config.get(Settings.NODE_NATIVE_TRANSPORT) && !opened.isNativeTransportEnabled()) {
       LOG.info(
           "native transport is unavailable, falling back to the JDK transport: {}",

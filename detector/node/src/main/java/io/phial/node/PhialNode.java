@@ -11,10 +11,12 @@ import io.phial.node.api.HistoryApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
-import io.phial.node.config.EffectiveSetting;
+import io.phial.node.auth.SignIn;
+import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.config.Settings;
+import io.phial.node.config.SettingsSource;
 import io.phial.node.config.StartException;
 import io.phial.node.disk.Database;
 import io.phial.node.events.EventJournal;
@@ -29,11 +31,12 @@ import io.phial.node.metrics.Metrics;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.sockets.ClientAuthorities;
 import io.phial.node.sockets.PemFiles;
+import io.phial.node.sockets.Reloader;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.List;
+import java.time.Duration;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * #start} and {@link #stop} once each.
  */
 public final class PhialNode implements NodeHandle {
+  private static final Duration SETTINGS_POLL = Duration.ofSeconds(2);
+
   private final NodeConfig config;
   private final FormatLevels formats;
   private final Metrics metrics;
@@ -58,6 +63,7 @@ public final class PhialNode implements NodeHandle {
   private final HealthApi health;
   private final AdminApi admin;
   private volatile @Nullable NodeInfo info;
+  private volatile @Nullable SettingsSource settings;
   private volatile boolean isRestored;
 
   /**
@@ -142,6 +148,9 @@ public final class PhialNode implements NodeHandle {
         new BackupApi(vertx, config.node().id(), memory.memory, memory.disk::keptSinceMillis));
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
+    if (authenticator instanceof AccessControl access) {
+      api.signIn(new SignIn(vertx, config, access, memory.memory));
+    }
     api.revocations(new Revocations(memory.memory, authenticator::revoke));
     api.history(
         new HistoryApi(
@@ -188,7 +197,12 @@ public final class PhialNode implements NodeHandle {
               }
             })
         .compose(restored -> join())
-        .onSuccess(joined -> clients.alerts().start());
+        .onSuccess(
+            joined -> {
+              clients.alerts().start();
+              clients.startProbes();
+              watchSettings();
+            });
   }
 
   private void startMemory() {
@@ -203,6 +217,7 @@ public final class PhialNode implements NodeHandle {
   public Future<Void> stop() {
     memory.memory.beginToStop();
     clients.machines().stop();
+    clients.stopProbes();
     Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
     // A failed start must not replace state that this node has not restored.
@@ -232,8 +247,26 @@ public final class PhialNode implements NodeHandle {
   }
 
   @Override
-  public void show(List<EffectiveSetting> settings) {
-    admin.show(settings);
+  public void follow(SettingsSource source) {
+    admin.show(source.effective());
+    settings = source;
+  }
+
+  private void watchSettings() {
+    SettingsSource source = settings;
+    if (source != null) {
+      new Reloader(metrics.registry(), "phial.settings.reloads", "the settings")
+          .start(vertx, SETTINGS_POLL, () -> vertx.executeBlocking(() -> reload(source), false));
+    }
+  }
+
+  private boolean reload(SettingsSource source) throws ConfigException {
+    boolean isNew = source.poll();
+    if (isNew) {
+      admin.show(source.effective());
+      clients.reconfigure(source.latest().config(), source.awaitingRestart());
+    }
+    return isNew;
   }
 
   @Override

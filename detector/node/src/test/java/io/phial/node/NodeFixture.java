@@ -130,11 +130,13 @@ public final class NodeFixture {
   }
 
   public static void until(String what, Callable<Boolean> condition) throws Exception {
+    until(what, LIMIT_SECONDS, condition);
+  }
+
+  static void until(String what, int seconds, Callable<Boolean> condition) throws Exception {
     long begun = System.nanoTime();
     while (!condition.call()) {
-      assertThat(System.nanoTime() - begun)
-          .as(what)
-          .isLessThan(TimeUnit.SECONDS.toNanos(LIMIT_SECONDS));
+      assertThat(System.nanoTime() - begun).as(what).isLessThan(TimeUnit.SECONDS.toNanos(seconds));
       LockSupport.parkNanos(10_000_000);
     }
   }

@@ -58,7 +58,9 @@ public record Alert(
     /** Phial itself has a problem. */
     PHIAL,
     /** Phial cannot tell whether some clients are alive. */
-    BLIND;
+    BLIND,
+    /** The certificate of a probe's target expires soon. Always a warning. */
+    CERTIFICATE;
 
     /** Returns whether such an alert stands for failing clients. */
     public boolean isAboutClients() {

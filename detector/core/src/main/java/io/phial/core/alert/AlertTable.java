@@ -142,7 +142,7 @@ public final class AlertTable {
    * @param clients those that have not been seen well since they failed
    * @param dueAtMillis when a hidden alert may open
    * @param isRetired true if somebody gave up on what is no longer listed
-   * @param beganAtMillis when its subject was first found failing
+   * @param beganAtMillis when its subject first missed a beat, or else was first found failing
    */
   public record Row(
       Alert alert,
@@ -200,6 +200,7 @@ public final class AlertTable {
       this.kind = kind;
       this.subject = subject;
       this.share = Tenants.shareOf(subject);
+      isWarning = kind == Kind.CERTIFICATE;
       machine = kind == Kind.MACHINE ? subject.substring(ClientIds.MACHINES.length()) : null;
     }
 
@@ -242,8 +243,7 @@ public final class AlertTable {
     }
 
     Row row(long closedAtMillis) {
-      String prefix =
-          kind == Kind.CLIENT || kind == Kind.MACHINE ? Tenants.groupOf(subject) : subject;
+      String prefix = kind == Kind.GROUP || kind == Kind.MANY ? subject : Tenants.groupOf(subject);
       String group = kind.isAboutPhial() ? "" : prefix.replaceFirst("/$", "");
       var alert =
           new Alert(
@@ -393,7 +393,7 @@ public final class AlertTable {
     for (Entry entry : List.copyOf(entries.values())) {
       entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
       weigh(entry, present, nowMillis);
-      describe(entry, present.clients);
+      describe(entry, present.clients, nowMillis);
       if (!entry.isHidden()) {
         closeIfSteady(entry, present, nowMillis);
       } else if (entry.kind.isAboutClients()) {
@@ -569,12 +569,16 @@ public final class AlertTable {
     }
   }
 
-  private static void describe(Entry entry, Findings findings) {
+  private static void describe(Entry entry, Findings findings, long nowMillis) {
     if (entry.clients.isEmpty() && entry.unnamed == 0) {
       return;
     }
     String first = entry.clients.stream().findFirst().orElse("");
     Explanation why = findings.explanations().get(first);
+    if (why != null && entry.isHidden()) {
+      entry.beganAtMillis =
+          Math.min(entry.beganAtMillis, Math.max(1, nowMillis - why.overdueMillis()));
+    }
     entry.count = entry.clients.size() + entry.unnamed;
     if (entry.kind == Kind.MANY) {
       entry.examples = entry.clients.stream().limit(EXAMPLES_MAX).toList();
@@ -630,6 +634,8 @@ public final class AlertTable {
           entry.members = met.members;
         }
       }
+    } else if (entry.kind == Kind.CERTIFICATE && entry.isRetired) {
+      entry.ending = Ending.FORGOTTEN;
     } else if (entry.kind == Kind.MACHINE && present.isRemoved.test(entry.subject)) {
       entry.ending = Ending.MACHINE_REMOVED;
     } else if (entry.kind == Kind.PHIAL && !present.wellNodes.contains(entry.subject)) {

@@ -162,7 +162,7 @@ public final class FailureScan {
     }
     boolean isApart = state == Health.RUN_FAILED || health.expected().clients().contains(id);
     // A member that is simply gone may have been replaced. Its group's minimum tells.
-    if (watched.contains(id) || (state == Health.DEAD && !isApart && !groups.isEmpty())) {
+    if (watched.contains(id) || (state == Health.DEAD && !isApart && health.isOrDiedAsMember(id))) {
       return;
     }
     if (!isApart && isPod(row, id) && failsToStart(id, state)) {
@@ -198,11 +198,18 @@ public final class FailureScan {
         PayloadText.readable(
                 isMadeGood ? Objects.requireNonNull(run).payload() : health.payload(id))
             .replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
+    boolean isSilent =
+        client.verdict() == Verdict.DEAD
+            && !client.spec().isJob()
+            && !health.hasReportedFailure(id);
+    long overdueNanos =
+        isSilent ? Math.max(0, client.silenceNanos() - client.spec().intervalNanos()) : 0;
     return new Explanation(
         cut(reason, PastVerdict.REASON_CHARS_MAX),
         details,
         client.spec().zone(),
-        client.spec().machine());
+        client.spec().machine(),
+        overdueNanos / Nanos.MILLI);
   }
 
   /** The reason of a live client changes with each beat, and each change of an alert is saved. */

@@ -26,8 +26,19 @@ public record Findings(
     Map<String, Members> members,
     List<Blindness> blindness) {
 
-  /** Why a client is failing. The details are its last payload. */
-  public record Explanation(String reason, String details, String zone, String machine) {
+  /**
+   * Why a client is failing.
+   *
+   * @param details its last payload
+   * @param overdueMillis for how long a beat has been overdue, if its silence is the reason
+   */
+  public record Explanation(
+      String reason, String details, String zone, String machine, long overdueMillis) {
+    /** Explains a failure that was found as it began. */
+    public Explanation(String reason, String details, String zone, String machine) {
+      this(reason, details, zone, machine, 0);
+    }
+
     Explanation(String reason) {
       this(reason, "", "", "");
     }

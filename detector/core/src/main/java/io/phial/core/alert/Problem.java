@@ -13,7 +13,7 @@ public record Problem(Cause cause, String text) {
   public enum Cause {
     /** The node cannot join others, or their settings do not match. */
     JOIN,
-    /** A file with keys or certificates cannot be used. */
+    /** A file with keys, certificates or settings cannot be used. */
     KEY_FILES,
     /** The keys that verify tokens cannot be loaded. */
     TOKEN_KEYS,
@@ -48,7 +48,16 @@ public record Problem(Cause cause, String text) {
     /** A port of a live node is out of reach. */
     PEER_PORT,
     /** The log cannot be written. */
-    LOG;
+    LOG,
+    /** Probes do not run on time, or count for nothing. */
+    PROBES,
+    /** The settings have changed in a way that needs a restart. */
+    RESTART_NEEDED;
+
+    /** Returns whether each rollout of new settings has this problem for a while. */
+    boolean isPartOfRollout() {
+      return this == EXPECTATIONS_DIFFER || this == RESTART_NEEDED;
+    }
 
     /** Returns one problem with this cause for each sentence. */
     public List<Problem> of(List<String> texts) {

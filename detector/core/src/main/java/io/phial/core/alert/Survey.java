@@ -49,7 +49,7 @@ public record Survey(
   private static final long PROBLEM_MILLIS = 30_000;
   private static final long UNCERTAIN_MILLIS = 60_000;
 
-  /** Answers are up to 2 s apart, and a job's grace is rarely shorter than this. */
+  private static final long ROLLOUT_MILLIS = 300_000;
 
   /** How much of the cluster the answers cover. */
   public enum Coverage {
@@ -76,7 +76,7 @@ public record Survey(
    * @param version of its alerts
    * @param slots how many slots it has looked at
    * @param epochMillis its wall clock
-   * @param machines the conditions of dark machines
+   * @param machines the conditions of dark machines, and of certificates
    */
   public record Answer(
       String node,
@@ -185,7 +185,13 @@ public record Survey(
         one -> texts.computeIfAbsent(one.cause(), first -> new ArrayList<>()).add(one.text()));
     texts.forEach(
         (cause, own) ->
-            to.add(problem(node, cause, own.size(), String.join("; ", own), PROBLEM_MILLIS)));
+            to.add(
+                problem(
+                    node,
+                    cause,
+                    own.size(),
+                    String.join("; ", own),
+                    cause.isPartOfRollout() ? ROLLOUT_MILLIS : PROBLEM_MILLIS)));
     // A store that is cut off soon continues without the others. That is still the same problem.
     if (node.equals(self) && !silent.isEmpty() && !texts.containsKey(Problem.Cause.STORE_AWAY)) {
       String reason =

@@ -10,9 +10,11 @@ import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.ClientIds;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
@@ -48,6 +50,7 @@ public final class ClientHealth {
   private final Map<String, FailedChecks> failedChecks = new HashMap<>();
   private final Map<String, Long> awaySinceNanos = new HashMap<>();
 
+  private final Set<String> diedAsMembers = new HashSet<>();
   private Expected expected = Expected.NOTHING;
 
   /**
@@ -180,8 +183,21 @@ public final class ClientHealth {
     return expected;
   }
 
+  /** Returns whether a minimum covers a client, or did when it died. Its end is then no news. */
+  public boolean isOrDiedAsMember(String id) {
+    return expected.hasMinimum(id) || diedAsMembers.contains(id);
+  }
+
   /** Replaces the expectations. */
   public void expect(Expected all) {
+    if (!all.equals(expected) && !all.groups().containsAll(expected.groups())) {
+      shard.forEachRow(
+          row -> {
+            if (shard.verdict(row) == Verdict.DEAD && expected.hasMinimum(shard.id(row))) {
+              diedAsMembers.add(shard.id(row));
+            }
+          });
+    }
     expected = all;
   }
 
@@ -190,6 +206,7 @@ public final class ClientHealth {
     String id = change.id();
     int row = shard.rowOf(id);
     awaySinceNanos.remove(id);
+    diedAsMembers.remove(id);
     if (change.to() == Verdict.ALIVE) {
       failedChecks.remove(id);
     } else if (change.to() == Verdict.LEFT) {
@@ -239,6 +256,7 @@ public final class ClientHealth {
   public void sweep(long nowNanos) {
     crashLoops.sweep(id -> shard.rowOf(id) != Shard.NONE, nowNanos);
     failedRuns.sweep(nowNanos);
+    diedAsMembers.removeIf(id -> shard.rowOf(id) == Shard.NONE);
     failedChecks.values().removeIf(checks -> nowNanos - checks.lastNanos > CHECKS_NANOS);
     awaySinceNanos.keySet().removeIf(id -> !expected.clients().contains(id) || !hasLeft(id));
     for (String id : expected.clients()) {

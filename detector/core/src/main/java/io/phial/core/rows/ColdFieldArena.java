@@ -199,6 +199,26 @@ public final class ColdFieldArena {
         && Arrays.equals(page(reference).array(), at, at + start.length, start, 0, start.length);
   }
 
+  /** Returns whether an id contains some bytes, whose ASCII letters must be in lower case. */
+  public boolean contains(int reference, byte[] part) {
+    byte[] bytes = page(reference).array();
+    int from = offset(reference) + HEADER;
+    for (int at = from + length(reference) - part.length; at >= from; at--) {
+      int same = 0;
+      while (same < part.length && lowerCase(bytes[at + same]) == part[same]) {
+        same++;
+      }
+      if (same == part.length) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static int lowerCase(byte letter) {
+    return letter >= 'A' && letter <= 'Z' ? letter + ('a' - 'A') : letter;
+  }
+
   public boolean hasTicket(int reference, int session, long ticket, SessionMasterSecret secret) {
     return secret.isTicket(
         ticket, session, page(reference).array(), offset(reference) + HEADER, length(reference));

@@ -68,7 +68,7 @@ final class BeatHandler {
    * @param endsGap false if the beat says nothing about the accuracy of phi
    */
   void observe(int row, boolean endsGap) {
-    counter.onBeat(row, records.flags(row), endsGap && isJudgedByPhi(row), judge.marks());
+    counter.onBeat(row, records.flags(row), endsGap && testsPhi(row), judge.marks());
     traces.onBeat(row);
   }
 
@@ -188,9 +188,14 @@ final class BeatHandler {
       return false;
     }
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
-    counter.onBeat(row, flags, isJudgedByPhi(row), judge.marks());
+    counter.onBeat(row, flags, testsPhi(row), judge.marks());
     unusual(row, beats, quiet);
     return true;
+  }
+
+  /** Whether the present gap says how accurate phi is. After a failed check, it was an outage. */
+  private boolean testsPhi(int row) {
+    return isJudgedByPhi(row) && !judge.probes().isReported(row);
   }
 
   private boolean isJudgedByPhi(int row) {

@@ -373,6 +373,10 @@ final class ClientTable {
     return ids.startsWith(records.idReference(row), start);
   }
 
+  boolean idContains(int row, byte[] part) {
+    return ids.contains(records.idReference(row), part);
+  }
+
   boolean hasTicket(int row, int session, long ticket, SessionMasterSecret secret) {
     return ids.hasTicket(records.idReference(row), session, ticket, secret);
   }

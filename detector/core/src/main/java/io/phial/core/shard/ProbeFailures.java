@@ -64,7 +64,7 @@ final class ProbeFailures {
     boolean never = failure.neverAnswered();
     State state = failure.check().state();
     if (state == State.PROBED) {
-      return (never ? VerdictChange.NEVER_ANSWERED : reason) + "; last probe of " + cause;
+      return cause + "; " + (never ? VerdictChange.NEVER_ANSWERED : reason);
     } else if (!never) {
       return reason + "; last check: " + cause;
     } else if (state == State.STARTING) {

@@ -100,8 +100,8 @@ final class RegistrationHandler {
     }
     boolean isNextRun =
         judge.verdict(row) == Verdict.LEFT
-            && spec.incarnation() != 0
-            && spec.incarnation() != clients.incarnation(row);
+            && (check.state() == FailedCheck.State.PROBED
+                || (spec.incarnation() != 0 && spec.incarnation() != clients.incarnation(row)));
     if (isNextRun) {
       declareAgain(row, spec);
       judge.endAbsence(row);

@@ -657,6 +657,12 @@ public final class Shard {
     return clients.idStartsWith(row, start);
   }
 
+  /** Returns whether an id contains some UTF-8, in which the letters A to Z are in lower case. */
+  public boolean idContains(int row, byte[] part) {
+    records.check(row);
+    return clients.idContains(row, part);
+  }
+
   /** The verdict of a client, without the cost of a snapshot. */
   public Verdict verdict(int row) {
     records.check(row);

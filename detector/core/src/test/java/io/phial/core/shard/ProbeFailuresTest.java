@@ -24,8 +24,7 @@ class ProbeFailuresTest {
   void shouldDeclareATargetThatNeverAnswersDeadOnce() {
     fail();
     assertThat(snapshot().verdict()).isEqualTo(Verdict.UNKNOWN);
-    assertThat(snapshot().reason())
-        .isEqualTo("no probe has succeeded yet; last probe of db:1: refused");
+    assertThat(snapshot().reason()).isEqualTo("db:1: refused; no probe has succeeded yet");
 
     while (now < 2 * options.deadRetentionNanos()) {
       fail();

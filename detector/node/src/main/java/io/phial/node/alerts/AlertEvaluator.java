@@ -11,6 +11,7 @@ import io.phial.core.alert.Notifier;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
 import io.phial.node.memory.Memory;
+import io.phial.node.memory.Notices;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -144,6 +145,7 @@ public final class AlertEvaluator {
     this.areTenantsApart = areTenantsApart;
     this.delivery = delivery;
     this.port = port;
+    delivery.onTold((receiver, alert) -> memory.append(Notices.told(alert, receiver)));
     startNanos = port.nowNanos();
     tickNanos = startNanos;
     resumedNanos = startNanos;

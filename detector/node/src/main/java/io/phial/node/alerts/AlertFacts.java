@@ -7,6 +7,7 @@ import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.node.api.Json;
 import io.phial.node.memory.Memory;
+import io.phial.node.memory.Notices;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
@@ -134,8 +135,15 @@ final class AlertFacts {
       }
       long sinceMillis = row.beganAtMillis() + toEpochMillis;
       JsonObject details =
-          JsonObject.of("key", alert.key(), "kind", alert.kind().name(), "count", alert.count())
-              .put("reason", alert.reason())
+          JsonObject.of(
+                  "key", alert.key(), "alertKind", alert.kind().name(), "count", alert.count())
+              .put("episode", Notices.episodeOf(alert))
+              .put(
+                  "reason",
+                  alert.reason()
+                      + alert.members().stream()
+                          .map(one -> "; " + one.id() + ": " + one.reason())
+                          .collect(Collectors.joining()))
               .put("since", sinceMillis);
       long atMillis = sinceMillis;
       if (!alert.isOpen()) {

@@ -135,9 +135,14 @@ public final class AlertService {
     return evaluator.wrongClocks();
   }
 
-  /** Sends a test message to each receiver. Fails while the node starts and could send no alert. */
-  public Future<List<Delivery.TestResult>> test() {
-    return timer < 0 ? Future.failedFuture("the node is starting") : delivery.test();
+  /**
+   * Sends a test message to each receiver that hears only about what the caller may expect, or for
+   * an administrator to all. Fails while the node starts and could send no alert.
+   */
+  public Future<List<Delivery.TestResult>> test(Rights rights) {
+    return timer < 0
+        ? Future.failedFuture("the node is starting")
+        : delivery.test(prefix -> rights.admin() || rights.mayExpect(Mutes.scopeOf(prefix)));
   }
 
   /** Returns the open alerts that a caller may read, from this node's copy. */
@@ -151,14 +156,15 @@ public final class AlertService {
         alert = own.isEmpty() ? null : alert.partOf(own);
       }
       if (alert != null) {
-        long closesAt = row.steadyAtMillis() + steadyMillis + toEpochMillis;
-        long mutedUntil = mutes.until(row, mutes.epochMillis());
         rows.add(
             AlertsAnswer.Row.of(
                 alert,
+                delivery.notesOf(alert),
+                row.beganAtMillis() + toEpochMillis,
                 alert.openedAtMillis() + toEpochMillis,
-                row.steadyAtMillis() == 0 ? null : (Long) closesAt,
-                mutedUntil == 0 ? null : (Long) mutedUntil));
+                row.steadyAtMillis() == 0 ? null : (Long) (row.steadyAtMillis() + toEpochMillis),
+                steadyMillis,
+                mutes.covering(row, mutes.epochMillis())));
       }
     }
     rows.sort(Comparator.comparingLong(AlertsAnswer.Row::openedAt).reversed());

@@ -14,6 +14,7 @@ import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.expect.Certificates;
 import io.phial.node.expect.Expectations;
 import io.phial.node.gossip.MembershipSource;
 import io.phial.node.owner.ShardLoop;
@@ -60,6 +61,7 @@ public final class ClusterSurvey {
   private final MembershipSource members;
   private final Expectations expectations;
   private final ExpectationCounts counts;
+  private final Certificates certificates;
   private final Machines machines;
   private final Shards shards;
   private final Predicate<String> isDeclaredGone;
@@ -75,9 +77,11 @@ public final class ClusterSurvey {
       MembershipSource members,
       Expectations expectations,
       ExpectationCounts counts,
+      Certificates certificates,
       Machines machines,
       Predicate<String> isDeclaredGone,
       Supplier<List<Problem>> problems) {
+    this.certificates = certificates;
     this.machines = machines;
     this.isDeclaredGone = isDeclaredGone;
     this.vertx = vertx;
@@ -152,7 +156,12 @@ public final class ClusterSurvey {
                     System.currentTimeMillis(),
                     Findings.sum(parts.stream().map(part -> part.result().findings()).toList()),
                     ownProblems(nodes.usable()),
-                    machines.conditions()));
+                    Stream.concat(
+                            machines.conditions().stream(),
+                            question.node().equals(selfId)
+                                ? certificates.conditions().stream()
+                                : Stream.empty())
+                        .toList()));
   }
 
   private static Part find(ShardLoop shard, AlertTable.Interest interest, long nowNanos) {

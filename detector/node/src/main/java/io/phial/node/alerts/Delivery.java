@@ -8,6 +8,7 @@ import io.phial.core.alert.Notifier;
 import io.phial.core.alert.Problem;
 import io.phial.node.config.DeliverySettings;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Notes;
 import io.phial.node.config.Receiver;
 import io.phial.node.config.Settings;
 import io.phial.node.outbound.HttpReceiver;
@@ -23,7 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongFunction;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -50,10 +52,13 @@ public final class Delivery {
   /** What one receiver answered to a test message. */
   public record TestResult(String name, String format, boolean accepted, String answer) {}
 
-  private final DeliverySettings settings;
+  private volatile DeliverySettings settings;
+  private volatile Function<String, Notes> notes = id -> Notes.NONE;
+  private volatile BiConsumer<String, Alert> onTold = (receiver, alert) -> {};
   private final Transport transport;
   private final boolean areTenantsApart;
-  private final LongFunction<Messages> messages;
+  private final String cluster;
+  private final Supplier<String> page;
   private final Counter accepted;
   private final Counter failed;
   private final Map<String, Notifier> notifiers = new HashMap<>();
@@ -76,14 +81,8 @@ public final class Delivery {
     this.transport = transport;
     settings = config.delivery();
     areTenantsApart = config.auth().isEnabled();
-    messages =
-        toEpochMillis -> {
-          String page = settings.pageUrl();
-          return new Messages(
-              config.get(Settings.CLUSTER_NAME),
-              page.isEmpty() ? ownPage.get() : page,
-              toEpochMillis);
-        };
+    cluster = config.get(Settings.CLUSTER_NAME);
+    page = config.publicUrl().isEmpty() ? ownPage : config::publicUrl;
     accepted = meters.counter("phial.alerts.requests", "result", "accepted");
     failed = meters.counter("phial.alerts.requests", "result", "failed");
     restore(Map.of());
@@ -97,6 +96,10 @@ public final class Delivery {
       receiver.headers().forEach((name, value) -> headers.put(name, value.text()));
       headers.putIfAbsent(
           "content-type", isText ? "text/plain; charset=utf-8" : "application/json");
+      // A reload may have given the name another URL.
+      clients
+          .keySet()
+          .removeIf(known -> known.name().equals(receiver.name()) && !known.equals(receiver));
       return clients
           .computeIfAbsent(receiver, first -> new HttpReceiver(vertx, first.url(), TIMEOUT))
           .post(headers, Buffer.buffer(body));
@@ -113,14 +116,49 @@ public final class Delivery {
   /** Continues from a {@link #state}. Answers to earlier requests no longer count. */
   public synchronized void restore(Map<String, Notifier.State> state) {
     for (Receiver receiver : settings.receivers()) {
-      notifiers.put(
-          receiver.name(),
-          new Notifier(
-              receiver.format() == Receiver.Format.ALERTMANAGER,
-              settings.remind().toMillis(),
-              areTenantsApart,
-              state.getOrDefault(receiver.name(), Notifier.State.EMPTY)));
+      begin(receiver, state.getOrDefault(receiver.name(), Notifier.State.EMPTY));
     }
+  }
+
+  private void begin(Receiver receiver, Notifier.State state) {
+    boolean isMirror = receiver.format() == Receiver.Format.ALERTMANAGER;
+    notifiers.put(
+        receiver.name(),
+        new Notifier(isMirror, settings.remind().toMillis(), areTenantsApart, state));
+  }
+
+  /** Takes new receivers and a new watchdog. A new or changed receiver hears of all open alerts. */
+  public synchronized void reconfigure(DeliverySettings next) {
+    List<Receiver> before = settings.receivers();
+    settings =
+        new DeliverySettings(
+            next.receivers(), settings.remind(), settings.pageUrl(), next.watchdog());
+    watchdogFailures = next.watchdog() == null ? 0 : watchdogFailures;
+    for (Receiver gone : before) {
+      if (!next.receivers().contains(gone)) {
+        notifiers.remove(gone.name());
+        errors.remove(gone.name());
+        lastRequests.remove(gone.name());
+      }
+    }
+    next.receivers().stream()
+        .filter(one -> !before.contains(one))
+        .forEach(one -> begin(one, Notifier.State.EMPTY));
+  }
+
+  /** Sets what finds the notes for an id. */
+  public void notes(Function<String, Notes> byId) {
+    notes = byId;
+  }
+
+  /** Returns what an alert repeats of its expectation. */
+  Notes notesOf(Alert alert) {
+    return alert.kind().isAboutPhial() ? Notes.NONE : notes.apply(alert.subject());
+  }
+
+  /** Sets what hears that a receiver has accepted the first news of an alert. */
+  void onTold(BiConsumer<String, Alert> listener) {
+    onTold = listener;
   }
 
   /** Completes when the {@link #state} covers all messages that have gone out so far. */
@@ -167,10 +205,17 @@ public final class Delivery {
       List<Notifier.Notice> notices =
           Objects.requireNonNull(notifier).poll(own, isMuted, nowMillis);
       if (!notices.isEmpty()) {
+        var messages =
+            new Messages(
+                cluster,
+                page.get(),
+                toEpochMillis,
+                this::notesOf,
+                alert -> outageMillis(alert, rows, nowMillis));
         lastRequests.put(
             receiver.name(),
-            send(receiver, messages.apply(toEpochMillis).of(receiver.format(), notices, nowMillis))
-                .andThen(answer -> onAnswer(receiver.name(), notifier, answer.result())));
+            send(receiver, messages.of(receiver.format(), notices, nowMillis))
+                .andThen(answer -> onAnswer(receiver.name(), notifier, notices, answer.result())));
       }
     }
     Receiver watchdog = settings.watchdog();
@@ -182,6 +227,25 @@ public final class Delivery {
       watchdogCalledMillis = nowMillis;
       send(watchdog, "{}").onSuccess(this::onWatchdogAnswer);
     }
+  }
+
+  /**
+   * An alert opens a moment after its subject has failed, and closes minutes after its recovery.
+   */
+  private static long outageMillis(Alert alert, List<Row> rows, long nowMillis) {
+    Row own =
+        rows.stream()
+            .filter(
+                row ->
+                    row.alert().key().equals(alert.key())
+                        && row.alert().openedAtMillis() == alert.openedAtMillis())
+            .findAny()
+            .orElseThrow();
+    long endMillis =
+        own.steadyAtMillis() != 0
+            ? own.steadyAtMillis()
+            : alert.isOpen() ? nowMillis : alert.closedAtMillis();
+    return endMillis - (own.beganAtMillis() == 0 ? alert.openedAtMillis() : own.beganAtMillis());
   }
 
   /** Returns what a receiver may hear of an alert, if anything. */
@@ -227,8 +291,12 @@ public final class Delivery {
         .onSuccess(answer -> (answer.isOk() ? accepted : failed).increment());
   }
 
-  private synchronized void onAnswer(String name, Notifier notifier, Answer answer) {
+  private synchronized void onAnswer(
+      String name, Notifier notifier, List<Notifier.Notice> notices, Answer answer) {
     if (answer.isOk()) {
+      notices.stream()
+          .filter(one -> one.news() == Notifier.News.OPENED || one.news() == Notifier.News.MISSED)
+          .forEach(one -> onTold.accept(name, one.alert()));
       notifier.onAccepted(nowMillis);
       if (errors.remove(name) != null) {
         LOG.info("alert receiver recovered name={}", name);
@@ -278,15 +346,22 @@ public final class Delivery {
     return isSending ? problems : List.of();
   }
 
-  /** Sends a test message from this node to each receiver. Never fails. */
-  Future<List<TestResult>> test() {
-    List<Future<TestResult>> results = settings.receivers().stream().map(this::test).toList();
+  /** Sends a test message to each receiver whose prefix passes a test. Never fails. */
+  Future<List<TestResult>> test(Predicate<String> isWanted) {
+    List<Future<TestResult>> results =
+        settings.receivers().stream()
+            .filter(one -> isWanted.test(one.prefix()))
+            .map(this::test)
+            .toList();
     return Future.all(results).map(done -> results.stream().map(Future::result).toList());
   }
 
   private Future<TestResult> test(Receiver receiver) {
     String format = receiver.format().word();
-    return send(receiver, messages.apply(0).test(receiver.format(), System.currentTimeMillis()))
+    return send(
+            receiver,
+            new Messages(cluster, page.get(), 0)
+                .test(receiver.format(), System.currentTimeMillis()))
         .map(answer -> new TestResult(receiver.name(), format, answer.isOk(), answer.text()));
   }
 }

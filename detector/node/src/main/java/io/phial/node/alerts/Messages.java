@@ -5,6 +5,7 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
+import io.phial.node.config.Notes;
 import io.phial.node.config.Receiver.Format;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonArray;
@@ -18,6 +19,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -26,8 +30,15 @@ import java.util.stream.Collectors;
  *
  * @param page the URL of the live page, without a final slash
  * @param toEpochMillis what turns a time of the alerts into one of the wall clock
+ * @param notes finds what an alert repeats of its expectation
+ * @param outageMillis finds for how long an alert's subject has failed
  */
-record Messages(String cluster, String page, long toEpochMillis) {
+record Messages(
+    String cluster,
+    String page,
+    long toEpochMillis,
+    Function<Alert, Notes> notes,
+    ToLongFunction<Alert> outageMillis) {
   /** With the last lines, a message stays below the 4096 bytes that ntfy shows as text. */
   private static final int CHAT_BYTES_MAX = 3_400;
 
@@ -35,6 +46,7 @@ record Messages(String cluster, String page, long toEpochMillis) {
   private static final int BRIEF_LINE_BYTES = 40;
 
   private static final int DETAIL_LINES_MAX = 3;
+  private static final int DETAILED_NOTICES_MAX = 3;
 
   /** Alertmanager ends an alert that is not repeated. This outlasts a restart of all nodes. */
   private static final long OPEN_MILLIS = 900_000;
@@ -51,22 +63,68 @@ record Messages(String cluster, String page, long toEpochMillis) {
   /** Shows as nothing, but keeps a chat from recognizing a mention or a link. */
   private static final String BREAK = "\u200b";
 
+  /** Creates messages without notes, in which an outage lasts as long as its alert. */
+  Messages(String cluster, String page, long toEpochMillis) {
+    this(
+        cluster,
+        page,
+        toEpochMillis,
+        alert -> Notes.NONE,
+        alert -> alert.closedAtMillis() - alert.openedAtMillis());
+  }
+
   String of(Format format, List<Notice> notices, long nowMillis) {
     return switch (format) {
       case ALERTMANAGER ->
           new JsonArray(notices.stream().map(one -> mirrored(one, nowMillis)).toList()).encode();
-      case TEXT -> chat(notices, "", nowMillis) + page + "/";
+      case TEXT -> chat(notices, "", links(notices, (url, label) -> url, "\n"));
       case SLACK ->
           new JsonObject()
-              .put("text", chat(notices, "`", nowMillis) + "<" + page + "/|Open Phial>")
+              .put(
+                  "text",
+                  chat(
+                      notices,
+                      "`",
+                      links(notices, (url, label) -> "<" + url + "|" + label + ">", " · ")))
               .put("parse", "none")
               .put("unfurl_links", false)
               .encode();
     };
   }
 
+  /** A message about a few alerts links to each subject, and a longer one to the overview. */
+  private String links(List<Notice> notices, BinaryOperator<String> markup, String separator) {
+    if (notices.size() > DETAILED_NOTICES_MAX) {
+      return markup.apply(page + "/", "Open Phial");
+    }
+    return notices.stream()
+        .map(Notice::alert)
+        // A label with a client's own characters could look like another link.
+        .map(
+            alert ->
+                markup.apply(
+                    link(alert),
+                    "Open "
+                        + (alert.kind().isAboutPhial()
+                            ? "Phial"
+                            : title(alert).replaceAll("[^\\w/-]", "_"))))
+        .distinct()
+        .collect(Collectors.joining(separator));
+  }
+
+  private String link(Alert alert) {
+    String view =
+        switch (alert.kind()) {
+          case CLIENT, MACHINE, CERTIFICATE -> "#/clients/";
+          case GROUP, MANY -> alert.subject().isEmpty() ? "" : "#/groups/";
+          case PHIAL, BLIND -> "";
+        };
+    String id = URLEncoder.encode(alert.subject(), StandardCharsets.UTF_8).replace("+", "%20");
+    return page + "/" + (view.isEmpty() ? "" : view + id);
+  }
+
   String test(Format format, long nowMillis) {
-    String reason = "this is a test message from 'phial alerts test'";
+    String reason = "this is a test message";
     Alert test = Alert.of("test", Alert.Kind.PHIAL, "test", 0, reason, nowMillis, 0);
     // A missed alert ends by itself.
     News news = format == Format.ALERTMANAGER ? News.MISSED : News.OPENED;
@@ -83,6 +141,7 @@ record Messages(String cluster, String page, long toEpochMillis) {
           case MACHINE -> "PhialMachineDark";
           case PHIAL -> "PhialProblem";
           case BLIND -> "PhialCannotTell";
+          case CERTIFICATE -> "PhialCertificateExpires";
         };
     long endMillis =
         switch (notice.news()) {
@@ -91,12 +150,7 @@ record Messages(String cluster, String page, long toEpochMillis) {
           case CLOSED -> Math.min(alert.closedAtMillis(), nowMillis - SKEW_MILLIS);
           case MUTED -> nowMillis - SKEW_MILLIS;
         };
-    String link =
-        alert.kind() == Alert.Kind.CLIENT
-            ? page
-                + "/#/clients/"
-                + URLEncoder.encode(alert.subject(), StandardCharsets.UTF_8).replace("+", "%20")
-            : page + "/";
+    String link = link(alert);
     JsonObject labels =
         JsonObject.of("alertname", name, "phial_cluster", cluster, "key", alert.key())
             .put(
@@ -115,6 +169,8 @@ record Messages(String cluster, String page, long toEpochMillis) {
         JsonObject.of(
                 "summary", inert(title(alert) + ": " + alert.reason() + members), "link", link)
             .put("reason", inert(alert.reason()))
+            .put("description", inert(notes.apply(alert).description()))
+            .put("runbook_url", notes.apply(alert).runbook())
             .put("details", inert(alert.details()))
             .put("examples", inert(String.join(", ", alert.examples())))
             .put("members", inert(members.replaceFirst("; ", "")))
@@ -131,25 +187,38 @@ record Messages(String cluster, String page, long toEpochMillis) {
     return Instant.ofEpochMilli(millis + toEpochMillis).toString();
   }
 
-  private static String chat(List<Notice> notices, String quote, long nowMillis) {
+  private String chat(List<Notice> notices, String quote, String links) {
     StringBuilder text = new StringBuilder();
-    int bytes = 0;
+    int bytes = bytes(links);
     int shown = 0;
     for (Notice notice : byTurns(notices)) {
-      String head = head(notice, quote, nowMillis);
-      String entry = head + why(notice, quote, notices.size() <= 3) + "\n";
+      String head = head(notice, quote);
+      String entry =
+          head
+              + why(notice, quote, notices.size() <= DETAILED_NOTICES_MAX)
+              + notes(notice, quote)
+              + "\n";
       int reservedBytes = BRIEF_LINE_BYTES * (notices.size() - shown - 1);
       if (shown > 0 && bytes + bytes(entry) + reservedBytes > CHAT_BYTES_MAX) {
         entry = head + "\n";
       }
       bytes += bytes(entry);
       if (shown > 0 && bytes > CHAT_BYTES_MAX) {
-        return text + "… and " + (notices.size() - shown) + " more\n";
+        return text + "… and " + (notices.size() - shown) + " more\n" + links;
       }
       text.append(entry);
       shown++;
     }
-    return text.toString();
+    return text + links;
+  }
+
+  private String notes(Notice notice, String quote) {
+    Notes own = notice.alert().isOpen() ? notes.apply(notice.alert()) : Notes.NONE;
+    String runbook = quote.isEmpty() ? own.runbook() : "<" + own.runbook() + ">";
+    return (own.description().isEmpty()
+            ? ""
+            : "\n    about: " + quoted(own.description(), quote, 200))
+        + (own.runbook().isEmpty() ? "" : "\n    runbook: " + runbook);
   }
 
   private static int bytes(String text) {
@@ -170,9 +239,9 @@ record Messages(String cluster, String page, long toEpochMillis) {
     return sorted;
   }
 
-  private static String head(Notice notice, String quote, long nowMillis) {
+  private String head(Notice notice, String quote) {
     Alert alert = notice.alert();
-    long millis = (alert.isOpen() ? nowMillis : alert.closedAtMillis()) - alert.openedAtMillis();
+    long millis = outageMillis.applyAsLong(alert);
     String age = DurationText.rounded(TimeUnit.SECONDS.toNanos(Math.max(1, millis / 1000)));
     String words =
         switch (notice.news()) {

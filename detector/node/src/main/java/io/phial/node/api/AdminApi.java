@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +29,7 @@ public final class AdminApi {
   private final Promise<Void> drain = Promise.promise();
   private final LogLevel configuredLevel;
   private final IntFunction<Future<Void>> raiseFormatLevel;
-  private final Supplier<Future<?>> testAlert;
+  private final Function<Rights, Future<?>> testAlert;
   private LogLevel level;
   private BiConsumer<String, String> history = (action, author) -> {};
   private volatile List<EffectiveSetting> settings = List.of();
@@ -38,7 +38,7 @@ public final class AdminApi {
   public AdminApi(
       LogLevel configuredLevel,
       IntFunction<Future<Void>> raiseFormatLevel,
-      Supplier<Future<?>> testAlert) {
+      Function<Rights, Future<?>> testAlert) {
     this.testAlert = testAlert;
     this.raiseFormatLevel = raiseFormatLevel;
     this.configuredLevel = configuredLevel;
@@ -101,7 +101,7 @@ public final class AdminApi {
           audit(request, rights, "sends a test alert");
           // A receiver may take longer than a query.
           testAlert
-              .get()
+              .apply(rights)
               .onSuccess(all -> answers.json(request, 200, Map.of("receivers", all)))
               .onFailure(cause -> answers.failed(request, cause));
         });

@@ -1,6 +1,9 @@
 package io.phial.node.api;
 
 import io.phial.core.alert.Alert;
+import io.phial.node.config.Notes;
+import io.phial.node.expect.Mutes;
+import io.phial.node.memory.Notices;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +30,22 @@ public record AlertsAnswer(boolean partial, List<Row> alerts) {
       String machine,
       long openedAt,
       @Nullable Long closesAt,
-      @Nullable Long mutedUntil) {
-
+      @Nullable Long mutedUntil,
+      String mutedBy,
+      String episode,
+      long since,
+      @Nullable Long recoveredAt,
+      String description,
+      String runbook) {
     /** Converts an alert. The times are those of the wall clock. */
     public static Row of(
-        Alert a, long openedAt, @Nullable Long closesAt, @Nullable Long mutedUntil) {
+        Alert a,
+        Notes notes,
+        long since,
+        long openedAt,
+        @Nullable Long recoveredAt,
+        long steadyMillis,
+        Mutes.@Nullable Mute mute) {
       return new Row(
           a.key(),
           a.kind(),
@@ -46,8 +60,14 @@ public record AlertsAnswer(boolean partial, List<Row> alerts) {
           a.zone(),
           a.machine(),
           openedAt,
-          closesAt,
-          mutedUntil);
+          recoveredAt == null ? null : (Long) (recoveredAt + steadyMillis),
+          mute == null ? null : (Long) mute.until(),
+          mute == null ? "" : mute.author(),
+          Notices.episodeOf(a),
+          since,
+          recoveredAt,
+          notes.description(),
+          notes.runbook());
     }
   }
 }

@@ -13,8 +13,10 @@ record CallerAnswer(
     List<String> read,
     List<String> expect,
     boolean admin,
-    @Nullable Long expiresAt) {
-  static CallerAnswer of(boolean open, Rights rights) {
+    boolean probe,
+    @Nullable Long expiresAt,
+    boolean signedIn) {
+  static CallerAnswer of(boolean open, Rights rights, boolean signedIn) {
     long expiry = rights.expiresAtMillis();
     return new CallerAnswer(
         open,
@@ -26,6 +28,8 @@ record CallerAnswer(
         rights.read(),
         rights.expect(),
         rights.admin(),
-        expiry == Long.MAX_VALUE ? null : expiry);
+        rights.probe(),
+        expiry == Long.MAX_VALUE ? null : expiry,
+        signedIn);
   }
 }

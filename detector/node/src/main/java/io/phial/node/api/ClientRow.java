@@ -2,10 +2,13 @@ package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.Transport;
+import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.health.Health;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.ClientSnapshot;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Cron;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -45,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  * @param payloadAgeMs the payload's age; null in lists and without a payload
  * @param history its last verdicts, oldest first; null in lists
  * @param duplicateAddresses the addresses of two senders that both use this id, or null
+ * @param since the Unix time of its last verdict; null if the node no longer has that
+ * @param nextRunAt the Unix time of a job's next run; null without a schedule
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientRow(
@@ -76,7 +81,9 @@ public record ClientRow(
     @Nullable String payload,
     @Nullable Long payloadAgeMs,
     @Nullable List<HistoryRow> history,
-    @Nullable List<String> duplicateAddresses) {
+    @Nullable List<String> duplicateAddresses,
+    @Nullable Long since,
+    @Nullable Long nextRunAt) {
   /** A full page of longer logs would not fit into a message between nodes. */
   private static final int LISTED_LOG_CHARS_MAX = 256;
 
@@ -138,7 +145,25 @@ public record ClientRow(
         null,
         null,
         history.stream().map(HistoryRow::of).toList(),
-        null);
+        null,
+        history.stream()
+            .filter(last -> last.verdict() == client.verdict())
+            .map(PastVerdict::atEpochMillis)
+            .findAny()
+            .orElse(null),
+        nextRunMillis(client, System.currentTimeMillis()));
+  }
+
+  /** At an interval, a run that is overdue stays the next one. */
+  private static @Nullable Long nextRunMillis(ClientSnapshot client, long nowMillis) {
+    ClientSpec spec = client.spec();
+    if (!spec.isJob() || spec.intervalNanos() == 0 || client.verdict() == Verdict.LEFT) {
+      return null;
+    }
+    Cron cron = spec.cron();
+    return cron != null
+        ? cron.nextMillis(nowMillis)
+        : nowMillis + NumberRounding.millis(spec.intervalNanos() - client.silenceNanos());
   }
 
   /**
@@ -181,7 +206,9 @@ public record ClientRow(
         newPayload,
         newPayloadAgeMs,
         history,
-        newDuplicateAddresses);
+        newDuplicateAddresses,
+        since,
+        nextRunAt);
   }
 
   /** Returns a copy with these last verdicts. */
@@ -215,7 +242,9 @@ public record ClientRow(
         payload,
         payloadAgeMs,
         verdicts,
-        duplicateAddresses);
+        duplicateAddresses,
+        since,
+        nextRunAt);
   }
 
   /** Returns a copy without the details that lists omit. */
@@ -251,6 +280,8 @@ public record ClientRow(
             : payload,
         null,
         null,
-        duplicateAddresses);
+        duplicateAddresses,
+        since,
+        nextRunAt);
   }
 }

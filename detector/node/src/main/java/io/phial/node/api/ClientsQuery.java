@@ -2,9 +2,10 @@ package io.phial.node.api;
 
 import io.phial.Verdict;
 import io.phial.node.auth.Rights;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.protocol.ClientIds;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param prefix only ids that match, see {@link io.phial.protocol.ClientIds#hasPrefix}; empty for
  *     all
  * @param readable only ids that also match one of these prefixes
+ * @param search only ids that contain this text, in which A to Z are in lower case; may be empty
  */
 public record ClientsQuery(
     @Nullable Verdict verdict,
@@ -24,12 +26,25 @@ public record ClientsQuery(
     String after,
     boolean local,
     String prefix,
-    List<String> readable) {
+    List<String> readable,
+    String search) {
   /** Replaces nulls with empty strings. */
   public ClientsQuery {
     after = after == null ? "" : after;
     prefix = prefix == null ? "" : prefix;
+    search = search == null ? "" : search;
     readable = readable == null ? Rights.ALL.read() : List.copyOf(readable);
+  }
+
+  /** Creates a query without a search. */
+  public ClientsQuery(
+      @Nullable Verdict verdict,
+      int limit,
+      String after,
+      boolean local,
+      String prefix,
+      List<String> readable) {
+    this(verdict, limit, after, local, prefix, readable, "");
   }
 
   /** Creates a query for a caller that may read everything. */
@@ -46,25 +61,25 @@ public record ClientsQuery(
   /** The maximum limit, as in {@code openapi.yaml}. Larger results need paging. */
   public static final int LIMIT_MAX = 10_000;
 
-  /** Returns a copy for ids that start with these characters. An empty text changes nothing. */
-  ClientsQuery withSearch(String text) throws Unreadable {
-    if (text.isEmpty()) {
-      return this;
-    }
-    if (!prefix.isEmpty()) {
-      throw new Unreadable("give either search or prefix, not both");
-    }
-    return new ClientsQuery(verdict, limit, after, local, text + "*", readable);
+  /** Returns a copy for the ids that contain a text. The case of the letters A to Z is ignored. */
+  public ClientsQuery withSearch(String text) {
+    return new ClientsQuery(verdict, limit, after, local, prefix, readable, lowerCase(text));
+  }
+
+  private static String lowerCase(String text) {
+    return Pattern.compile("[A-Z]")
+        .matcher(text)
+        .replaceAll(letter -> letter.group().toLowerCase(Locale.ROOT));
   }
 
   /** Returns a copy restricted to the queried node's own clients. */
   public ClientsQuery asLocal() {
-    return new ClientsQuery(verdict, limit, after, true, prefix, readable);
+    return new ClientsQuery(verdict, limit, after, true, prefix, readable, search);
   }
 
   /** Returns a copy that finds and counts only what the caller may read. */
   public ClientsQuery within(Rights rights) {
-    return new ClientsQuery(verdict, limit, after, local, prefix, rights.read());
+    return new ClientsQuery(verdict, limit, after, local, prefix, rights.read(), search);
   }
 
   /** Returns true if an id matches the prefix and may be read. */

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.protocol.ClientIds;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -24,7 +25,37 @@ public record ExpectationsAnswer(boolean partial, List<Row> expectations) {
       long live,
       boolean met,
       String source,
-      @Nullable Map<String, String> schedule) {}
+      String kind,
+      @Nullable Map<String, String> schedule,
+      @Nullable Map<String, String> probe,
+      @Nullable Long certificateExpiresAt,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String description,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String runbook) {
+    /** Converts an expectation. */
+    public static Row of(
+        Expectation one, long live, String source, @Nullable Long certificateEndMillis) {
+      return new Row(
+          one.id(),
+          one.min(),
+          live,
+          live >= Math.max(1, one.min()),
+          source,
+          one.kind().word(),
+          one.schedule() == null ? null : one.scheduleOptions(),
+          one.probe() == null ? null : one.probe().shownOptions(),
+          certificateEndMillis,
+          one.notes().description(),
+          one.notes().runbook());
+    }
+  }
+
+  /** Returns the first rows whose ids have a prefix, and that are of a kind unless that is null. */
+  ExpectationsAnswer select(String prefix, @Nullable String kind, int limit) {
+    Predicate<Row> isWanted =
+        row -> ClientIds.hasPrefix(row.id, prefix) && (kind == null || row.kind.equals(kind));
+    return new ExpectationsAnswer(
+        partial, expectations.stream().filter(isWanted).limit(limit).toList());
+  }
 
   ExpectationsAnswer within(Rights rights) {
     Predicate<Row> mayRead = row -> rights.mayRead(new Expectation(row.id, row.min).scope());

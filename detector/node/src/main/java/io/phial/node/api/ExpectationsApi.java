@@ -4,6 +4,8 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Settings;
 import io.phial.node.expect.Changes;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.GoneNodes;
@@ -11,6 +13,7 @@ import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.memory.NotKeptException;
+import io.phial.node.outbound.LinkLocal;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
@@ -35,6 +38,7 @@ public final class ExpectationsApi {
   private final Supplier<Future<ExpectationsAnswer>> counts;
   private final ReportSink reports;
   private final String publicUrl;
+  private final boolean allowsLinkLocal;
   private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
 
   /** Creates the endpoints. The counts must not fail. */
@@ -43,22 +47,33 @@ public final class ExpectationsApi {
       GoneNodes goneNodes,
       Supplier<Future<ExpectationsAnswer>> counts,
       ReportSink reports,
-      String publicUrl,
+      NodeConfig config,
       BiFunction<String, Rights, Future<Boolean>> retireAlerts) {
     this.retireAlerts = retireAlerts;
     this.table = table;
     this.goneNodes = goneNodes;
     this.counts = counts;
     this.reports = reports;
-    this.publicUrl = publicUrl;
+    this.publicUrl = config.publicUrl();
+    this.allowsLinkLocal = config.get(Settings.PROBE_LINK_LOCAL);
   }
 
   void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings) {
     routes.others(new PingEndpoint(table, pings, routes)::take);
     routes.add(
         "listExpectations",
-        (request, none, rights) ->
-            answers.later(request, readableBy(rights), found -> answers.json(request, 200, found)));
+        (request, parameters, rights) ->
+            answers.later(
+                request,
+                readableBy(rights),
+                found ->
+                    answers.json(
+                        request,
+                        200,
+                        found.select(
+                            parameters.getOrDefault("prefix", ""),
+                            parameters.get("kind"),
+                            Integer.parseInt(parameters.get("limit"))))));
     routes.add(
         "expect",
         (request, parameters, rights) ->
@@ -85,11 +100,12 @@ public final class ExpectationsApi {
     // 122 random bits, in the form that some tools insist on.
     String secret = UUID.randomUUID().toString();
     String id = Objects.requireNonNull(parameters.get("id"));
-    Map<String, String> options = new HashMap<>(parameters);
-    // It protects the ping URL, which a new schedule keeps too.
-    if ((options.containsKey("cron") || options.containsKey("interval")) && table.isPostOnly(id)) {
-      options.putIfAbsent("post-only", "true");
-    }
+    Expectation before = table.all().getOrDefault(id, table.groups().get(Expectation.groupOf(id)));
+    // An error about the merged options must not describe another tenant's expectation.
+    Map<String, String> options =
+        before == null || !rights.mayExpect(before.scope())
+            ? parameters
+            : before.keptIn(parameters);
     Expectation wanted;
     try {
       wanted = Expectation.of(id, options).withSecretHash(Expectation.hashOf(secret));
@@ -98,6 +114,14 @@ public final class ExpectationsApi {
     }
     if (!rights.mayExpect(wanted.scope())) {
       return forbidden(wanted.id());
+    } else if (wanted.probe() != null && !rights.probe()) {
+      return Future.succeededFuture(
+          new Outcome(
+              403, "this request needs the probe right, because it makes a node call an address"));
+    } else if (wanted.probe() != null
+        && !allowsLinkLocal
+        && LinkLocal.covers(wanted.probe().url().bareHost())) {
+      throw new Unreadable(LinkLocal.REFUSAL);
     }
     return table
         .put(
@@ -110,10 +134,11 @@ public final class ExpectationsApi {
               Expectation stored = result.expectation();
               Map<String, Object> body =
                   new HashMap<>(Map.of("id", stored.id(), "min", stored.min()));
-              String change = "expects " + stored.text();
+              String change = "expects " + stored.describe();
               if (stored.schedule() != null) {
                 body.put("schedule", stored.scheduleOptions());
-                change += " " + stored.scheduleOptions();
+              } else if (stored.probe() != null) {
+                body.put("probe", stored.probe().shownOptions());
               }
               if (result.hasNewSecret()) {
                 body.put("pingPath", Expectation.PING_PATH + secret);

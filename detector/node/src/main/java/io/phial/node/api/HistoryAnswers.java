@@ -35,6 +35,9 @@ final class HistoryAnswers {
           "log",
           "since",
           "ending",
+          "episode",
+          "alertKind",
+          "receiver",
           "cause");
 
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -50,7 +53,8 @@ final class HistoryAnswers {
       @JsonUnwrapped Shares shares,
       int clientCount,
       List<Client> clients,
-      List<Gap> gaps) {}
+      List<Gap> gaps,
+      List<Availability.Part> parts) {}
 
   private HistoryAnswers() {}
 
@@ -116,6 +120,13 @@ final class HistoryAnswers {
             .sorted(Comparator.comparingLong(Gap::from))
             .toList();
     return new Times(
-        isPartial, fromMillis, toMillis, found.group(), found.clients().size(), worst, longest);
+        isPartial,
+        fromMillis,
+        toMillis,
+        found.group(),
+        found.clients().size(),
+        worst,
+        longest,
+        found.parts());
   }
 }

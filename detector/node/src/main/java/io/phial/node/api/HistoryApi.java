@@ -13,6 +13,7 @@ import io.phial.node.events.UnknownTimes;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.memory.Memory;
+import io.phial.node.memory.Notices;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -31,7 +32,8 @@ import java.util.function.Supplier;
 
 /** Answers questions about the past from this node's database. Thread-safe; no method blocks. */
 public final class HistoryApi {
-  private static final List<String> KINDS_OF_CLIENTS = List.of("client", "run", "alert", "change");
+  private static final List<String> KINDS_OF_CLIENTS =
+      List.of("client", "run", "alert", Notices.KIND, "change");
 
   /** Any read right shows these, as it shows the events about nodes. */
   private static final List<String> KINDS_OF_NODES = List.of("node", UptimeRecorder.KIND);
@@ -86,7 +88,13 @@ public final class HistoryApi {
       before = Collections.min(List.of(before, HistoryAnswers.position(parameters.get("after"))));
     }
     var search =
-        new Search(kinds, fromMillis, before, Integer.parseInt(parameters.get("limit")), author);
+        new Search(
+            kinds,
+            fromMillis,
+            before,
+            Integer.parseInt(parameters.get("limit")),
+            author,
+            parameters.getOrDefault("state", ""));
     return () ->
         isPartial()
             .compose(isPartial -> saved.search(search).compose(page -> encode(page, isPartial)));
@@ -109,13 +117,15 @@ public final class HistoryApi {
     long fromMillis = time(parameters, "from", Math.max(0, toMillis - TimeUnit.DAYS.toMillis(1)));
     checkOrder(fromMillis, toMillis);
     int upMin = Integer.parseInt(parameters.get("min"));
+    int parts = Integer.parseInt(parameters.get("parts"));
     return () ->
         isPartial()
-            .compose(isPartial -> availability(clients, fromMillis, toMillis, upMin, isPartial));
+            .compose(
+                isPartial -> availability(clients, fromMillis, toMillis, upMin, parts, isPartial));
   }
 
   private Future<Buffer> availability(
-      Subjects clients, long fromMillis, long toMillis, int upMin, boolean isPartial) {
+      Subjects clients, long fromMillis, long toMillis, int upMin, int parts, boolean isPartial) {
     long keptMillis = keptSinceMillis.getAsLong();
     List<Row> unwritten = uptime.unwritten();
     // The proof that a node was running comes afterwards.
@@ -131,7 +141,8 @@ public final class HistoryApi {
           rows.addAll(unwritten);
           var unknown =
               new UnknownTimes(rows, fromMillis, toMillis, Math.max(keptMillis, readMillis));
-          var found = Availability.of(verdicts.result(), unknown, fromMillis, toMillis, upMin);
+          var found =
+              Availability.of(verdicts.result(), unknown, fromMillis, toMillis, upMin, parts);
           return HistoryAnswers.availability(found, unknown, fromMillis, toMillis, isPartial);
         };
     return Future.all(own, verdicts).compose(read -> encode(answer));

@@ -5,13 +5,13 @@ import io.phial.common.FairShares;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
+import io.phial.node.auth.SignIn;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.events.EventJournal;
 import io.phial.node.expect.Mutes;
 import io.phial.node.expect.Revocations;
-import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.node.metrics.Metrics;
@@ -66,6 +66,8 @@ public final class HttpApi {
   private Function<Rights, Future<ExpectationsAnswer>> expected =
       rights -> Future.succeededFuture(new ExpectationsAnswer(false, List.of()));
   private Function<ClientRow, Future<ClientRow>> withPast = Future::succeededFuture;
+  private @Nullable SignIn signIn;
+  private final List<PageHandler> pages;
   private volatile int tlsPort;
   private @Nullable Context context;
   private @Nullable Future<Buffer> document;
@@ -98,12 +100,17 @@ public final class HttpApi {
     CrossOriginReads crossOrigin = new CrossOriginReads(http.corsOrigins(), origins);
     PageHandler page = new PageHandler(queries::nodeUrls, null);
     PageHandler securePage = new PageHandler(this::secureNodeUrls, null);
+    pages = List.of(page, securePage);
     routes.others(crossOrigin::take);
     routes.others(request -> (request.isSSL() ? securePage : page).take(request));
     routes.add(
         "whoAmI",
         (request, none, rights) ->
-            answers.json(request, 200, CallerAnswer.of(authenticator.isOpen(), rights)));
+            answers.json(
+                request,
+                200,
+                CallerAnswer.of(
+                    authenticator.isOpen(), rights, signIn != null && signIn.isUsedBy(request))));
     routes.add("listNodes", (request, none, rights) -> nodes(request));
     routes.add("getView", (request, none, rights) -> answers.json(request, 200, queries.view()));
     routes.add("listClients", this::clients);
@@ -134,6 +141,13 @@ public final class HttpApi {
   /** Serves the endpoints for administrators too. Call before starting. */
   public void admin(AdminApi admin) {
     admin.addTo(routes, answers);
+  }
+
+  /** Lets the page sign in. Call before starting. */
+  public void signIn(SignIn cookies) {
+    signIn = cookies;
+    routes.addSignIn(cookies);
+    pages.forEach(page -> page.offerProvider(cookies.providerUrl()));
   }
 
   /** Serves backups too. Call before starting. */
@@ -265,8 +279,7 @@ public final class HttpApi {
     answers.later(request, queries.nodes(), found -> answers.json(request, 200, found));
   }
 
-  private void clients(HttpServerRequest request, Map<String, String> parameters, Rights rights)
-      throws Unreadable {
+  private void clients(HttpServerRequest request, Map<String, String> parameters, Rights rights) {
     String verdict = parameters.get("verdict");
     ClientsQuery query =
         new ClientsQuery(

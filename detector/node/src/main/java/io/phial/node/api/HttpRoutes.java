@@ -7,13 +7,16 @@ import io.phial.node.api.ApiDocument.Operation;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
+import io.phial.node.auth.SignIn;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.ConnectionGuard;
+import io.phial.node.memory.NotKeptException;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.HttpBacklogLimit;
 import io.phial.protocol.ClientIds;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -147,6 +150,35 @@ final class HttpRoutes {
                 request,
                 scrape.get(),
                 text -> answers.send(request, 200, Metrics.CONTENT_TYPE, text)));
+  }
+
+  /** Serves {@code /sign-in}, and accepts its cookies. */
+  void addSignIn(SignIn signIn) {
+    guard.accept(signIn);
+    others(signIn::take);
+    others(
+        request -> {
+          boolean isIn = request.method().equals(HttpMethod.POST);
+          if (!"/sign-in".equals(request.path())
+              || !(isIn || request.method().equals(HttpMethod.DELETE))) {
+            return false;
+          }
+          Context own = vertx.getOrCreateContext();
+          (isIn ? signIn.signIn(request) : signIn.signOut(request))
+              .onComplete(
+                  done ->
+                      own.runOnContext(
+                          onLoop -> {
+                            if (done.succeeded()) {
+                              answers.json(request, 200, Map.of("signedIn", isIn));
+                            } else if (done.cause() instanceof NotKeptException refusal) {
+                              answers.error(request, 503, String.valueOf(refusal.getMessage()));
+                            } else {
+                              guard.unverified(request, done.cause());
+                            }
+                          }));
+          return true;
+        });
   }
 
   /** Adds a handler that sees each request before the router, and returns true to keep it. */

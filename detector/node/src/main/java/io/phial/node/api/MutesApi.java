@@ -12,9 +12,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 /** Serves {@code /v1/mutes} on the API's event loop, and logs who changed what. */
 final class MutesApi {
+
+  private static final long AHEAD_MILLIS_MAX = TimeUnit.DAYS.toMillis(366);
 
   private final Mutes mutes;
 
@@ -31,10 +34,7 @@ final class MutesApi {
     routes.add(
         "unmute",
         (request, parameters, rights) ->
-            ExpectationsApi.answer(
-                answers,
-                request,
-                end(request, Objects.requireNonNull(parameters.get("id")), rights)));
+            ExpectationsApi.answer(answers, request, end(request, parameters, rights)));
   }
 
   private Map<String, Object> list(Rights rights) {
@@ -48,10 +48,18 @@ final class MutesApi {
     RequestGuard.refuseBody(request, "?for=2h");
     long millis = BeatUrlParameters.millis("for", parameters.get("for"), "7d");
     String reason = parameters.getOrDefault("reason", "");
+    long nowMillis = mutes.epochMillis();
+    long fromMillis = Long.parseLong(parameters.getOrDefault("from", "0"));
+    if (fromMillis != 0
+        && (fromMillis + millis <= nowMillis || fromMillis - nowMillis > AHEAD_MILLIS_MAX)) {
+      throw new Unreadable(
+          "from must be at most 366 days ahead, and the mute must end in the future");
+    }
     var mute =
         new Mute(
             Objects.requireNonNull(parameters.get("id")),
-            mutes.epochMillis() + millis,
+            fromMillis,
+            (fromMillis == 0 ? nowMillis : fromMillis) + millis,
             reason,
             AdminApi.author(request, rights).name());
     if (!rights.mayExpect(Mutes.scopeOf(mute.id()))) {
@@ -64,12 +72,17 @@ final class MutesApi {
         .map(new Outcome(200, mute));
   }
 
-  private Future<Outcome> end(HttpServerRequest request, String id, Rights rights) {
+  private Future<Outcome> end(
+      HttpServerRequest request, Map<String, String> parameters, Rights rights) {
+    String id = Objects.requireNonNull(parameters.get("id"));
     if (!rights.mayExpect(Mutes.scopeOf(id))) {
       return ExpectationsApi.forbidden(id);
     }
     return mutes
-        .end(id, AdminApi.author(request, rights))
+        .end(
+            id,
+            Long.parseLong(parameters.getOrDefault("from", "0")),
+            AdminApi.author(request, rights))
         .onSuccess(done -> AdminApi.audit(request, rights, "ends the mute of " + id))
         .map(ended -> new Outcome(200, Map.of("ended", ended)));
   }

@@ -31,7 +31,12 @@ public final class PageHandler {
           "views.css",
           "main.js",
           "api.js",
-          "token.js",
+          "past.js",
+          "incidents.js",
+          "runs.js",
+          "forms.js",
+          "setup.js",
+          "group.js",
           "sign-in.js",
           "connection.js",
           "event-log.js",
@@ -68,6 +73,7 @@ public final class PageHandler {
 
   private final Supplier<List<String>> nodeUrls;
   private final @Nullable String extensionModule;
+  private volatile @Nullable String providerUrl;
   private final Map<String, Future<PageFile>> files = new ConcurrentHashMap<>();
 
   /**
@@ -81,6 +87,11 @@ public final class PageHandler {
   public PageHandler(Supplier<List<String>> nodeUrls, @Nullable String extensionModule) {
     this.nodeUrls = nodeUrls;
     this.extensionModule = extensionModule;
+  }
+
+  /** Sets where the page's button signs in, or null for no button. */
+  void offerProvider(@Nullable String url) {
+    providerUrl = url;
   }
 
   /** Answers and returns true if the request reads a part of the page. Call on an event loop. */
@@ -105,7 +116,11 @@ public final class PageHandler {
             .putHeader("x-content-type-options", "nosniff")
             .putHeader("cache-control", "no-cache");
     if (name.equals(CONFIG)) {
-      JsonObject config = new JsonObject().put("nodes", nodes).put("extension", extensionModule);
+      JsonObject config =
+          new JsonObject()
+              .put("nodes", nodes)
+              .put("extension", extensionModule)
+              .put("signIn", providerUrl);
       end(response.putHeader("content-type", "application/json"), config.toBuffer());
     } else {
       files

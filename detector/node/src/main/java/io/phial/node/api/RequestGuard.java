@@ -4,6 +4,7 @@ import io.phial.node.auth.AuthenticationException;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
+import io.phial.node.auth.SignIn;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.sockets.ConnectionCloser;
@@ -13,6 +14,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,11 +28,17 @@ final class RequestGuard {
   private final Authenticator authenticator;
   private final HttpResponses answers;
   private final RateLimitedLog log = new RateLimitedLog(LOG);
+  private @Nullable SignIn signIn;
 
   RequestGuard(Vertx vertx, Authenticator authenticator, HttpResponses answers) {
     this.vertx = vertx;
     this.authenticator = authenticator;
     this.answers = answers;
+  }
+
+  /** Accepts the cookies of the page too. */
+  void accept(SignIn cookies) {
+    signIn = cookies;
   }
 
   /** Passes the caller's rights on if they include the required one, and otherwise answers. */
@@ -39,7 +47,10 @@ final class RequestGuard {
       admitted.accept(Rights.NONE);
       return;
     }
-    Future<Rights> found = authenticator.authenticate(request);
+    Future<Rights> found =
+        signIn != null && signIn.isUsedBy(request)
+            ? signIn.authenticate(request)
+            : authenticator.authenticate(request);
     if (found.isComplete()) {
       decide(request, required, found, admitted);
       return;
@@ -108,7 +119,8 @@ final class RequestGuard {
     }
   }
 
-  private void unverified(HttpServerRequest request, Throwable cause) {
+  /** Answers a request whose credentials were refused, or could not be checked. */
+  void unverified(HttpServerRequest request, Throwable cause) {
     if (!(cause instanceof AuthenticationException refused)) {
       answers.failed(request, cause);
     } else if (refused.retryAfterMillis() > 0) {

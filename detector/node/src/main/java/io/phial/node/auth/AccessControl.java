@@ -63,6 +63,10 @@ public final class AccessControl implements Authenticator {
     }
   }
 
+  boolean isRevoked(String id) {
+    return revoked.contains(id);
+  }
+
   @Override
   public void onRevoked(Consumer<String> listener) {
     listeners.add(listener);

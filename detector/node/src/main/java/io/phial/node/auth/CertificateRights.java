@@ -18,8 +18,8 @@ import javax.net.ssl.SSLSession;
 
 /**
  * Reads the rights of a client certificate from its URI names {@code phial:beat:PREFIX}, {@code
- * phial:read:PREFIX}, {@code phial:expect:PREFIX} and {@code phial:admin}. Without any, it may beat
- * for its common name.
+ * phial:read:PREFIX}, {@code phial:expect:PREFIX}, {@code phial:probe} and {@code phial:admin}.
+ * Without any, it may beat for its common name.
  */
 final class CertificateRights {
   /** The tag of a URI among the subject's alternative names (RFC 5280, section 4.2.1.6). */
@@ -59,14 +59,15 @@ final class CertificateRights {
             .toList();
     String subject = certificate.getSubjectX500Principal().getName();
     return new Rights(
-        subject.isEmpty()
-            ? "certificate " + certificate.getSerialNumber().toString(16)
-            : ClientIds.printable(subject),
-        grants.isEmpty() ? commonName(subject) : withinTenants(grants, "beat:"),
-        prefixes(grants, "read:"),
-        withinTenants(grants, "expect:"),
-        grants.contains("admin"),
-        certificate.getNotAfter().toInstant().toEpochMilli());
+            subject.isEmpty()
+                ? "certificate " + certificate.getSerialNumber().toString(16)
+                : ClientIds.printable(subject),
+            grants.isEmpty() ? commonName(subject) : withinTenants(grants, "beat:"),
+            prefixes(grants, "read:"),
+            withinTenants(grants, "expect:"),
+            grants.contains("admin"),
+            certificate.getNotAfter().toInstant().toEpochMilli())
+        .withProbe(grants.contains("probe"));
   }
 
   private static List<String> withinTenants(List<String> grants, String right) {

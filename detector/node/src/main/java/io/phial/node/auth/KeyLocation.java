@@ -57,8 +57,8 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
     return name.replaceFirst("(://[^/?#]*).*", "$1");
   }
 
-  /** Asks this issuer where its keys are (OpenID Connect Discovery 1.0, section 4). Blocks. */
-  KeyLocation discover(OutboundHttp http) throws IOException {
+  /** Asks this issuer to describe itself (OpenID Connect Discovery 1.0, section 4). Blocks. */
+  JsonObject describe(OutboundHttp http) throws IOException {
     String text = new KeyLocation(name.replaceFirst("/$", "") + DISCOVERY_PATH, null).read(http);
     JsonObject document;
     try {
@@ -70,7 +70,12 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
     if (!issuer.equals(name)) {
       throw new IOException("it must name the same issuer, but names '" + issuer + "'");
     }
-    String keys = TokenClaims.text(document, "jwks_uri");
+    return document;
+  }
+
+  /** Asks this issuer where its keys are. Blocks. */
+  KeyLocation discover(OutboundHttp http) throws IOException {
+    String keys = TokenClaims.text(describe(http), "jwks_uri");
     // Only an issuer on loopback can have an http URL.
     if (!keys.startsWith("https://") && !keys.startsWith(this + "/")) {
       throw new IOException("its jwks_uri must be an https URL");

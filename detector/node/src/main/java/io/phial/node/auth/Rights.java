@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param read prefixes of the ids that it may see
  * @param expect prefixes of the ids that it may expect, forget and mute
  * @param admin whether it may manage the nodes, read their configuration and take backups
+ * @param probe whether its expectations may make a node call an address
  * @param expiresAtMillis the Unix time at which these rights end
  * @param pod if not empty, it may beat only for the {@linkplain PodIds ids} of this pod
  * @param isTrusted whether their key or CA is still trusted; must not block. Equality ignores it
@@ -36,6 +37,7 @@ public record Rights(
     List<String> read,
     List<String> expect,
     boolean admin,
+    boolean probe,
     long expiresAtMillis,
     String pod,
     BooleanSupplier isTrusted,
@@ -61,7 +63,8 @@ public record Rights(
 
   /** The rights of every caller of an open node. */
   public static final Rights ALL =
-      new Rights("", List.of("*"), List.of("*"), List.of("*"), true, Long.MAX_VALUE);
+      new Rights("", List.of("*"), List.of("*"), List.of("*"), true, Long.MAX_VALUE)
+          .withProbe(true);
 
   /** The rights of a caller without credentials. */
   public static final Rights NONE = new Rights("", List.of(), List.of(), false, Long.MAX_VALUE);
@@ -81,7 +84,17 @@ public record Rights(
       List<String> expect,
       boolean admin,
       long expiresAtMillis) {
-    this(subject, beat, read, expect, admin, expiresAtMillis, "", () -> true, Credential.NONE);
+    this(
+        subject,
+        beat,
+        read,
+        expect,
+        admin,
+        false,
+        expiresAtMillis,
+        "",
+        () -> true,
+        Credential.NONE);
   }
 
   /** Creates rights that do not cover expectations. */
@@ -90,21 +103,43 @@ public record Rights(
     this(subject, beat, read, List.of(), admin, expiresAtMillis);
   }
 
+  /** Returns a copy with or without the probe right. */
+  public Rights withProbe(boolean value) {
+    return new Rights(
+        subject, beat, read, expect, admin, value, expiresAtMillis, pod, isTrusted, credential);
+  }
+
+  /** Returns what a cookie gives of these rights: all that the page can use, and no more. */
+  Rights forPage() {
+    return new Rights(
+        subject,
+        List.of(),
+        read,
+        expect,
+        false,
+        probe,
+        expiresAtMillis,
+        pod,
+        isTrusted,
+        credential);
+  }
+
   /** Returns a copy that ends when the condition fails. */
   public Rights trustedWhile(BooleanSupplier condition) {
     return new Rights(
-        subject, beat, read, expect, admin, expiresAtMillis, pod, condition, credential);
+        subject, beat, read, expect, admin, probe, expiresAtMillis, pod, condition, credential);
   }
 
   /** Returns a copy that beats only for one pod. It shares the quotas of these rights. */
   public Rights onlyForPod(String name) {
     return new Rights(
-        subject, beat, read, expect, admin, expiresAtMillis, name, isTrusted, credential);
+        subject, beat, read, expect, admin, probe, expiresAtMillis, name, isTrusted, credential);
   }
 
   /** Returns a copy that ends when this token or certificate is revoked. */
   Rights from(Credential source) {
-    return new Rights(subject, beat, read, expect, admin, expiresAtMillis, pod, isTrusted, source);
+    return new Rights(
+        subject, beat, read, expect, admin, probe, expiresAtMillis, pod, isTrusted, source);
   }
 
   /** Names the caller for the log and the history, with the id that revokes its token. */
@@ -176,7 +211,7 @@ public record Rights(
   }
 
   private List<Object> terms() {
-    return List.of(beat, read, expect, admin, expiresAtMillis, pod);
+    return List.of(beat, read, expect, admin, probe, expiresAtMillis, pod);
   }
 
   private static boolean matches(List<String> prefixes, String id) {

@@ -41,6 +41,7 @@ final class TokenClaims {
     List<String> expect = prefixes(named, entries, "expect");
     // A plain "admin" is too common a role to be meant for us.
     boolean admin = Boolean.TRUE.equals(named.getValue("admin")) || entries.contains("phial:admin");
+    boolean probe = Boolean.TRUE.equals(named.getValue("probe")) || entries.contains("phial:probe");
     // Anybody may get such a token, and it would lift the limits for strangers.
     require(
         isOwn || admin || beat.size() + read.size() + expect.size() > 0,
@@ -48,7 +49,7 @@ final class TokenClaims {
             + settings.rightsClaims());
     String subject = text(claims, "sub");
     subject = subject.isEmpty() ? "token" : ClientIds.printable(subject);
-    return new Rights(subject, beat, read, expect, admin, expiresAtMillis);
+    return new Rights(subject, beat, read, expect, admin, expiresAtMillis).withProbe(probe);
   }
 
   /**

@@ -89,6 +89,7 @@ public final class TokenIssuer {
             .put("beat", new JsonArray(rights.beat()))
             .put("read", new JsonArray(rights.read()))
             .put("expect", new JsonArray(rights.expect()))
+            .put("probe", rights.probe())
             .put("admin", rights.admin()));
   }
 

@@ -4,6 +4,7 @@ import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.Setting;
 import io.phial.node.config.Settings;
+import io.phial.node.config.SettingsSource;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -66,6 +67,11 @@ final class ConfigFlags {
       description = "Any setting by its name, such as --set profiles.iot.dead-phi=9.")
   void set(Map<String, String> values) {
     flags.putAll(values);
+  }
+
+  /** As {@link #load}, for a node that follows the changes of its files. */
+  SettingsSource source(Map<String, String> environment) throws ConfigException {
+    return new SettingsSource(file, environment, flags);
   }
 
   /** Loads the configuration from the file, the environment and these flags. */

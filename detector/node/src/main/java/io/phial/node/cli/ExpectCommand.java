@@ -13,7 +13,8 @@ import picocli.CommandLine.Parameters;
 /** Declares or lists expectations. */
 @Command(
     name = "expect",
-    description = "Declare that a client, a job or a group must exist, or list what is expected.")
+    description =
+        "Declare that a client, a job, a probe or a group must exist, or list what is expected.")
 final class ExpectCommand extends QueryCommand {
 
   static final String PATH = "/v1/expectations";
@@ -49,7 +50,8 @@ final class ExpectCommand extends QueryCommand {
   @Option(
       names = "--every",
       paramLabel = "DURATION",
-      description = "The job runs at this interval, such as 6h. Prints its ping URL.")
+      description =
+          "The job runs at this interval, such as 6h. Prints its ping URL. With --url: the time between probes, by default 5s.")
   private String interval = "";
 
   @Option(
@@ -74,10 +76,55 @@ final class ExpectCommand extends QueryCommand {
   @Option(names = "--new-url", description = "Print a new ping URL. The old one stops working.")
   private boolean isNewUrl;
 
+  @Option(
+      names = "--url",
+      paramLabel = "URL",
+      description = "Probe this https://, http://, tcp:// or grpc:// address.")
+  private String url = "";
+
+  @Option(
+      names = "--status",
+      paramLabel = "N",
+      description = "The probe needs this HTTP status. Default: 200")
+  private @Nullable Integer status;
+
+  @Option(
+      names = "--text",
+      paramLabel = "TEXT",
+      description = "The probe needs this text in the answer.")
+  private String text = "";
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      description = "The probe fails after this time. Default: at most 5s.")
+  private String timeout = "";
+
+  @Option(
+      names = "--warn-before",
+      paramLabel = "DURATION",
+      description = "Warn this long before the certificate expires, 0s for never. Default: 14d")
+  private String warnBefore = "";
+
+  @Option(names = "--proxy", description = "The probe goes through the nodes' proxy.")
+  private @Nullable Boolean usesProxy;
+
+  @Option(
+      names = "--description",
+      paramLabel = "TEXT",
+      description = "Its alerts repeat this. '' removes it.")
+  private @Nullable String description;
+
+  @Option(
+      names = "--runbook",
+      paramLabel = "URL",
+      description = "Its alerts link to this. '' removes it.")
+  private @Nullable String runbook;
+
   @Override
   public Integer call() throws IOException {
     require(min == null || (min >= 1 && !id.isEmpty()), "--min needs an ID and must be 1 or more");
-    require(!id.isEmpty() || query().isEmpty(), "a job needs an ID");
+    require(!id.isEmpty() || query().isEmpty(), "a job or a probe needs an ID");
     if (id.isEmpty()) {
       Fields answer = api.list(PATH, "expectations");
       output.print(answer, terminal -> table(answer, terminal));
@@ -98,19 +145,29 @@ final class ExpectCommand extends QueryCommand {
             + ApiOptions.parameter("grace", grace)
             + ApiOptions.parameter("max-run", runMax)
             + ApiOptions.parameter("post-only", isPostOnly)
+            + ApiOptions.parameter("url", url)
+            + ApiOptions.parameter("status", status)
+            + ApiOptions.parameter("text", text)
+            + ApiOptions.parameter("timeout", timeout)
+            + ApiOptions.parameter("warn-before", warnBefore)
+            + ApiOptions.parameter("proxy", usesProxy)
+            + (description == null ? "" : "&description=" + ApiOptions.encoded(description))
+            + (runbook == null ? "" : "&runbook=" + ApiOptions.encoded(runbook))
             + (isNewUrl ? "&new-url=true" : "");
     return query.replaceFirst("&", "?");
   }
 
   private String confirmation(Fields answer) {
     String name = Terminal.escape(answer.text("id"));
-    if (!answer.has("schedule")) {
+    if (answer.has("probe")) {
+      return "Probing " + name + ": " + Terminal.escape(schedule(answer)) + "\n";
+    } else if (!answer.has("schedule")) {
       return "Expecting "
           + (min == null ? "the client " : min + " or more live members in ")
           + name
           + "\n";
     }
-    String url =
+    String pingUrl =
         answer.has("pingPath")
             ? "Its ping URL is a secret, and is shown only now:\n"
                 + Terminal.escape(
@@ -123,12 +180,12 @@ final class ExpectCommand extends QueryCommand {
         + ": "
         + Terminal.escape(schedule(answer))
         + "\n"
-        + url
+        + pingUrl
         + "\n";
   }
 
   private static String schedule(Fields row) {
-    return row.object("schedule").values().entrySet().stream()
+    return row.object(row.has("probe") ? "probe" : "schedule").values().entrySet().stream()
         .map(option -> option.getKey() + " " + option.getValue())
         .collect(Collectors.joining(", "));
   }
@@ -139,7 +196,7 @@ final class ExpectCommand extends QueryCommand {
       boolean isGroup = row.number("min") > 0;
       table.row(
           row.text("id"),
-          isGroup ? "group" : row.has("schedule") ? "job" : "client",
+          isGroup ? "group" : row.has("schedule") ? "job" : row.has("probe") ? "probe" : "client",
           row.text("live"),
           isGroup ? row.text("min") : "1",
           row.is("met") ? "yes" : "NO",

@@ -49,7 +49,7 @@ final class HistoryCommand extends QueryCommand {
       names = "--kind",
       paramLabel = "KIND",
       split = ",",
-      description = "Only these entries: client, run, alert, change, node or phial.")
+      description = "Only these entries: client, run, alert, notice, change, node or phial.")
   private List<String> kinds = new ArrayList<>();
 
   @Option(
@@ -108,14 +108,19 @@ final class HistoryCommand extends QueryCommand {
       return Math.max(0, System.currentTimeMillis() - agoMillis);
     }
     try {
-      String time = text.contains("T") ? text : text + "T00:00";
-      return time.matches(".*T.*[Z+-].*")
-          ? OffsetDateTime.parse(time).toInstant().toEpochMilli()
-          : LocalDateTime.parse(time).toInstant(ZoneOffset.UTC).toEpochMilli();
+      return epochMillis(text);
     } catch (DateTimeParseException | ArithmeticException e) {
       require(false, option + " must be such as 12h, 2026-03-01 or 2026-03-01T22:00, was " + text);
       return null;
     }
+  }
+
+  /** Reads a day, or a time with or without an offset. */
+  static long epochMillis(String text) {
+    String time = text.contains("T") ? text : text + "T00:00";
+    return time.matches(".*T.*[Z+-].*")
+        ? OffsetDateTime.parse(time).toInstant().toEpochMilli()
+        : LocalDateTime.parse(time).toInstant(ZoneOffset.UTC).toEpochMilli();
   }
 
   private Fields pages(String query) throws IOException {
@@ -177,7 +182,7 @@ final class HistoryCommand extends QueryCommand {
 
   private static String reason(Fields entry) {
     String lastLine = entry.text("log").strip().lines().reduce("", (a, b) -> b);
-    return Stream.of(entry.text("reason"), lastLine)
+    return Stream.of(entry.text("receiver"), entry.text("reason"), lastLine)
         .filter(text -> !text.isEmpty())
         .collect(Collectors.joining(": "));
   }

@@ -1,6 +1,7 @@
 package io.phial.node.cli;
 
 import java.io.IOException;
+import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -22,6 +23,13 @@ final class MuteCommand extends QueryCommand {
   @Option(names = "--for", paramLabel = "DURATION", description = "How long, up to 7d. Default: 1h")
   private @Nullable String duration;
 
+  @Option(
+      names = "--from",
+      paramLabel = "TIME",
+      description =
+          "Plan it for this time, such as 2027-03-01T22:00+01:00. Times without an offset are UTC.")
+  private @Nullable String from;
+
   @Option(names = "--reason", paramLabel = "TEXT", description = "Why, in up to 128 bytes.")
   private String reason = "";
 
@@ -31,10 +39,13 @@ final class MuteCommand extends QueryCommand {
   @Override
   public Integer call() throws IOException {
     String query = ApiOptions.parameter("for", duration) + ApiOptions.parameter("reason", reason);
-    String path = "/v1/mutes/" + ApiOptions.encoded(id) + query.replaceFirst("&", "?");
+    String path =
+        "/v1/mutes/"
+            + ApiOptions.encoded(id)
+            + (query + ApiOptions.parameter("from", fromMillis())).replaceFirst("&", "?");
     String name = Terminal.escape(id);
     require(
-        id.isEmpty() ? !isEnd && query.isEmpty() : !isEnd || query.isEmpty(),
+        id.isEmpty() ? !isEnd && query.isEmpty() && from == null : !isEnd || query.isEmpty(),
         "give a PREFIX, and then either --end or --for and --reason");
     if (id.isEmpty()) {
       Fields answer = api.list("/v1/mutes", "mutes");
@@ -47,23 +58,47 @@ final class MuteCommand extends QueryCommand {
       output.print(answer, terminal -> "Ended the mute of " + name + "\n");
     } else {
       Fields mute = api.call("PUT", path);
-      output.print(mute, terminal -> "Muted " + name + " until " + until(mute) + "\n");
+      output.print(
+          mute,
+          terminal ->
+              (from == null ? "Muted " + name : "Will mute " + name + " from " + from(mute))
+                  + " until "
+                  + until(mute)
+                  + "\n");
     }
     return Main.OK;
   }
 
   private static String table(Fields answer, Terminal terminal) {
-    TextTable table = new TextTable("PREFIX", "UNTIL", "REASON", "BY");
+    TextTable table = new TextTable("PREFIX", "FROM", "UNTIL", "REASON", "BY").omitIfEmpty("FROM");
     answer
         .objects("mutes")
         .forEach(
             mute ->
-                table.row(mute.text("id"), until(mute), mute.text("reason"), mute.text("author")));
+                table.row(
+                    mute.text("id"),
+                    from(mute),
+                    until(mute),
+                    mute.text("reason"),
+                    mute.text("author")));
     return (answer.list("mutes").isEmpty() ? "Nothing is muted.\n" : table.render(terminal))
         + (answer.is("partial") ? "The list may be out of date.\n" : "");
   }
 
   private static String until(Fields mute) {
     return mute.time("until").truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+
+  private static String from(Fields mute) {
+    return mute.number("from") == 0 ? "" : mute.time("from").toString();
+  }
+
+  private @Nullable Long fromMillis() {
+    try {
+      return from == null ? null : (Long) HistoryCommand.epochMillis(from);
+    } catch (DateTimeParseException | ArithmeticException e) {
+      require(false, "--from must be such as 2027-03-01T22:00, was " + from);
+      return null;
+    }
   }
 }

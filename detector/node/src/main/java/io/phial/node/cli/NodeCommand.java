@@ -6,10 +6,10 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.PrivateFiles;
 import io.phial.node.config.Settings;
+import io.phial.node.config.SettingsSource;
 import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
@@ -19,7 +19,6 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -65,13 +64,15 @@ final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws ConfigException, InterruptedException {
-    ConfigLoader.Loaded loaded = flags.load(environment);
+    SettingsSource source = flags.source(environment);
+    ConfigLoader.Loaded loaded = source.latest();
     NodeConfig config = loaded.config();
     // Tools such as logrotate send it to ask a server to read its files again.
     signals.onHangUp(
-        () ->
-            LOG.info(
-                "ignored SIGHUP: keys and certificates are reloaded anyway, and other settings need a restart"));
+        () -> {
+          LOG.info("got SIGHUP, so this node reads its receivers and expectations again");
+          source.ask();
+        });
     signals.install(config.get(Settings.NODE_STOP_TIMEOUT).toMillis());
     // Bypass the lock in System.err, since only one thread writes the log.
     OutputStream err = new FileOutputStream(FileDescriptor.err);
@@ -83,7 +84,7 @@ final class NodeCommand implements Callable<Integer> {
           .log("node starting");
       loaded.warnings().forEach(LOG::warn);
       saveGeneratedSecret(config);
-      return run(config, loaded.settings(), logging);
+      return run(config, source, logging);
     } finally {
       signals.finished();
     }
@@ -105,7 +106,7 @@ final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  private int run(NodeConfig config, List<EffectiveSetting> settings, Logging logging)
+  private int run(NodeConfig config, SettingsSource source, Logging logging)
       throws InterruptedException {
     NodeHandle node;
     try {
@@ -114,7 +115,7 @@ final class NodeCommand implements Callable<Integer> {
       LOG.error("cannot create the node", e);
       return Main.FAILED;
     }
-    node.show(settings);
+    node.follow(source);
     node.drainRequested().onSuccess(nothing -> signals.request());
     Future<Void> started = node.start();
     started.onFailure(cause -> signals.request());

@@ -58,6 +58,11 @@ final class TokenCommand implements Callable<Integer> {
   private List<String> expect = new ArrayList<>();
 
   @Option(
+      names = "--probe",
+      description = "Allow adding probes within --expect. A probe makes a node call any address.")
+  private boolean probe;
+
+  @Option(
       names = "--admin",
       description = "Allow draining a node, setting its log level and reading its settings.")
   private boolean admin;
@@ -75,6 +80,9 @@ final class TokenCommand implements Callable<Integer> {
     if (beat.isEmpty() && read.isEmpty() && expect.isEmpty() && !admin) {
       throw misuse("give at least one of --beat, --read, --expect and --admin");
     }
+    if (probe && expect.isEmpty()) {
+      throw misuse("--probe needs --expect");
+    }
     String holder =
         subject.isEmpty()
             ? "token-" + HexFormat.of().toHexDigits(new SecureRandom().nextInt())
@@ -88,7 +96,8 @@ final class TokenCommand implements Callable<Integer> {
         KeyFiles.readIssuer(key)
             .issue(
                 new Rights(
-                    holder, beat, read, expect, admin, System.currentTimeMillis() + ttlMillis));
+                        holder, beat, read, expect, admin, System.currentTimeMillis() + ttlMillis)
+                    .withProbe(probe));
     if (token.length() > Authenticator.TOKEN_CHARS_MAX) {
       throw misuse(
           "the token must be at most "

@@ -61,6 +61,18 @@ public record AuthSettings(
         .anyMatch(url -> url.contains(DISCOVERY_PATH))) {
       problems.add("give a provider's URL in auth.issuers, and without " + DISCOVERY_PATH);
     }
+    if (!rules.of(Settings.AUTH_SIGN_IN_CLIENT).isEmpty()
+        && (rules.publicUrl().isEmpty()
+            || issuers.isEmpty()
+            || !issuers.get(0).startsWith("http"))) {
+      rules.violated(
+          Settings.AUTH_SIGN_IN_CLIENT,
+          "used together with http.public-url and a provider's URL in auth.issuers");
+    }
+    String secretFile = rules.of(Settings.AUTH_SIGN_IN_SECRET_FILE);
+    if (!secretFile.isEmpty() && PrivateFiles.read(secretFile).isEmpty()) {
+      rules.violated(Settings.AUTH_SIGN_IN_SECRET_FILE, "a readable file with the client's secret");
+    }
     boolean mayBeOpen = rules.of(Settings.AUTH_OPEN);
     if (mayBeOpen && isEnabled()) {
       warnings.add("auth.open is ignored because signing keys or a client CA are configured");

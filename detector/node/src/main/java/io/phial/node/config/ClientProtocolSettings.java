@@ -1,7 +1,6 @@
 package io.phial.node.config;
 
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * @param sockets TLS for client connections
  * @param webSocket the WebSocket server
  * @param mqtt the MQTT server
- * @param probes probes of services that send no heartbeats
  * @param broker the connector to an MQTT broker; null if none is configured
  */
 public record ClientProtocolSettings(
@@ -19,7 +17,6 @@ public record ClientProtocolSettings(
     Sockets sockets,
     Ports webSocket,
     Ports mqtt,
-    Probes probes,
     @Nullable BrokerSettings broker) {
   /** The value that disables a port. */
   public static final int OFF = -1;
@@ -46,12 +43,4 @@ public record ClientProtocolSettings(
       return port == OFF && tlsPort == OFF;
     }
   }
-
-  /**
-   * Probe settings.
-   *
-   * @param targets the same list on every node
-   * @param concurrencyMax maximum number of concurrent probes on this node
-   */
-  public record Probes(List<ProbeTarget> targets, int concurrencyMax) {}
 }

@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -231,6 +233,13 @@ final class ConfigRules {
   /** Builds the configuration. Call only after validation succeeds. */
   NodeConfig build() {
     NodeConfig.Gossip gossip = gossip();
+    Set<String> ids = new HashSet<>();
+    of(Settings.EXPECT_IDS).forEach(one -> ids.add(one.id()));
+    if (of(Settings.PROBE_TARGETS).stream().anyMatch(one -> ids.contains(one.id()))) {
+      violated(
+          Settings.PROBE_TARGETS,
+          "free of the ids in expect.ids, because each probe is expected anyway");
+    }
     return new NodeConfig(
         Map.copyOf(values),
         node(),
@@ -376,9 +385,6 @@ final class ConfigRules {
             DerivedLimits.TLS_RELOAD),
         new Ports(of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
         new Ports(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
-        new ClientProtocolSettings.Probes(
-            of(Settings.PROBE_TARGETS),
-            DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())),
         BrokerSettings.read(this));
   }
 

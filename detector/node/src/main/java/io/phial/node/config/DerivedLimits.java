@@ -83,8 +83,8 @@ public final class DerivedLimits {
     return Duration.ofSeconds(Math.max(8, Math.min(60, stability.toSeconds() + 5)));
   }
 
-  /** Enough for all targets to time out at the default interval and timeout. */
-  static int concurrentProbes(int targets) {
-    return Math.max(64, targets / 4);
-  }
+  /**
+   * Enough for all targets to be slow at once, up to a number that leaves files for the clients.
+   */
+  public static final int CONCURRENT_PROBES = byHeap(256);
 }

@@ -1,13 +1,16 @@
 package io.phial.node.config;
 
+import io.phial.common.AddressCharacterException;
 import io.phial.common.DurationText;
 import io.phial.common.Secret;
 import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -15,17 +18,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that must exist, or a group that needs a minimum of live members.
+ * A client that must exist, a job, a probe, or a group that needs a minimum of live members.
  *
  * @param id a client's id, or a group's prefix as in {@link ClientIds#hasPrefix}. A group loses its
  *     final slash.
  * @param min the group's minimum, or 0 for a single client
  * @param schedule makes a single client a job; otherwise null
+ * @param probe makes the nodes call a single client; otherwise null
  * @param secretHash the {@linkplain #hashOf hash} of a job's ping secret; empty for none
  * @param isPostOnly whether only a POST counts as a ping, so that the preview of a link does not
  */
 public record Expectation(
-    String id, int min, @Nullable Schedule schedule, String secretHash, boolean isPostOnly) {
+    String id,
+    int min,
+    @Nullable Schedule schedule,
+    @Nullable ProbeTarget probe,
+    String secretHash,
+    boolean isPostOnly,
+    Notes notes) {
 
   /** The most expectations in the settings. */
   public static final int COUNT_MAX = 1_000;
@@ -38,7 +48,21 @@ public record Expectation(
 
   private static final Pattern LAST_OPTION =
       Pattern.compile(
-          " (min|cron|tz|interval|grace|max-run|post-only|secret-file)=('[^']*'|\"[^\"]*\"|\\S+)$");
+          "\\s(min|cron|tz|interval|grace|max-run|post-only|secret-file|timeout|status|text|warn-before|proxy"
+              + "|description|runbook)=('[^']*'|\"[^\"]*\"|\\S+)$");
+
+  /** What is expected. */
+  public enum Kind {
+    CLIENT,
+    GROUP,
+    JOB,
+    PROBE;
+
+    /** Returns the word that the API uses. */
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
   public Expectation {
@@ -50,8 +74,12 @@ public record Expectation(
           "a group must be a prefix such as shop/web or web-, was " + id);
     } else if (min < 0) {
       throw new IllegalArgumentException("min must be 0 or more, was " + min);
-    } else if (schedule != null && min > 0) {
-      throw new IllegalArgumentException("a group cannot have a schedule");
+    } else if ((schedule != null || probe != null) && min > 0) {
+      throw new IllegalArgumentException(
+          "a group cannot have a " + (probe == null ? "schedule" : "url"));
+    } else if (schedule != null && probe != null) {
+      throw new IllegalArgumentException(
+          "a probe takes none of cron, tz, grace, max-run and post-only");
     } else if (schedule != null && schedule.cron().isEmpty() && schedule.intervalNanos() == 0) {
       throw new IllegalArgumentException("a schedule needs cron or interval");
     }
@@ -59,36 +87,95 @@ public record Expectation(
 
   /** Expects a client or a group without a schedule. */
   public Expectation(String id, int min) {
-    this(id, min, null, "", false);
+    this(id, min, null, null, "", false, Notes.NONE);
   }
 
-  /** Reads {@code min} and the {@link #scheduleOptions}, and ignores other options. */
+  /** Reads the {@link #options}, and ignores others. */
   public static Expectation of(String id, Map<String, String> options) {
+    boolean isProbe = !Collections.disjoint(options.keySet(), ProbeTarget.OPTIONS);
+    boolean isJob =
+        options.keySet().stream()
+            .anyMatch(
+                name -> SCHEDULE_OPTIONS.contains(name) && !(isProbe && name.equals("interval")));
     Schedule schedule =
-        Collections.disjoint(options.keySet(), SCHEDULE_OPTIONS)
+        !isJob
             ? null
             : new Schedule(
                 options.getOrDefault("cron", ""),
                 options.getOrDefault("tz", ""),
-                nanos("interval", options),
-                nanos("grace", options),
-                nanos("max-run", options));
+                duration("interval", options, Duration.ZERO).toNanos(),
+                duration("grace", options, Duration.ZERO).toNanos(),
+                duration("max-run", options, Duration.ZERO).toNanos());
     return new Expectation(
         id,
         Integer.parseInt(options.getOrDefault("min", "0")),
         schedule,
+        isProbe ? ProbeTarget.of(options) : null,
         "",
-        ValueTypes.truth().parse(options.getOrDefault("post-only", "false")));
+        ValueTypes.truth().parse(options.getOrDefault("post-only", "false")),
+        new Notes(options.getOrDefault("description", ""), options.getOrDefault("runbook", "")));
   }
 
-  private static long nanos(String name, Map<String, String> options) {
-    String text = options.getOrDefault(name, "0s");
+  static Duration duration(String name, Map<String, String> options, Duration ifAbsent) {
+    String text = options.get(name);
     try {
-      return Durations.parse(text).toNanos();
+      return text == null ? ifAbsent : Durations.parse(text);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          name + " must be a duration such as 90s or 2h30m, was " + ClientIds.printable(text), e);
+          name
+              + " must be a duration such as 90s or 2h30m, was "
+              + ClientIds.printable(String.valueOf(text)),
+          e);
     }
+  }
+
+  /**
+   * Completes the options of a change with what it keeps. The notes, a probe's URL and {@code
+   * post-only} stay until they are given again. A schedule or a probe stays whole unless one of its
+   * options is given.
+   */
+  public Map<String, String> keptIn(Map<String, String> change) {
+    Map<String, String> all = new HashMap<>(notes.options());
+    boolean isUntouched =
+        Collections.disjoint(change.keySet(), SCHEDULE_OPTIONS)
+            && Collections.disjoint(change.keySet(), ProbeTarget.OPTIONS);
+    if (change.getOrDefault("min", "0").equals("0")) {
+      options()
+          .forEach(
+              (name, value) -> {
+                boolean stays =
+                    name.equals("url")
+                        ? !change.containsKey("cron")
+                        : name.equals("post-only") && !change.containsKey("url");
+                if (!name.equals("min") && (isUntouched || stays)) {
+                  all.put(name, value);
+                }
+              });
+    }
+    all.putAll(change);
+    return all;
+  }
+
+  /** Returns all of it but the id and the ping secret. A probe's URL may hold a secret. */
+  public Map<String, String> options() {
+    Map<String, String> options =
+        new LinkedHashMap<>(probe == null ? scheduleOptions() : probe.options());
+    options.put("min", Integer.toString(min));
+    options.putAll(notes.options());
+    return options;
+  }
+
+  /** Returns what is expected. */
+  public Kind kind() {
+    if (isGroup()) {
+      return Kind.GROUP;
+    }
+    return schedule != null ? Kind.JOB : probe != null ? Kind.PROBE : Kind.CLIENT;
+  }
+
+  /** Describes it for the log and the history. */
+  public String describe() {
+    return text() + (schedule != null ? " " + scheduleOptions() : probe != null ? " " + probe : "");
   }
 
   /** Returns the schedule in the words of the settings and the API. Empty if there is none. */
@@ -113,7 +200,7 @@ public record Expectation(
 
   /** Returns a copy with another ping secret. */
   public Expectation withSecretHash(String hash) {
-    return new Expectation(id, min, schedule, hash, isPostOnly);
+    return new Expectation(id, min, schedule, probe, hash, isPostOnly, notes);
   }
 
   /** Returns a prefix without its final slashes, unless it would then select other groups. */
@@ -124,15 +211,7 @@ public record Expectation(
   /** Reads an item of the setting, and the file that it names. Blocks. */
   static Expectation parse(String text) {
     Map<String, String> options = new HashMap<>();
-    String id = text;
-    for (Matcher last = LAST_OPTION.matcher(id); last.find(); last.reset(id)) {
-      options.put(last.group(1), last.group(2).replaceFirst("^['\"](.*).$", "$1"));
-      id = id.substring(0, last.start()).strip();
-    }
-    // An id may contain spaces, so a mistyped option would silently become a part of it.
-    if (id.matches(".* [a-z-]+=.*")) {
-      throw new IllegalArgumentException("an option is unknown, or cron has no quotes");
-    }
+    String id = takeOptions(text, options);
     Expectation parsed = of(id, options);
     String file = options.get("secret-file");
     if (file == null) {
@@ -144,6 +223,33 @@ public record Expectation(
           "secret-file needs a schedule, and a readable file with 22 to 128 characters of A-Z a-z 0-9 _ -");
     }
     return parsed.withSecretHash(hashOf(secret));
+  }
+
+  /** Reads an item of {@code probe.targets}: an id, a URL and options. */
+  static Expectation parseProbe(String text) {
+    Map<String, String> options = new HashMap<>();
+    String[] words = takeOptions(text.strip(), options).split("\\s+", -1);
+    ValueTypes.require(words.length == 2 && !options.containsKey("secret-file"));
+    if (Url.parse(words[1]).uri().getFragment() != null) {
+      throw new AddressCharacterException(words[1], words[1].indexOf('#'));
+    }
+    options.put("url", words[1]);
+    return of(words[0], options);
+  }
+
+  /** Moves the options at the end of an item to a map, and returns the rest. */
+  private static String takeOptions(String item, Map<String, String> options) {
+    String rest = item;
+    for (Matcher last = LAST_OPTION.matcher(rest); last.find(); last.reset(rest)) {
+      options.put(last.group(1), last.group(2).replaceFirst("^['\"](.*).$", "$1"));
+      rest = rest.substring(0, last.start()).strip();
+    }
+    // An id may contain spaces, so a mistyped option would silently become a part of it.
+    if (rest.matches(".* [a-z-]+=.*")) {
+      throw new IllegalArgumentException(
+          "an option is unknown, or a value with spaces has no quotes");
+    }
+    return rest;
   }
 
   /** Returns the id, and a group's minimum as in the settings. */

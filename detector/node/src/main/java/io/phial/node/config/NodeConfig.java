@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,21 @@ public record NodeConfig(
   @SuppressWarnings("unchecked") // The setting's own ValueType parsed the value.
   public <T> T get(Setting<T> setting) {
     return (T) Objects.requireNonNull(values.get(setting.name()));
+  }
+
+  /** Returns the expectations of {@code expect.ids} and {@code probe.targets}. */
+  public List<Expectation> expectations() {
+    return Stream.of(Settings.EXPECT_IDS, Settings.PROBE_TARGETS)
+        .flatMap(list -> get(list).stream())
+        .toList();
+  }
+
+  /**
+   * Reads the secret of {@code auth.sign-in-client}, which is empty for a public client. Blocks.
+   */
+  public Secret readSignInSecret() {
+    String file = get(Settings.AUTH_SIGN_IN_SECRET_FILE);
+    return Secret.of(file.isEmpty() ? "" : PrivateFiles.read(file).text().strip());
   }
 
   /** Returns {@code http.public-url} without a final slash; empty if it is not set. */

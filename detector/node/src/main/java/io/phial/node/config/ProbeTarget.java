@@ -1,132 +1,147 @@
 package io.phial.node.config;
 
-import io.phial.common.AddressCharacterException;
-import io.phial.protocol.ClientIds;
-import java.net.URI;
+import io.phial.common.DurationText;
+import io.phial.common.Secret;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
 
 /**
- * A service that nodes probe because it sends no heartbeats. The syntax is {@code id url
- * [interval=5s] [timeout=1s] [expect=200] [proxy=true]}. The timeout defaults to one second or the
- * interval, whichever is shorter. Immutable.
+ * What a node calls to check a service that sends no heartbeats. Immutable.
  *
- * @param id the client id; each successful probe counts as its beat
- * @param kind the probe protocol
- * @param host a name or an address
- * @param port 1 to 65535
- * @param path of an HTTP request, or the service of a gRPC health check without a slash
- * @param expect the HTTP status of a success, 100 to 599
- * @param interval between two probes
+ * @param url {@code tcp://}, {@code http://}, {@code https://} or {@code grpc://}. Its query may
+ *     hold a secret.
+ * @param interval between two probes, 100 ms to 24 h
  * @param timeout of one probe, at most the interval
- * @param usesProxy whether an HTTP probe goes through {@code outbound.http-proxy}
+ * @param status the HTTP status of a success, 100 to 599
+ * @param text what an HTTP answer must contain; may be empty
+ * @param warnBefore how long before its end a certificate raises a warning; zero for never
+ * @param usesProxy whether an HTTP probe goes through the proxy of the settings
  */
 public record ProbeTarget(
-    String id,
-    Kind kind,
-    String host,
-    int port,
-    String path,
-    int expect,
+    Url url,
     Duration interval,
     Duration timeout,
+    int status,
+    String text,
+    Duration warnBefore,
     boolean usesProxy) {
+  /** The options that only probes have. */
+  static final Set<String> OPTIONS =
+      Set.of("url", "timeout", "status", "text", "warn-before", "proxy");
+
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
-  private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(1);
   private static final Duration INTERVAL_MAX = Duration.ofHours(24);
+  private static final Duration TIMEOUT_MAX = Duration.ofSeconds(60);
+  private static final Duration USUAL = Duration.ofSeconds(5);
+  private static final Duration USUAL_WARNING = Duration.ofDays(14);
+  private static final int URL_CHARS_MAX = 1_024;
+  private static final int TEXT_CHARS_MAX = 128;
+  private static final String URL_RULE =
+      "url must be http://HOST, https://HOST, tcp://HOST:PORT or grpc://HOST:PORT, without a user or a fragment";
 
   /** The probe protocol. */
   public enum Kind {
     /** Succeeds if the target accepts a connection and does not close it at once. */
     TCP,
-    /** Succeeds if a GET returns the expected status, maybe after redirects on the same host. */
+    /**
+     * Succeeds if a GET returns the status and the text, maybe after redirects on the same host.
+     */
     HTTP,
     /** Succeeds if the health check returns SERVING. */
     GRPC
   }
 
-  /**
-   * Parses a target.
-   *
-   * @throws IllegalArgumentException if the text is malformed
-   */
-  public static ProbeTarget parse(String text) {
-    String[] words = text.strip().split("\\s+", -1);
-    if (words.length < 2 || !ClientIds.isValid(words[0])) {
-      throw new IllegalArgumentException("target must be an id and a URL, was " + text);
+  /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
+  public ProbeTarget {
+    boolean isOther = Set.of("tcp", "grpc").contains(String.valueOf(url.uri().getScheme()));
+    require(
+        (url.isHttp() || (isOther && url.port() > 0)) && url.uri().getFragment() == null, URL_RULE);
+    require(
+        url.uri().toString().length() <= URL_CHARS_MAX,
+        "url must be at most " + URL_CHARS_MAX + " characters");
+    require(
+        interval.compareTo(INTERVAL_MIN) >= 0 && interval.compareTo(INTERVAL_MAX) <= 0,
+        "the interval of a probe must be 100ms to 24h");
+    require(
+        timeout.toMillis() > 0 && timeout.compareTo(shorter(interval, TIMEOUT_MAX)) <= 0,
+        "timeout must be 1ms to 60s, and at most the interval");
+    require(status >= 100 && status <= 599, "status must be 100 to 599");
+    require(
+        text.matches("\\P{Cntrl}{0," + TEXT_CHARS_MAX + "}"),
+        "text must be one line of at most " + TEXT_CHARS_MAX + " characters");
+    require(
+        url.isHttp() || (status == 200 && text.isEmpty() && !usesProxy),
+        "status, text and proxy need an http or https URL");
+  }
+
+  /** Reads the {@link #options}, and ignores others. */
+  static ProbeTarget of(Map<String, String> options) {
+    require(options.containsKey("url"), "a probe needs a url");
+    Url url;
+    try {
+      url = Url.parse(options.get("url"));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(URL_RULE, e);
     }
-    Url url = Url.parse(words[1]);
-    if (url.uri().getFragment() != null) {
-      throw new AddressCharacterException(words[1], words[1].indexOf('#'));
-    }
-    Kind kind =
-        Kind.valueOf(String.valueOf(url.uri().getScheme()).toUpperCase(java.util.Locale.ROOT));
-    Duration interval = Duration.ofSeconds(5);
-    @Nullable Duration timeout = null;
-    int expect = 200;
-    boolean usesProxy = false;
-    for (int i = 2; i < words.length; i++) {
-      int equals = words[i].indexOf('=');
-      String value = words[i].substring(equals + 1);
-      switch (equals < 0 ? "" : words[i].substring(0, equals)) {
-        case "interval" -> interval = Durations.parse(value);
-        case "timeout" -> timeout = Durations.parse(value);
-        case "expect" -> expect = Integer.parseInt(value);
-        case "proxy" -> usesProxy = ValueTypes.truth().parse(value);
-        default -> throw new IllegalArgumentException("unknown parameter in target: " + words[i]);
-      }
-    }
-    Duration limit = timeout == null ? shorter(interval, TIMEOUT_DEFAULT) : timeout;
+    Duration interval = Expectation.duration("interval", options, USUAL);
+    String status = options.getOrDefault("status", "200");
     return new ProbeTarget(
-        words[0],
-        kind,
-        url.host(),
-        port(url, kind),
-        path(url.uri(), kind),
-        expect,
+        url,
         interval,
-        limit,
-        usesProxy);
+        Expectation.duration("timeout", options, shorter(interval, USUAL)),
+        status.matches("[0-9]{3}") ? Integer.parseInt(status) : 0,
+        options.getOrDefault("text", ""),
+        Expectation.duration("warn-before", options, USUAL_WARNING),
+        ValueTypes.truth().parse(options.getOrDefault("proxy", "false")));
+  }
+
+  private static void require(boolean holds, String rule) {
+    if (!holds) {
+      throw new IllegalArgumentException(rule);
+    }
   }
 
   private static Duration shorter(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
   }
 
-  /** Checks the bounds. */
-  public ProbeTarget {
-    if (interval.compareTo(INTERVAL_MIN) < 0
-        || interval.compareTo(INTERVAL_MAX) > 0
-        || timeout.isZero()
-        || timeout.compareTo(interval) > 0
-        || port < 1
-        || port > 65_535
-        || (usesProxy && kind != Kind.HTTP)
-        || expect < 100
-        || expect > 599) {
-      throw new IllegalArgumentException("target " + id + " is out of bounds");
-    }
+  /** Returns the protocol. */
+  public Kind kind() {
+    return url.isHttp() ? Kind.HTTP : "tcp".equals(url.uri().getScheme()) ? Kind.TCP : Kind.GRPC;
   }
 
-  /** Leaves out the path, which may hold a secret. */
+  /** Returns the host and the port. */
+  public String address() {
+    return url.host() + ":" + url.usedPort();
+  }
+
+  /** Returns this target in the words of the settings and the API, with the whole URL. */
+  Map<String, String> options() {
+    Map<String, String> options = new LinkedHashMap<>();
+    options.put("url", url.uri().toString());
+    options.put("interval", DurationText.exact(interval));
+    options.put(
+        "timeout", timeout.equals(shorter(interval, USUAL)) ? "" : DurationText.exact(timeout));
+    options.put("status", status == 200 ? "" : Integer.toString(status));
+    options.put("text", text);
+    options.put(
+        "warn-before", warnBefore.equals(USUAL_WARNING) ? "" : DurationText.exact(warnBefore));
+    options.put("proxy", usesProxy ? "true" : "");
+    options.values().removeIf(String::isEmpty);
+    return options;
+  }
+
+  /** As {@link #options}, with the URL's query masked. */
+  public Map<String, String> shownOptions() {
+    Map<String, String> options = options();
+    options.put("url", url.uri().toString().replaceFirst("\\?.*", "?" + Secret.MASK));
+    return options;
+  }
+
   @Override
   public String toString() {
-    return id;
-  }
-
-  private static int port(Url url, Kind kind) {
-    return url.port() < 0 && kind == Kind.HTTP ? 80 : url.port();
-  }
-
-  private static String path(URI url, Kind kind) {
-    String path = url.getRawPath();
-    return switch (kind) {
-      case TCP -> "";
-      case GRPC -> path.startsWith("/") ? path.substring(1) : path;
-      case HTTP -> {
-        String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
-        yield (path.isEmpty() ? "/" : path) + query;
-      }
-    };
+    return shownOptions().toString();
   }
 }

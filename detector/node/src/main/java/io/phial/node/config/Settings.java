@@ -257,6 +257,14 @@ public final class Settings {
               "Claims whose entries give rights, such as `beat:shop/` or `phial:admin`. A dot leads"
                   + " into a nested claim. Add `scope` only if your provider checks who may ask for"
                   + " a scope.");
+  public static final Setting<String> AUTH_SIGN_IN_CLIENT =
+      option("auth.sign-in-client", ValueTypes.credential(), "")
+          .help(
+              "The page's client id at the first of `auth.issuers`. It adds a button that signs in there, and needs `http.public-url`."
+                  + " Allow that URL with `/signed-in` as its redirect URI.");
+  static final Setting<String> AUTH_SIGN_IN_SECRET_FILE =
+      option("auth.sign-in-secret-file", ValueTypes.path(), "")
+          .help("File with the secret of that client. Empty: it is a public client.");
   static final Setting<String> AUTH_KUBERNETES_JWKS =
       option("auth.kubernetes-jwks", ValueTypes.keyLocation(), "")
           .help(
@@ -271,17 +279,21 @@ public final class Settings {
               "Allow an address other than loopback without access control. Anyone who reaches"
                   + " the node can then read and change every verdict.");
 
-  static final Setting<List<ProbeTarget>> PROBE_TARGETS =
+  static final Setting<List<Expectation>> PROBE_TARGETS =
       option("probe.targets", ValueTypes.targets(TARGETS_MAX), "")
           .help(
-              "Services to probe because they send no heartbeats. Example: `db-1 "
-                  + "tcp://10.0.0.5:5432 interval=2s`. Give all nodes the same list.");
-
+              "Services to probe because they send no heartbeats. Example: `www https://example.com/ interval=30s`."
+                  + " Give all nodes the same list. It is reloaded when its file changes.");
+  public static final Setting<Boolean> PROBE_LINK_LOCAL =
+      option("probe.link-local", ValueTypes.truth(), "false")
+          .help(
+              "Let probes call link-local addresses and the metadata services of clouds. Whoever may add a probe can then test what these answer.");
   public static final Setting<List<Expectation>> EXPECT_IDS =
       option("expect.ids", ValueTypes.expectations(), "")
           .help(
               "Clients that must exist, jobs with their schedules, and groups that need a minimum of live members. "
-                  + "Example: `billing, backup cron='0 3 * * 1-5', shop/web min=2`. Give all nodes the same list.");
+                  + "Example: `billing, backup cron='0 3 * * 1-5', shop/web min=2`. Give all nodes the same list."
+                  + " It is reloaded when its file changes.");
   public static final Setting<Duration> EXPECT_WITHIN =
       option("expect.within", ValueTypes.duration("1s", "31d"), "1m")
           .help(
@@ -308,7 +320,7 @@ public final class Settings {
           .alias("--alert-to")
           .help(
               "Chats and Alertmanagers that hear of alerts; one URL is enough. Give all nodes the"
-                  + " same list. The flag takes only URLs without a secret.");
+                  + " same list. It is reloaded when its file changes. The flag takes only URLs without a secret.");
   static final Setting<String> ALERTS_RECEIVERS_FILE =
       option("alerts.receivers-file", ValueTypes.path(), "")
           .help("File to use instead of `alerts.receivers`, with one receiver per line.");

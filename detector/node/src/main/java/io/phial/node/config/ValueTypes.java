@@ -27,11 +27,11 @@ final class ValueTypes {
   private static final Pattern HOST_NAME =
       Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62})*\\.?");
   private static final Pattern ENDS_IN_URL_PATH = Pattern.compile("://[^\\s/?]*[/?]\\S*$");
+  private static final Pattern ENDS_IN_QUOTES = Pattern.compile("\\s[a-z-]+=('[^']*|\"[^\"]*)$");
   private static final Pattern STARTS_ITEM = Pattern.compile("$|\\s|(\\S+\\s+)?\\w+://");
 
-  /** An item of a list, in which a quoted cron expression may contain commas. */
-  private static final Pattern EXPECTATION =
-      Pattern.compile("(?:cron='[^']*'|cron=\"[^\"]*\"|[^,])++");
+  /** An item of a list, in which a quoted value may contain commas. */
+  private static final Pattern EXPECTATION = Pattern.compile("(?:='[^']*'|=\"[^\"]*\"|[^,])++");
 
   private ValueTypes() {}
 
@@ -74,13 +74,13 @@ final class ValueTypes {
   }
 
   /** Probe targets with unique ids. */
-  static ValueType<List<ProbeTarget>> targets(int max) {
+  static ValueType<List<Expectation>> targets(int max) {
     return list(
         max,
-        "of id tcp://, http:// or grpc://host:port[/path]"
-            + " [interval=5s] [timeout=1s] [expect=200] [proxy=true], separated by commas",
-        text -> itemsWithUrls(text, max, ProbeTarget::parse),
-        all -> isDistinct(all.stream().map(ProbeTarget::id)));
+        "of ID URL [interval=5s] [timeout=5s] [status=200] [text='Welcome'] [warn-before=14d] [proxy=true]"
+            + " [description='TEXT'] [runbook=URL], separated by commas; a URL begins with https, http, tcp or grpc",
+        text -> itemsWithUrls(text, max, Expectation::parseProbe),
+        all -> isDistinct(all.stream().map(Expectation::id)));
   }
 
   /** Expectations with unique ids and secrets. */
@@ -88,7 +88,8 @@ final class ValueTypes {
     return list(
         Expectation.COUNT_MAX,
         "different ids, separated by commas, each with [min=N] or with [cron='0 3 * * *' [tz=UTC]]"
-            + " [interval=1h] [grace=1h] [max-run=2h] [post-only=true] and its own [secret-file=PATH]",
+            + " [interval=1h] [grace=1h] [max-run=2h] [post-only=true] and its own [secret-file=PATH],"
+            + " and with [description='TEXT'] [runbook=URL]",
         text ->
             each(
                 EXPECTATION
@@ -373,8 +374,9 @@ final class ValueTypes {
     for (String part : text.split(",", -1)) {
       int last = items.size() - 1;
       if (last >= 0
-          && !STARTS_ITEM.matcher(part).lookingAt()
-          && ENDS_IN_URL_PATH.matcher(items.get(last)).find()) {
+          && (ENDS_IN_QUOTES.matcher(items.get(last)).find()
+              || (!STARTS_ITEM.matcher(part).lookingAt()
+                  && ENDS_IN_URL_PATH.matcher(items.get(last)).find()))) {
         items.set(last, items.get(last) + "," + part);
       } else {
         items.add(part);

@@ -28,7 +28,7 @@ final class HistorySearch {
   private static final String NEWEST =
       "SELECT happened_at, clock, stream, rowid FROM history INDEXED BY %s"
           + " WHERE kind = ? AND happened_at BETWEEN ? AND ? AND (%s)"
-          + " AND (happened_at, clock, stream) < (?, ?, ?) AND state <> 'running'"
+          + " AND (happened_at, clock, stream) < (?, ?, ?) AND state <> 'running' AND ? IN ('', state)"
           + " AND (? = '' OR instr(author, ? || ' (token ') = 1 OR instr(author, ' (token ' || ? || ')'))"
           + " ORDER BY happened_at DESC, clock DESC, stream DESC LIMIT ?";
 
@@ -139,7 +139,7 @@ final class HistorySearch {
     Position before = search.before();
     List<Object> values = new ArrayList<>(List.of(kind, firstMillis(), lastMillis));
     values.addAll(texts);
-    Collections.addAll(values, lastMillis, before.clock(), before.stream());
+    Collections.addAll(values, lastMillis, before.clock(), before.stream(), search.state());
     Collections.addAll(
         values, search.author(), search.author(), search.author(), search.limit() + 1);
     statements

@@ -57,7 +57,18 @@ public final class SavedHistory {
    * @param limit 1 or more
    */
   public record Search(
-      Map<String, Subjects> kinds, long fromMillis, Position before, int limit, String author) {}
+      Map<String, Subjects> kinds,
+      long fromMillis,
+      Position before,
+      int limit,
+      String author,
+      String state) {
+    /** Finds rows in any state. */
+    public Search(
+        Map<String, Subjects> kinds, long fromMillis, Position before, int limit, String author) {
+      this(kinds, fromMillis, before, limit, author, "");
+    }
+  }
 
   /**
    * Rows, newest first.

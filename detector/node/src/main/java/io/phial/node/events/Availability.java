@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +15,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group up while enough clients were up, and unknown while that cannot be told
  * @param clients by id
+ * @param parts oldest first
  */
-public record Availability(Availability.Shares group, Map<String, Availability.Shares> clients) {
+public record Availability(
+    Availability.Shares group,
+    Map<String, Availability.Shares> clients,
+    List<Availability.Part> parts) {
+  /** The group's lengths in one of several equal parts of the time. The rest is unknown. */
+  public record Part(long upMs, long downMs, long leftMs) {}
+
   /**
    * Lengths of time in milliseconds.
    *
@@ -46,23 +54,32 @@ public record Availability(Availability.Shares group, Map<String, Availability.S
    *
    * @param verdicts of each client, in order
    * @param upMin how many clients the group needs
+   * @param partCount into how many parts to divide the time; may be 0
    */
   public static Availability of(
       Map<String, List<Step>> verdicts,
       UnknownTimes unknown,
       long fromMillis,
       long toMillis,
-      int upMin) {
+      int upMin,
+      int partCount) {
     Map<String, Shares> clients = new TreeMap<>();
     List<Change> all = new ArrayList<>();
     verdicts.forEach(
         (id, steps) -> {
           List<Change> changes = changes(steps, fromMillis);
-          clients.put(id, add(changes, unknown, fromMillis, toMillis, 1));
+          clients.put(id, add(changes, unknown, fromMillis, toMillis, 1, List.of()));
           all.addAll(changes);
         });
     all.sort(Comparator.comparingLong(Change::atMillis));
-    return new Availability(add(all, unknown, fromMillis, toMillis, upMin), clients);
+    List<Counts> parts = Stream.generate(Counts::new).limit(partCount).toList();
+    Shares group = add(all, unknown, fromMillis, toMillis, upMin, parts);
+    return new Availability(
+        group,
+        clients,
+        parts.stream()
+            .map(part -> new Part(part.of(State.UP), part.of(State.DOWN), part.of(State.LEFT)))
+            .toList());
   }
 
   private static List<Change> changes(List<Step> steps, long fromMillis) {
@@ -88,7 +105,12 @@ public record Availability(Availability.Shares group, Map<String, Availability.S
   }
 
   private static Shares add(
-      List<Change> changes, UnknownTimes unknown, long fromMillis, long toMillis, int upMin) {
+      List<Change> changes,
+      UnknownTimes unknown,
+      long fromMillis,
+      long toMillis,
+      int upMin,
+      List<Counts> parts) {
     Counts clients = new Counts();
     Counts millis = new Counts();
     int outages = 0;
@@ -102,6 +124,22 @@ public record Availability(Availability.Shares group, Map<String, Availability.S
         millis.add(state, knownMillis);
         outages += state == State.DOWN && !isDown ? 1 : 0;
         isDown = state == State.DOWN;
+        long lengthMillis = toMillis - fromMillis;
+        for (int part = (int) ((atMillis - fromMillis) * parts.size() / lengthMillis);
+            part < parts.size();
+            part++) {
+          long partFromMillis = fromMillis + lengthMillis * part / parts.size();
+          long partToMillis = fromMillis + lengthMillis * (part + 1) / parts.size();
+          if (partFromMillis >= endMillis) {
+            break;
+          }
+          parts
+              .get(part)
+              .add(
+                  state,
+                  unknown.knownMillis(
+                      Math.max(atMillis, partFromMillis), Math.min(endMillis, partToMillis)));
+        }
       }
       if (i < changes.size()) {
         clients.add(changes.get(i).from, -1);

@@ -6,6 +6,7 @@ import io.phial.core.memory.Row;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.Expectation;
+import io.phial.node.config.Notes;
 import io.phial.node.expect.Changes.Author;
 import io.phial.node.expect.Changes.RefusedException;
 import io.phial.node.memory.Details;
@@ -19,6 +20,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
@@ -37,6 +39,9 @@ public final class Expectations {
   /** The most expectations that the API stores. */
   public static final int STORED_MAX = DerivedLimits.byHeap(25_000);
 
+  /** The most probes among them. Each needs a connection while its target is slow. */
+  private static final int PROBES_MAX = DerivedLimits.byHeap(1_000);
+
   private static final String EXPECTATION = "expectation";
 
   /** Its subject is the hash, and its details name the job. */
@@ -48,16 +53,20 @@ public final class Expectations {
   private final Memory memory;
   private final Changes changes;
   private final long withinNanos;
-  private final Map<String, Expectation> ofSettings = new HashMap<>();
+  private volatile Map<String, Expectation> ofSettings = Map.of();
+  private volatile Map<String, String> jobsBySecretOfSettings = Map.of();
   private final SortedMap<String, Expectation> all = new ConcurrentSkipListMap<>();
   private final SortedMap<String, Expectation> groups = new ConcurrentSkipListMap<>();
   private final Map<String, String> jobsBySecret = new ConcurrentHashMap<>();
   private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
 
-  // Only the memory's loop changes anything, and only it uses these two.
+  // Only the memory's loop changes anything, and only it uses these.
   private final Map<String, Set<String>> secretsByJob = new HashMap<>();
   private final Quota stored = new Quota();
+  private final Quota storedProbes = new Quota();
+  private final Map<String, Expectation> ofApi = new HashMap<>();
 
+  private volatile int settingsHash;
   private volatile long version;
   private volatile Runnable onChange = () -> {};
 
@@ -70,14 +79,41 @@ public final class Expectations {
     this.memory = memory;
     this.changes = new Changes(memory);
     this.withinNanos = withinNanos;
-    for (Expectation one : declared) {
-      ofSettings.put(one.id(), one);
-      list(one);
-      if (!one.secretHash().isEmpty()) {
-        jobsBySecret.put(one.secretHash(), one.id());
-      }
-    }
+    declare(declared);
+    version = 0;
     memory.listen(this::onRows);
+  }
+
+  /** Replaces the expectations of the settings. */
+  public void reload(List<Expectation> declared) {
+    memory
+        .loop()
+        .later(
+            0,
+            () -> {
+              long before = version;
+              declare(declared);
+              if (version != before) {
+                onChange.run();
+              }
+            });
+  }
+
+  private void declare(List<Expectation> declared) {
+    Set<String> ids = new TreeSet<>(ofSettings.keySet());
+    ofSettings = declared.stream().collect(Collectors.toMap(Expectation::id, one -> one));
+    jobsBySecretOfSettings =
+        declared.stream()
+            .filter(one -> !one.secretHash().isEmpty())
+            .collect(Collectors.toMap(Expectation::secretHash, Expectation::id));
+    settingsHash =
+        declared.stream()
+            .map(one -> one.id() + one.options() + one.secretHash())
+            .sorted()
+            .toList()
+            .hashCode();
+    ids.addAll(ofSettings.keySet());
+    ids.forEach(this::list);
   }
 
   /** Sets what runs on the memory's loop after each change. */
@@ -89,7 +125,7 @@ public final class Expectations {
     long before = version;
     for (Row row : rows) {
       String subject = row.text().subject();
-      if (row.text().kind().equals(EXPECTATION) && !isFromSettings(subject)) {
+      if (row.text().kind().equals(EXPECTATION)) {
         followExpectation(subject);
       } else if (row.text().kind().equals(SECRET)) {
         followSecret(subject);
@@ -108,26 +144,26 @@ public final class Expectations {
     } else {
       unreadable.remove(id);
     }
-    Expectation before = all.get(id);
-    if (now == null ? before == null : now.equals(before)) {
-      return;
-    }
-    if (before != null) {
-      stored.add(ClientIds.tenant(before.scope()), -1);
-    }
-    if (now == null) {
-      all.remove(id);
-      groups.remove(id);
-    } else {
-      stored.add(ClientIds.tenant(now.scope()), 1);
-      list(now);
-    }
-    version = memory.clock();
+    count(now == null ? ofApi.remove(id) : ofApi.put(id, now), -1);
+    count(now, 1);
+    list(id);
   }
 
-  private void list(Expectation one) {
-    all.put(one.id(), one);
-    groups.compute(one.id(), (id, before) -> one.isGroup() ? one : null);
+  private void count(@Nullable Expectation one, int change) {
+    if (one != null) {
+      stored.add(ClientIds.tenant(one.scope()), change);
+      storedProbes.add(ClientIds.tenant(one.scope()), one.probe() == null ? 0 : change);
+    }
+  }
+
+  /** The settings hide an expectation of the API that has the same id. */
+  private void list(String id) {
+    Expectation now = ofSettings.getOrDefault(id, ofApi.get(id));
+    if (!Objects.equals(now, all.get(id))) {
+      all.compute(id, (same, before) -> now);
+      groups.compute(id, (same, before) -> now != null && now.isGroup() ? now : null);
+      version = memory.clock();
+    }
   }
 
   private static Expectation read(String id, JsonObject fields) {
@@ -139,7 +175,7 @@ public final class Expectations {
   private void followSecret(String hash) {
     Row fact = memory.present(SECRET, hash);
     String job = fact == null ? null : Details.read(fact, fields -> fields.getString("job"));
-    if (job != null && !isFromSettings(job)) {
+    if (job != null) {
       jobsBySecret.put(hash, job);
       secretsByJob.computeIfAbsent(job, first -> new TreeSet<>()).add(hash);
     } else if (jobsBySecret.containsKey(hash)) {
@@ -167,7 +203,11 @@ public final class Expectations {
   /** Returns the job for which a ping secret speaks, or null. */
   public @Nullable ClientSpec jobOf(String secret) {
     // The time that this takes tells a guesser only about hashes.
-    String id = jobsBySecret.get(Expectation.hashOf(secret));
+    String hash = Expectation.hashOf(secret);
+    String stored = jobsBySecret.get(hash);
+    String id =
+        jobsBySecretOfSettings.getOrDefault(
+            hash, stored == null || isFromSettings(stored) ? null : stored);
     Expectation job = id == null ? null : all.get(id);
     return job == null || job.schedule() == null
         ? null
@@ -222,14 +262,20 @@ public final class Expectations {
 
   /** Returns a hash of the settings' expectations, which is the same on nodes that agree. */
   public int settingsHash() {
-    return ofSettings.values().stream()
-        .map(
-            one ->
-                one.text()
-                    + (one.schedule() == null ? "" : one.scheduleOptions() + one.secretHash()))
-        .sorted()
-        .toList()
-        .hashCode();
+    return settingsHash;
+  }
+
+  /**
+   * Returns the notes of an id's expectation, or else those of its innermost group that has any.
+   */
+  public Notes notesOf(String id) {
+    for (int end = id.length(); end > 0; end--) {
+      Expectation one = (end == id.length() ? all : groups).get(id.substring(0, end));
+      if (one != null && ClientIds.hasPrefix(id, one.id()) && !one.notes().equals(Notes.NONE)) {
+        return one.notes();
+      }
+    }
+    return Notes.NONE;
   }
 
   /** Returns whether a single client with this id must exist. */
@@ -254,8 +300,8 @@ public final class Expectations {
   }
 
   /**
-   * Stores an expectation. A job keeps its schedule unless it gets another one. Fails with {@link
-   * RefusedException}, {@link NotKeptException} or {@link ForbiddenException}.
+   * Stores an expectation. Fails with {@link RefusedException}, {@link NotKeptException} or {@link
+   * ForbiddenException}.
    *
    * @param wanted with the secret for a job that has none yet
    * @param isNewSecret whether that secret replaces the job's present ones
@@ -270,9 +316,7 @@ public final class Expectations {
           String id = wanted.id();
           Expectation before = all.get(id);
           check(before, mayChange);
-          if (before == null) {
-            checkRoom(wanted, author);
-          }
+          checkRoom(before, wanted, author);
           Expectation next = merge(before, wanted, isNewSecret).withSecretHash("");
           boolean isNewJob = before == null || before.schedule() == null;
           boolean hasNewSecret =
@@ -287,10 +331,7 @@ public final class Expectations {
           rows.add(unchanged != null ? unchanged : memory.put(text(next, author)));
           if (unchanged == null || hasNewSecret) {
             String text =
-                "expects "
-                    + next.text()
-                    + (next.schedule() == null ? "" : " " + next.scheduleOptions())
-                    + (hasNewSecret ? " with a new ping URL" : "");
+                "expects " + next.describe() + (hasNewSecret ? " with a new ping URL" : "");
             rows.add(Changes.record(memory, next.scope(), text, author.name()));
           }
           onRows(rows);
@@ -317,12 +358,23 @@ public final class Expectations {
       throw new ForbiddenException(present.id());
     } else if (present != null && isFromSettings(present.id())) {
       throw new RefusedException(
-          present.id() + " is declared in the setting expect.ids; change it there");
+          present.id()
+              + " is declared in the setting "
+              + (present.probe() == null ? "expect.ids" : "probe.targets")
+              + "; change it there");
     }
   }
 
-  private void checkRoom(Expectation wanted, Author author) {
-    long ofTenant = stored.of(ClientIds.tenant(wanted.scope()));
+  private void checkRoom(@Nullable Expectation before, Expectation wanted, Author author) {
+    String tenant = ClientIds.tenant(wanted.scope());
+    if (wanted.probe() != null && (before == null || before.probe() == null)) {
+      changes.checkRoom(
+          "probes", storedProbes.total(), storedProbes.of(tenant), PROBES_MAX, author);
+    }
+    if (before != null) {
+      return;
+    }
+    long ofTenant = stored.of(tenant);
     changes.checkRoom("expectations", stored.total(), ofTenant, STORED_MAX, author);
     if (memory.isFull()) {
       throw new RefusedException(
@@ -332,20 +384,22 @@ public final class Expectations {
 
   private static Expectation merge(
       @Nullable Expectation before, Expectation wanted, boolean isNewSecret) {
-    if (before == null || before.schedule() == null) {
+    if (before != null && before.probe() != null && wanted.probe() == null) {
+      throw new RefusedException(wanted.id() + " is a probe; forget it first");
+    } else if (before == null || before.schedule() == null) {
       if (isNewSecret && wanted.schedule() == null) {
         throw new RefusedException(wanted.id() + " needs a schedule to get a ping URL");
       }
       return wanted;
-    } else if (wanted.isGroup()) {
+    } else if (wanted.isGroup() || wanted.probe() != null) {
       throw new RefusedException(wanted.id() + " is a job with a ping URL; forget it first");
     }
     return wanted.schedule() == null ? before : wanted;
   }
 
   private static Row.Text text(Expectation one, Author author) {
-    JsonObject fields = JsonObject.of("min", one.min());
-    one.scheduleOptions().forEach(fields::put);
+    JsonObject fields = new JsonObject();
+    one.options().forEach(fields::put);
     return new Row.Text(EXPECTATION, one.id(), "", fields.encode(), author.name());
   }
 

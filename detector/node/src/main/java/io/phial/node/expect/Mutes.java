@@ -7,6 +7,7 @@ import io.phial.node.expect.Changes.Author;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Memory.Quorum;
+import io.phial.node.memory.Notices;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -32,15 +33,30 @@ public final class Mutes {
    * One mute; see the schema {@code Mute}.
    *
    * @param id a prefix as in {@link ClientIds#hasPrefix}
-   * @param until when it ends, in Unix milliseconds
+   * @param from when a planned mute begins, in Unix milliseconds; 0 if it began when it was set
+   * @param until when it ends
    */
-  public record Mute(String id, long until, String reason, String author) {}
+  public record Mute(String id, long from, long until, String reason, String author) {
+    /** Creates a mute that begins at once. */
+    public Mute(String id, long until, String reason, String author) {
+      this(id, 0, until, reason, author);
+    }
+
+    /**
+     * A planned mute has a fact of its own, so that it neither replaces another nor is replaced.
+     */
+    String subject() {
+      return from == 0 ? id : id + "\n" + from;
+    }
+  }
 
   private static final String KIND = "mute";
+  private static final Mute NONE = new Mute("", 0, "", "");
 
   private final Memory memory;
   private final Changes changes;
   private volatile List<Mute> all = List.of();
+  private volatile Set<List<Object>> recorded = Set.of();
   private volatile Set<String> mutedKeys = Set.of();
 
   /** Creates the table. Do so before the memory loads. */
@@ -60,7 +76,7 @@ public final class Mutes {
         memory.facts(KIND).stream()
             .filter(fact -> !fact.isRemoval())
             .flatMap(fact -> Stream.ofNullable(read(fact)))
-            .sorted(Comparator.comparing(Mute::id))
+            .sorted(Comparator.comparing(Mute::id).thenComparingLong(Mute::from))
             .toList();
   }
 
@@ -69,7 +85,8 @@ public final class Mutes {
         fact,
         it ->
             new Mute(
-                fact.text().subject(),
+                fact.text().subject().replaceFirst("\n.*", ""),
+                it.getLong("from", 0L),
                 it.getLong("until"),
                 it.getString("reason"),
                 fact.text().author()));
@@ -86,7 +103,7 @@ public final class Mutes {
     return memory.epochMillis();
   }
 
-  /** Returns the mutes that have not ended, by id. */
+  /** Returns the mutes that have not ended, with the planned ones, by id. */
   public List<Mute> active() {
     long nowMillis = epochMillis();
     return all.stream().filter(mute -> mute.until > nowMillis).toList();
@@ -105,15 +122,18 @@ public final class Mutes {
         rows -> {
           removeEnded();
           String tenant = ClientIds.tenant(scopeOf(mute.id));
-          List<Mute> others = all.stream().filter(other -> !other.id.equals(mute.id)).toList();
+          List<Mute> others =
+              all.stream().filter(other -> !other.subject().equals(mute.subject())).toList();
           long ofTenant =
               others.stream().filter(it -> ClientIds.tenant(scopeOf(it.id)).equals(tenant)).count();
           changes.checkRoom("mutes", others.size(), ofTenant, COUNT_MAX, author);
-          String details = JsonObject.of("until", mute.until, "reason", mute.reason).encode();
-          rows.add(memory.declare(new Row.Text(KIND, mute.id, "", details, author.name())));
+          String details =
+              JsonObject.of("from", mute.from, "until", mute.until, "reason", mute.reason).encode();
+          rows.add(memory.declare(new Row.Text(KIND, mute.subject(), "", details, author.name())));
           String text =
               "mutes "
                   + mute.id
+                  + (mute.from == 0 ? "" : " from " + Instant.ofEpochMilli(mute.from))
                   + " until "
                   + Instant.ofEpochMilli(mute.until)
                   + (mute.reason.isEmpty() ? "" : " (" + mute.reason + ")");
@@ -128,11 +148,11 @@ public final class Mutes {
    */
   private void removeEnded() {
     for (Mute mute : all) {
-      Row fact = memory.present(KIND, mute.id);
+      Row fact = memory.present(KIND, mute.subject());
       if (fact != null
           && mute.until <= memory.epochMillis()
           && memory.runningMillis() - fact.bornMillis() >= mute.until - fact.atMillis()) {
-        memory.remove(KIND, mute.id, "");
+        memory.remove(KIND, mute.subject(), "");
       }
     }
     follow();
@@ -143,13 +163,31 @@ public final class Mutes {
     return prefix.endsWith("*") ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
   }
 
-  /** Ends the mute with exactly this prefix, and returns whether there was one. */
+  /** Ends the mutes with exactly this prefix that have begun, and returns whether there was one. */
   public Future<Boolean> end(String id, Author author) {
+    return end(id, 0, author);
+  }
+
+  /** As above, or with a time other than 0 only the mute that is planned to begin then. */
+  public Future<Boolean> end(String prefix, long fromMillis, Author author) {
+    String id = new Mute(prefix, fromMillis, 0, "", "").subject();
     return changes.run(
         author,
         Quorum.TWO_OR_ONE,
         rows -> {
-          boolean wasActive = active().stream().anyMatch(mute -> mute.id.equals(id));
+          List<Mute> ended =
+              active().stream()
+                  .filter(
+                      mute ->
+                          mute.id.equals(prefix)
+                              && (fromMillis == 0
+                                  ? mute.from <= epochMillis()
+                                  : mute.from == fromMillis))
+                  .toList();
+          boolean wasActive = !ended.isEmpty();
+          ended.stream()
+              .filter(mute -> mute.from != fromMillis)
+              .forEach(begun -> rows.addAll(memory.remove(KIND, begun.subject(), author.name())));
           if (memory.present(KIND, id) == null) {
             rows.addAll(memory.remove(KIND, id, author.name()));
           } else {
@@ -158,7 +196,13 @@ public final class Mutes {
           }
           if (wasActive) {
             rows.add(
-                Changes.record(memory, subjectOf(id), "ends the mute of " + id, author.name()));
+                Changes.record(
+                    memory,
+                    subjectOf(prefix),
+                    "ends the mute of "
+                        + prefix
+                        + (fromMillis == 0 ? "" : " from " + Instant.ofEpochMilli(fromMillis)),
+                    author.name()));
           }
           follow();
           return wasActive;
@@ -170,20 +214,49 @@ public final class Mutes {
    * and an alert about Phial only by {@code *}.
    */
   public long until(AlertTable.Row row, long nowMillis) {
-    Alert alert = row.alert();
-    long until = latestEnd(alert.kind().isAboutPhial() ? "" : alert.subject());
-    if (alert.kind() == Alert.Kind.MANY && row.clients().size() >= alert.count()) {
-      until = Math.max(until, row.clients().stream().mapToLong(this::latestEnd).min().orElse(0));
-    }
-    return until > nowMillis ? until : 0;
+    Mute mute = covering(row, nowMillis);
+    return mute == null ? 0 : mute.until;
   }
 
-  private long latestEnd(String id) {
-    long until = 0;
-    for (Mute mute : all) {
-      until = ClientIds.hasPrefix(id, mute.id) ? Math.max(until, mute.until) : until;
+  /** Returns the mute that decides {@link #until}, or null. */
+  public @Nullable Mute covering(AlertTable.Row row, long nowMillis) {
+    Alert alert = row.alert();
+    Mute mute = longest(alert.kind().isAboutPhial() ? "" : alert.subject(), nowMillis);
+    if (alert.kind() == Alert.Kind.MANY && row.clients().size() >= alert.count()) {
+      Mute first =
+          row.clients().stream()
+              .map(id -> longest(id, nowMillis))
+              .min(Comparator.comparingLong(Mute::until))
+              .orElse(NONE);
+      mute = first.until > mute.until ? first : mute;
     }
-    return until;
+    return mute.until > nowMillis ? mute : null;
+  }
+
+  private Mute longest(String id, long nowMillis) {
+    Mute found = NONE;
+    for (Mute mute : all) {
+      found =
+          mute.from <= nowMillis && mute.until > found.until && ClientIds.hasPrefix(id, mute.id)
+              ? mute
+              : found;
+    }
+    return found;
+  }
+
+  /** Adds to the history who has muted which alert, once for each in this process. */
+  private void record(List<AlertTable.Row> rows, long nowMillis) {
+    Set<List<Object>> pairs = new HashSet<>();
+    for (AlertTable.Row row : rows) {
+      Mute mute = row.isListed() ? covering(row, nowMillis) : null;
+      if (mute != null) {
+        List<Object> pair = List.of(Notices.episodeOf(row.alert()), mute);
+        if (pairs.add(pair) && !recorded.contains(pair)) {
+          memory.append(Notices.muted(row.alert(), mute.reason, mute.author));
+        }
+      }
+    }
+    recorded = pairs;
   }
 
   /**
@@ -191,6 +264,7 @@ public final class Mutes {
    * that recovered while it was muted stays so, because nothing is wrong any more.
    */
   public Predicate<Alert> apply(List<AlertTable.Row> rows, long nowMillis) {
+    record(rows, nowMillis);
     Set<String> keys = new HashSet<>();
     // The open row of a key comes after its closed ones, and decides.
     for (AlertTable.Row row : rows) {

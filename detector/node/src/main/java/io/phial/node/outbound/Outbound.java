@@ -5,8 +5,10 @@ import io.netty.util.NetUtil;
 import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.config.StartException;
+import io.phial.node.config.Url;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.TrustOptions;
 import io.vertx.core.shareddata.Shareable;
 import java.io.IOException;
@@ -28,6 +30,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
@@ -99,6 +102,20 @@ public final class Outbound implements Shareable {
     return settings;
   }
 
+  /**
+   * Returns the proxy and the certificates for a library that calls a URL with a client of its own.
+   */
+  public HttpClientOptions optionsFor(Url url, int timeoutMillis) {
+    Url proxy = settings.proxyFor(url);
+    return new HttpClientOptions()
+        .setConnectTimeout(timeoutMillis)
+        .setIdleTimeout(timeoutMillis)
+        .setIdleTimeoutUnit(TimeUnit.MILLISECONDS)
+        .setKeepAlive(false)
+        .setTrustOptions(trust)
+        .setProxyOptions(proxy == null ? null : OutboundHttp.tunnel(proxy, proxy.bareHost()));
+  }
+
   /** Returns the certificates to trust, or null for those of Java. */
   public @Nullable TrustOptions trust() {
     return trust;
@@ -120,6 +137,23 @@ public final class Outbound implements Shareable {
             names.resolve(host, timeoutMillis), vertx.getOrCreateContext())
         .recover(e -> Future.failedFuture(e instanceof CompletionException ? e.getCause() : e))
         .compose(addresses -> firstOf(addresses, attempt));
+  }
+
+  /**
+   * As above. Checks each address that it is about to use, so a change of DNS cannot get past it.
+   */
+  public <T> Future<T> connect(
+      String host,
+      long timeoutMillis,
+      boolean allowsLinkLocal,
+      Function<InetAddress, Future<T>> attempt) {
+    return connect(
+        host,
+        timeoutMillis,
+        address ->
+            allowsLinkLocal || !LinkLocal.covers(address)
+                ? attempt.apply(address)
+                : Future.failedFuture(LinkLocal.REFUSAL));
   }
 
   /** The failure of the first address says most, because the others are often IPv6. */

@@ -14,7 +14,6 @@ import io.vertx.core.net.ProxyOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +54,7 @@ public final class OutboundHttp {
   }
 
   private final Outbound outbound;
+  private final boolean allowsLinkLocal;
   private final HttpClientAgent client;
 
   /**
@@ -63,6 +63,12 @@ public final class OutboundHttp {
    * @param options with the longest time to connect that any request needs
    */
   public OutboundHttp(Vertx vertx, HttpClientOptions options) {
+    this(vertx, options, true);
+  }
+
+  /** As above, for calls that may have to stay away from {@link LinkLocal} addresses. */
+  public OutboundHttp(Vertx vertx, HttpClientOptions options, boolean allowsLinkLocal) {
+    this.allowsLinkLocal = allowsLinkLocal;
     this.outbound = Outbound.of(vertx);
     this.client = vertx.createHttpClient(options);
   }
@@ -91,8 +97,9 @@ public final class OutboundHttp {
     }
     Future<HttpClientConnection> connected =
         proxy == null
-            ? connect(url, request, timeoutMillis)
-            : connectThrough(proxy, url, request, timeoutMillis);
+            ? connect(url, request, timeoutMillis, allowsLinkLocal)
+            : checkBehindProxy(url, timeoutMillis)
+                .compose(allowed -> connectThrough(proxy, url, request, timeoutMillis));
     return connected
         .compose(
             connection -> {
@@ -121,11 +128,30 @@ public final class OutboundHttp {
     return new ClientSSLOptions().setHostnameVerificationAlgorithm("HTTPS").setTrustOptions(trust);
   }
 
+  /** The proxy resolves the name itself. Where this node can do so too, it checks the answer. */
+  private Future<?> checkBehindProxy(Url url, long timeoutMillis) {
+    if (allowsLinkLocal) {
+      return Future.succeededFuture();
+    }
+    return outbound
+        .connect(
+            url.bareHost(),
+            timeoutMillis / 3,
+            address -> Future.succeededFuture(LinkLocal.covers(address)))
+        .otherwise(false)
+        .compose(
+            isRefused ->
+                isRefused || LinkLocal.covers(url.bareHost())
+                    ? Future.failedFuture(LinkLocal.REFUSAL)
+                    : Future.succeededFuture());
+  }
+
   private Future<HttpClientConnection> connect(
-      Url next, RequestOptions request, long timeoutMillis) {
+      Url next, RequestOptions request, long timeoutMillis, boolean mayBeLinkLocal) {
     return outbound.connect(
         next.bareHost(),
         timeoutMillis,
+        mayBeLinkLocal,
         address -> {
           var server = SocketAddress.inetSocketAddress(next.usedPort(), address.getHostAddress());
           return client.connect(new RequestOptions(request).setServer(server));
@@ -142,14 +168,15 @@ public final class OutboundHttp {
               timeoutMillis,
               address ->
                   client.connect(
-                      new RequestOptions(request).setProxyOptions(tunnel(proxy, address))));
+                      new RequestOptions(request)
+                          .setProxyOptions(tunnel(proxy, address.getHostAddress()))));
     } else {
       // Proxies allow tunnels only to port 443. A plain request names its whole URL instead.
       request.setURI("http://" + url.uri().getRawAuthority() + url.target());
       if (!proxy.authorization().isEmpty()) {
         request.putHeader("proxy-authorization", proxy.authorization().text());
       }
-      connected = connect(proxy, request, timeoutMillis);
+      connected = connect(proxy, request, timeoutMillis, true);
     }
     return connected.recover(
         e -> Future.failedFuture(isOfTarget(e) ? e : new ProxyException(unwrap(e))));
@@ -163,8 +190,8 @@ public final class OutboundHttp {
     return failure.getCause() instanceof ProxyConnectException cause ? cause : failure;
   }
 
-  private static ProxyOptions tunnel(Url proxy, InetAddress address) {
-    var options = new ProxyOptions().setHost(address.getHostAddress()).setPort(proxy.usedPort());
+  static ProxyOptions tunnel(Url proxy, String host) {
+    var options = new ProxyOptions().setHost(host).setPort(proxy.usedPort());
     if (!proxy.authorization().isEmpty()) {
       byte[] pair = Base64.getDecoder().decode(proxy.authorization().text().replace("Basic ", ""));
       String[] parts = new String(pair, StandardCharsets.UTF_8).split(":", 2);

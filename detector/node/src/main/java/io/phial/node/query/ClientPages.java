@@ -156,6 +156,7 @@ final class ClientPages {
     // A set, because the scan can see a client twice if it moves to another row.
     private final TreeSet<String> page = new TreeSet<>();
     private final byte[] start;
+    private final byte[] part;
     private final byte[][] readableStarts;
     private final @Nullable GroupTally tally;
     private int bound = Integer.MAX_VALUE;
@@ -166,6 +167,7 @@ final class ClientPages {
       this.shard = shard;
       this.query = query;
       this.start = startOf(query.prefix());
+      this.part = query.search().getBytes(StandardCharsets.UTF_8);
       this.readableStarts = query.readable().stream().map(Search::startOf).toArray(byte[][]::new);
       this.tally = tally;
     }
@@ -191,6 +193,7 @@ final class ClientPages {
       if (tally == null
           && query.limit() == 0
           && query.prefix().isEmpty()
+          && part.length == 0
           && query.readable().contains("*")) {
         Verdict verdict = query.verdict();
         total = verdict == null ? rows.size() : rows.count(verdict);
@@ -206,6 +209,7 @@ final class ClientPages {
     private void look(Shard rows, int row, long nowNanos) {
       if (!query.matches(rows.verdict(row))
           || !rows.idStartsWith(row, start)
+          || !rows.idContains(row, part)
           || !mayBeReadable(rows, row)) {
         return;
       }

@@ -9,6 +9,7 @@ import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.node.expect.Certificates;
 import io.phial.node.expect.Expectations;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -59,6 +60,7 @@ public final class ExpectationCounts {
   }
 
   private final Expectations table;
+  private final Certificates certificates;
   private final Shards shards;
   private final ClusterQueries queries;
   private final NodeBus bus;
@@ -91,11 +93,13 @@ public final class ExpectationCounts {
   /** Creates the counter without starting it. */
   public ExpectationCounts(
       Expectations table,
+      Certificates certificates,
       Shards shards,
       ClusterQueries queries,
       NodeBus bus,
       MeterRegistry meters) {
     this.table = table;
+    this.certificates = certificates;
     this.shards = shards;
     this.queries = queries;
     this.bus = bus;
@@ -158,7 +162,7 @@ public final class ExpectationCounts {
   public List<String> problems() {
     return settingsOfPeers.entrySet().stream()
         .filter(peer -> peer.getValue() != table.settingsHash())
-        .map(peer -> "expect.ids differs between this node and " + peer.getKey())
+        .map(peer -> "expect.ids or probe.targets differs between this node and " + peer.getKey())
         .toList();
   }
 
@@ -191,14 +195,7 @@ public final class ExpectationCounts {
     for (Expectation one : all) {
       long live = counted.getOrDefault(one.text(), 0L);
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
-      rows.add(
-          new ExpectationsAnswer.Row(
-              one.id(),
-              one.min(),
-              live,
-              live >= Math.max(1, one.min()),
-              source,
-              one.schedule() == null ? null : one.scheduleOptions()));
+      rows.add(ExpectationsAnswer.Row.of(one, live, source, certificates.endMillis(one.id())));
       if (one.isGroup()) {
         series.add(MultiGauge.Row.of(Tags.of("group", one.id()), live - one.min()));
         if (!isPartial && live >= one.min()) {

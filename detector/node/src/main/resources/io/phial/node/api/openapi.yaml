@@ -14,7 +14,7 @@ info:
     Every node answers for the whole cluster. Every GET also accepts
     HEAD. Unknown and repeated query parameters are refused. Errors are problem documents
     (RFC 9457). Later versions may add fields to any response. The ping URLs of jobs, under /ping/,
-    follow the convention of healthchecks.io and are not described here.
+    follow the convention of healthchecks.io and are not described here. Nor is the page's /sign-in.
   license: {name: Apache 2.0, identifier: Apache-2.0}
 servers:
   - {url: /, description: The node that serves this document.}
@@ -65,7 +65,7 @@ paths:
           schema: *idText
         - name: search
           in: query
-          description: Only ids that start with these characters. Use it instead of `prefix`.
+          description: Only ids that contain these characters. The case of the letters A to Z does not matter.
           schema: *idText
       responses:
         '200':
@@ -148,6 +148,16 @@ paths:
       security: [{token: [read]}, {certificate: [read]}]
       tags: [clients]
       summary: List the expected clients and groups, and whether they are there
+      parameters:
+        - *prefix
+        - name: kind
+          in: query
+          description: Only those of this kind.
+          schema: {type: string, enum: [client, group, job, probe]}
+        - name: limit
+          in: query
+          description: The most to list.
+          schema: {type: integer, minimum: 0, maximum: 1000000, default: 1000000}
       responses:
         '200':
           description: The expectations that the caller may read.
@@ -163,10 +173,12 @@ paths:
       operationId: expect
       security: [{token: [expect]}, {certificate: [expect]}]
       tags: [clients]
-      summary: Expect a client, a job, or a minimum of live members in a group
+      summary: Expect a client, a job, a probe, or a minimum of live members in a group
       description: >-
         Replaces an earlier expectation with this id. `cron` or `interval` makes the client a job with
         a ping URL. A job keeps its URL unless you give `new-url`, and its schedule unless you give another.
+        `url` makes it a probe, which also needs the `probe` right. A probe keeps its `url` unless you give
+        another, and its other options unless you give any of them.
       parameters:
         - name: min
           in: query
@@ -182,7 +194,7 @@ paths:
           schema: {type: string}
         - name: interval
           in: query
-          description: The time between runs, up to 400d, instead of `cron`.
+          description: The time between runs, up to 400d, instead of `cron`. For a probe 100ms to 24h, by default 5s.
           schema: {type: string, examples: [6h]}
         - name: grace
           in: query
@@ -196,6 +208,38 @@ paths:
           in: query
           description: Only a POST counts as a ping, so the preview of a link in a chat does not. It stays until you give `false`. Needs `cron` or `interval`.
           schema: {type: boolean}
+        - name: url
+          in: query
+          description: The address to probe. It begins with https, http, tcp or grpc. Readers see all of it but its query.
+          schema: {type: string}
+        - name: timeout
+          in: query
+          description: A probe fails after this time, up to 60s. The default is 5s, or the interval if that is shorter.
+          schema: {type: string}
+        - name: status
+          in: query
+          description: The HTTP status that a probe needs. The default is 200.
+          schema: {type: string}
+        - name: text
+          in: query
+          description: What the first MiB of the answer must contain, in up to 128 characters.
+          schema: {type: string}
+        - name: warn-before
+          in: query
+          description: How long before its end a certificate raises a warning, or 0s for never. The default is 14d.
+          schema: {type: string}
+        - name: proxy
+          in: query
+          description: With `true`, the probe goes through the proxy of the settings.
+          schema: {type: string}
+        - name: description
+          in: query
+          description: One line that its alerts repeat. It stays until you give another, or an empty one.
+          schema: {type: string, examples: [The shop's front door]}
+        - name: runbook
+          in: query
+          description: A link that its alerts repeat. It stays like `description`.
+          schema: {type: string, examples: ['https://wiki.example/shop']}
         - name: new-url
           in: query
           description: Replaces the job's ping URL.
@@ -209,7 +253,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
           description: >-
-            The settings declare this id, there are too many expectations, a job would become a group,
+            The settings declare this id, there are too many expectations, a job or a probe would change its kind,
             or `new-url` names no job.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -256,12 +300,16 @@ paths:
         required: true
         description: A client's id or a prefix, percent-encoded. Only `*` also covers the alerts about Phial itself.
         schema: *idText
+      - name: from
+        in: query
+        description: The start of a planned mute, as Unix time in milliseconds, up to 366 days ahead. 0 means now.
+        schema: {type: integer, format: int64, minimum: 0, x-must-be: 'a whole number, 0 or more'}
     put:
       operationId: mute
       security: [{token: [expect]}, {certificate: [expect]}]
       tags: [clients]
       summary: Send no alerts about these clients for a while
-      description: Replaces an earlier mute with this prefix. Verdicts and events do not change.
+      description: Replaces an earlier mute with this prefix and start. Verdicts and events do not change.
       parameters:
         - name: for
           in: query
@@ -287,6 +335,7 @@ paths:
       security: [{token: [expect]}, {certificate: [expect]}]
       tags: [clients]
       summary: End a mute early
+      description: Without `from`, it ends the mutes of this prefix that have begun.
       responses:
         '200':
           description: No mute has exactly this prefix any more.
@@ -623,8 +672,12 @@ paths:
           description: Only entries of these kinds. Repeat the parameter for each.
           schema:
             type: array
-            maxItems: 6
-            items: {type: string, enum: [client, run, alert, change, node, phial]}
+            maxItems: 7
+            items: {type: string, enum: [client, run, alert, notice, change, node, phial]}
+        - name: state
+          in: query
+          description: Only entries in this state, such as `failed` for runs.
+          schema: *idText
         - name: author
           in: query
           description: Only the changes by this subject, or by the token with this id.
@@ -682,6 +735,10 @@ paths:
           in: query
           description: The group is up while at least this many of its clients are.
           schema: {type: integer, minimum: 1, maximum: 10000, default: 1}
+        - name: parts
+          in: query
+          description: Also add up each of this many equal parts of the time, for a bar.
+          schema: {type: integer, minimum: 0, maximum: 400, default: 0}
       responses:
         '200':
           description: The time that was up, down and unknown.
@@ -818,10 +875,12 @@ paths:
   /v1/admin/test-alert:
     post:
       operationId: testAlert
-      security: [{token: [admin]}, {certificate: [admin]}]
+      security: [{token: [expect]}, {certificate: [expect]}, {token: [admin]}, {certificate: [admin]}]
       tags: [admin]
       summary: Send a test message to each receiver of alerts
-      description: The answering node sends it, and waits up to 16 s for the receivers.
+      description: >-
+        The answering node sends it, and waits up to 16 s for the receivers. Without the admin right, it goes
+        only to the receivers whose prefix the caller may expect.
       responses:
         '200':
           description: What each receiver answered.
@@ -921,7 +980,7 @@ components:
       scheme: bearer
       bearerFormat: JWT
       description: >-
-        Grants `beat`, `read` and `expect` for id prefixes, and `admin`. `read-all` means `read` for
+        Grants `beat`, `read` and `expect` for id prefixes, `probe` and `admin`. `read-all` means `read` for
         `*`. An open node needs no credentials.
     certificate:
       type: mutualTLS

@@ -118,6 +118,8 @@ Client:
       type: array
       items: {type: string}
       description: Present while two senders use this id.
+    since: {$ref: '#/Time', description: 'When it got its verdict. A large cluster may not keep that for a healthy client.'}
+    nextRunAt: {$ref: '#/Time', description: 'When a job with a schedule runs next. At an interval, that may be overdue.'}
     payloadAgeMs: {type: integer, format: int64, description: The payload's age. Not in lists.}
     machine: {type: string, description: 'The host that it runs on, if it has named one.'}
     zone: {type: string, description: 'Its failure domain, if it has named one.'}
@@ -192,15 +194,15 @@ HistoryEntry:
     at: {$ref: '#/Time', description: 'When it happened. With `since`, when it ended.'}
     kind:
       type: string
-      enum: [client, run, alert, change, node, phial]
+      enum: [client, run, alert, notice, change, node, phial]
       description: >-
-        A verdict about a client, a job's run, an alert, an operator's change, a verdict about a
+        A verdict about a client, a job's run, an alert, who was told of it or muted it, an operator's change, a verdict about a
         node, or what a node says about itself.
     subject: {type: string, description: The id or prefix that it is about. Empty for the whole cluster.}
     state:
       type: string
       description: >-
-        The new verdict. For a run `succeeded` or `failed`, for an alert `open` or `closed`, and
+        The new verdict. For a run `succeeded` or `failed`, for an alert `open` or `closed`, for a notice `told` or `muted`, and
         for `phial` one of `started`, `stopped`, `crashed`, `blind` and `lost`. Empty for a change.
     node: {type: string, description: The node that wrote it.}
     reason: {type: string, description: The explanation at that time.}
@@ -211,15 +213,18 @@ HistoryEntry:
     exitCode: {type: integer, description: The exit code of the run.}
     log: {type: string, description: What the run sent. Binary data is Base64 with the prefix `base64:`.}
     caller: {type: string, description: The address that reported the run.}
-    author: {type: string, description: The operator who made the change.}
+    author: {type: string, description: The operator who made the change or the mute.}
     since: {$ref: '#/Time', description: 'When the alert, the process, the blind time or the loss began.'}
+    episode: {type: string, description: The same in all entries about one alert.}
+    alertKind: {type: string, description: 'As `kind` in `Alert`.'}
+    receiver: {type: string, description: The name of the receiver that was told.}
     ending: {type: string, description: Why the alert was closed.}
     cause: {type: string, description: 'Why the node was blind, as in `BlindTime`.'}
 
 Availability:
   description: For how long a client or group was up. The four lengths add up to the whole time.
   type: object
-  required: [partial, from, to, upMs, downMs, leftMs, unknownMs, outages, availability, clientCount, clients, gaps]
+  required: [partial, from, to, upMs, downMs, leftMs, unknownMs, outages, availability, clientCount, clients, gaps, parts]
   properties:
     partial: *lacksHistory
     from: {$ref: '#/Time', description: The start.}
@@ -247,6 +252,13 @@ Availability:
           unknownMs: *unknownMs
           outages: *outages
           availability: *availability
+    parts:
+      type: array
+      description: The equal parts of the time that were asked for, oldest first. The rest of each is unknown.
+      items:
+        type: object
+        required: [upMs, downMs, leftMs]
+        properties: {upMs: *upMs, downMs: *downMs, leftMs: *leftMs}
     gaps:
       type: array
       description: The 100 longest times in which Phial could not tell, oldest first.
@@ -379,19 +391,20 @@ FailingMember:
 Alert:
   description: One open alert. Unknown texts are empty.
   type: object
-  required: [key, kind, subject, group, count, examples, members, warning, reason, details, zone, machine, openedAt, closesAt, mutedUntil]
+  required: [key, kind, subject, group, count, examples, members, warning, reason, details, zone, machine, openedAt, closesAt, mutedUntil,
+    mutedBy, episode, since, recoveredAt, description, runbook]
   properties:
     key: {type: string, description: Stays the same while the alert is open.}
     kind:
       type: string
-      enum: [CLIENT, GROUP, MANY, MACHINE, PHIAL, BLIND]
-      description: One failed client, a group below its minimum, many failed clients, a dark machine, a problem of a node, or blind time.
+      enum: [CLIENT, GROUP, MANY, MACHINE, PHIAL, BLIND, CERTIFICATE]
+      description: One failed client, a group below its minimum, many failed clients, a dark machine, a problem of a node, blind time, or a certificate that expires soon.
     subject: {type: string, description: 'The id of a client or node, a cause of blind time, or a prefix, which may be empty.'}
     group: {type: string, description: The group that the subject is or belongs to.}
     count: {type: integer, description: 'The failed clients, the members that a group lacks, the problems, or the postponed verdicts.'}
     examples: {type: array, items: {type: string}, description: A few of the many failed clients.}
     members: {type: array, items: {$ref: '#/FailingMember'}, description: The three members of a group that failed last.}
-    warning: {type: boolean, description: 'Its clients fail their checks, but belong to a group with a minimum.'}
+    warning: {type: boolean, description: 'Its clients fail their checks, but belong to a group with a minimum. Also true for a certificate.'}
     reason: {type: string, description: What is wrong.}
     details: {type: string, description: "The client's last payload, such as the end of a job's log."}
     zone: {type: string, description: The client's zone.}
@@ -405,6 +418,15 @@ Alert:
       type: [integer, 'null']
       format: int64
       description: When its mute ends, in Unix milliseconds. Null if it is not muted.
+    mutedBy: {type: string, description: Who set that mute.}
+    episode: {type: string, description: Names its entries in the history.}
+    since: {$ref: '#/Time', description: When its subject was first found failing.}
+    recoveredAt:
+      type: [integer, 'null']
+      format: int64
+      description: Since when its subject is well again, in Unix milliseconds. Null until then.
+    description: {type: string, description: That of its expectation.}
+    runbook: {type: string, description: That of its expectation.}
 
 Expectations:
   description: What should exist.
@@ -417,7 +439,7 @@ Expectations:
 Expectation:
   description: A client that must exist, or a group that needs a minimum of live members.
   type: object
-  required: [id, min, live, met, source]
+  required: [id, kind, min, live, met, source]
   properties:
     id: {type: string, description: The client's id or the group's prefix.}
     min: {type: integer, description: The group's minimum. 0 for a single client.}
@@ -427,6 +449,14 @@ Expectation:
       description: The clients that have given a sign of life and are neither DEAD nor LEFT. A group counts no jobs.
     met: {type: boolean, description: Enough live clients were counted.}
     source: {type: string, enum: [api, settings], description: Where it was declared.}
+    kind: {type: string, enum: [client, group, job, probe], description: What is expected.}
+    description: {type: string, description: What its alerts repeat.}
+    runbook: {type: string, description: The link that its alerts repeat.}
+    certificateExpiresAt: {$ref: '#/Time', description: The end of the certificate that a probe saw last.}
+    probe: &probe
+      type: object
+      description: Only for a probe. Its `url` without the query, its `interval`, and its other parameters that differ from their defaults.
+      additionalProperties: {type: string}
     schedule: &schedule
       type: object
       description: Only for a job. The parameters `cron`, `tz`, `interval`, `grace`, `max-run` and `post-only` that apply.
@@ -440,6 +470,7 @@ ExpectReply:
     id: {type: string, description: A group's id has no final slash.}
     min: {type: integer, description: The group's minimum. 0 for a single client.}
     schedule: *schedule
+    probe: *probe
     pingPath: {type: string, description: The path of a new ping URL. No other response has it.}
     pingUrl: {type: string, description: 'The whole URL, if `http.public-url` is set.'}
 
@@ -464,9 +495,10 @@ Mutes:
 Mute:
   description: Receivers hear of no new alert about these clients.
   type: object
-  required: [id, until, reason, author]
+  required: [id, from, until, reason, author]
   properties:
     id: {type: string, description: A client's id or a prefix.}
+    from: {$ref: '#/Time', description: When a planned mute begins. 0 if it began when it was set.}
     until: {$ref: '#/Time', description: When the mute ends.}
     reason: {type: string, description: 'Why, or empty.'}
     author: {type: string, description: Who set it.}
@@ -733,7 +765,7 @@ Health:
 Caller:
   description: What the caller may do.
   type: object
-  required: [open, subject, tokenId, beat, read, expect, admin, expiresAt]
+  required: [open, subject, tokenId, beat, read, expect, probe, admin, expiresAt, signedIn]
   properties:
     open: {type: boolean, description: The node checks no credentials.}
     subject: {type: string, description: The caller's name. Empty without credentials.}
@@ -741,6 +773,8 @@ Caller:
     beat: {type: array, items: {type: string}, description: The id prefixes that it may beat for. A pod has `NAMESPACE/*/POD`.}
     read: {type: array, items: {type: string}, description: The id prefixes that it may see.}
     expect: {type: array, items: {type: string}, description: The id prefixes that it may expect.}
+    probe: {type: boolean, description: It may add probes.}
+    signedIn: {type: boolean, description: The rights come from the cookie of the page.}
     admin: {type: boolean, description: It has the admin right.}
     expiresAt:
       type: [integer, 'null']

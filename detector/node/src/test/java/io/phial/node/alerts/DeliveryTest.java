@@ -82,8 +82,8 @@ class DeliveryTest {
     assertThat(heardBy("all")).singleElement().asString().hasLineCount(7);
     assertThat(heardBy("web"))
         .containsExactly(
-            "web ALERT: shop/web/1: why\nALERT: shop/: many clients have failed, perhaps also yours\nhttp://page/");
-    assertThat(heardBy("bank")).containsExactly("bank ALERT: bank: why\nhttp://page/");
+            "web ALERT: shop/web/1: why\nALERT: shop/: many clients have failed, perhaps also yours\nhttp://page/#/clients/shop%2Fweb%2F1\nhttp://page/#/groups/shop%2F");
+    assertThat(heardBy("bank")).containsExactly("bank ALERT: bank: why\nhttp://page/#/groups/bank");
   }
 
   @Test
@@ -205,5 +205,16 @@ class DeliveryTest {
     assertThat(delivery.problems()).singleElement().asString().contains("alerts.watchdog-url");
     delivery.rest();
     assertThat(delivery.problems()).isEmpty();
+  }
+
+  @Test
+  void shouldStateTheLengthOfTheOutageAndNotThatOfItsAlert() throws ConfigException {
+    start("chat http://ntfy/");
+    var alert = Alert.of("k", Alert.Kind.CLIENT, "web", 1, "why", 4_000, 314_000);
+    alerts.add(new Row(alert, List.of(), 0, 14_000, 0, false, 1_000));
+
+    pass(10);
+
+    assertThat(heardBy("chat")).singleElement().asString().contains("RESOLVED within 13s");
   }
 }

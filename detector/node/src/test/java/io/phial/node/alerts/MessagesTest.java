@@ -71,7 +71,9 @@ class MessagesTest {
                 disk full
             OPENED AND RESOLVED within 2m: web: silent
             RESOLVED after 2m: db
-            https://phial.example/\
+            https://phial.example/#/clients/backup
+            https://phial.example/#/clients/web
+            https://phial.example/#/clients/db\
             """);
   }
 
@@ -82,8 +84,8 @@ class MessagesTest {
     String json =
         MESSAGES.of(Format.SLACK, List.of(notice(News.OPENED, evil, evil, evil)), NOW_MILLIS);
     String text = new JsonObject(json).getString("text");
-    String link = "<https://phial.example/|Open Phial>";
-    assertThat(text).endsWith(link);
+    String link = text.substring(text.lastIndexOf('\n') + 1);
+    assertThat(link).matches("<https://phial.example/#/clients/[\\w%.]+\\|Open \\w[\\w/]+>");
     assertThat(text.replace(link, ""))
         .doesNotContain("<", ">", "@h", "](", "://", "www.", "\u202e");
     assertThat(text.replaceAll("`[^`\n]+`", "X")).isEqualTo("ALERT: X: X\n    X\n    X\n" + link);

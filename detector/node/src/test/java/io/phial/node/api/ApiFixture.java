@@ -47,7 +47,7 @@ public final class ApiFixture implements AutoCloseable {
       new AdminApi(
           LogLevel.INFO,
           level -> Future.succeededFuture(),
-          () -> Future.succeededFuture(List.of()));
+          rights -> Future.succeededFuture(List.of()));
   final int port;
   private final Vertx vertx = BudgetedTransport.open(new VertxOptions().setEventLoopPoolSize(2));
   private final HttpApi api;

@@ -128,8 +128,8 @@ class HttpApiTest {
 
   @Test
   void shouldSearchByTheFirstCharacters() throws Exception {
-    json("/v1/clients?search=sh");
-    assertThat(api.queries.asked.get(0).prefix()).isEqualTo("sh*");
+    json("/v1/clients?search=Sh");
+    assertThat(api.queries.asked.get(0).search()).isEqualTo("sh");
   }
 
   @Test
@@ -180,7 +180,6 @@ class HttpApiTest {
         "/v1/clients?limit=1&limit=2|limit must be given once, was given again",
         "/v1/clients?local=1|local must be true or false, was 1",
         "/v1/clients?verdict=ill|verdict must be one of UNKNOWN, ALIVE, SUSPECT, DEAD, LEFT, was ill",
-        "/v1/clients?search=a&prefix=b|give either search or prefix, not both",
         "/v1/clients?verdct=DEAD|parameter must be one of verdict, limit, after, local, prefix, search, was verdct",
         "/v1/clients?after=a%0Ab|after must be 1 to 128 bytes of printable UTF-8, was a?b",
         "/v1/nodes?x=1|parameter must be absent, was x",

@@ -43,7 +43,7 @@ class PageHandlerTest {
         .endsWith("connect-src 'self' http://10.0.0.1:4")
         .doesNotContain("unsafe");
     assertThat(api.get("/page/config.json").body())
-        .isEqualTo("{\"nodes\":[\"http://10.0.0.1:4\"],\"extension\":null}");
+        .isEqualTo("{\"nodes\":[\"http://10.0.0.1:4\"],\"extension\":null,\"signIn\":null}");
   }
 
   @Test

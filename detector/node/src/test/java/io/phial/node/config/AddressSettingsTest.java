@@ -20,9 +20,9 @@ class AddressSettingsTest {
     assertThat(
             Settings.PROBE_TARGETS
                 .kind()
-                .parse("a http://a_1/?x=1,2 expect=204,b http://b/3,4,c tcp://c_1:5"))
-        .extracting(target -> target.host() + target.path())
-        .containsExactly("a_1/?x=1,2", "b/3,4", "c_1");
+                .parse("a http://a_1/?x=1,2 status=204,b http://b/3,4,c tcp://c_1:5"))
+        .extracting(one -> one.probe().url().host() + one.probe().url().target())
+        .containsExactly("a_1/?x=1,2", "b/3,4", "c_1/");
   }
 
   @ParameterizedTest

@@ -15,14 +15,14 @@ class ConfigTextFuzzTest {
     List<byte[]> valid =
         List.of(
             "db tcp://10.0.0.1:5432 interval=5s timeout=1.5s".getBytes(UTF_8),
-            "web http://[::1]:80/health?a=b expect=204".getBytes(UTF_8),
+            "web http://[::1]:80/health?a=b status=204".getBytes(UTF_8),
             "auth grpc://auth:50051/name".getBytes(UTF_8),
             "1.5ms".getBytes(UTF_8));
     byte[] harmful = new Fuzz(seed).bytes(valid);
     Fuzz.check(
         harmful,
         bytes -> {
-          ProbeTarget target = ProbeTarget.parse(new String(bytes, UTF_8));
+          ProbeTarget target = Expectation.parseProbe(new String(bytes, UTF_8)).probe();
           DurationText.exact(target.interval());
         },
         IllegalArgumentException.class);

@@ -39,7 +39,7 @@ class AvailabilityTest {
   }
 
   private static Shares of(UnknownTimes unknown, String... verdicts) {
-    return Availability.of(Map.of("web", steps(verdicts)), unknown, 0, 100, 1).group();
+    return Availability.of(Map.of("web", steps(verdicts)), unknown, 0, 100, 1, 0).group();
   }
 
   @Test
@@ -110,9 +110,24 @@ class AvailabilityTest {
             "web/0", steps("0 ALIVE", "40 DEAD"),
             "web/1", steps("0 ALIVE", "60 DEAD", "70 UNKNOWN", "80 ALIVE"));
 
-    assertThat(Availability.of(verdicts, NONE, 0, 100, 1).group())
+    assertThat(Availability.of(verdicts, NONE, 0, 100, 1, 0).group())
         .isEqualTo(new Shares(80, 10, 0, 10, 1, 80.0 / 90));
-    assertThat(Availability.of(verdicts, NONE, 0, 100, 2).group())
+    assertThat(Availability.of(verdicts, NONE, 0, 100, 2, 0).group())
         .isEqualTo(new Shares(40, 60, 0, 0, 1, 0.4));
+  }
+
+  @Test
+  void shouldDivideTheTimeIntoEqualParts() {
+    var verdicts =
+        Map.of(
+            "web",
+            List.of(new Step(10, 1, "ALIVE"), new Step(45, 2, "DEAD"), new Step(80, 3, "LEFT")));
+
+    assertThat(Availability.of(verdicts, NONE, 0, 100, 1, 4).parts())
+        .containsExactly(
+            new Availability.Part(15, 0, 0),
+            new Availability.Part(20, 5, 0),
+            new Availability.Part(0, 25, 0),
+            new Availability.Part(0, 5, 20));
   }
 }

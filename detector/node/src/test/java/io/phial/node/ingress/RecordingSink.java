@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -143,7 +144,7 @@ public final class RecordingSink implements ReportSink {
     } else if (report instanceof Report.Failure failure) {
       calls.add("gone " + who + " " + failure.reason());
     } else if (report instanceof Report.ProbeFailed failed) {
-      calls.add(who + failed.check().cause().substring(failed.check().cause().indexOf(": ")));
+      calls.add(who + ": " + failed.check().cause().replaceFirst(" \\([^ ]*\\)$", ""));
     }
   }
 

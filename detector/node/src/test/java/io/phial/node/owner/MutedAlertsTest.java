@@ -97,4 +97,19 @@ class MutedAlertsTest {
     memories.pass(2_000);
     assertThat(copy.active()).containsExactly(new Mute(longest, end, longest, ALL.name()));
   }
+
+  @Test
+  void shouldKeepAPlannedMuteApartFromThePresentOne() {
+    Row failing = row(Kind.CLIENT, "shop/db", 1);
+    memories.await(mutes.put(new Mute("shop", end + 10, end + 20, "upgrade", ""), ALL));
+    memories.await(mutes.put(new Mute("shop", end, "", ""), ALL));
+    assertThat(mutes.until(failing, end - 1)).isEqualTo(end);
+
+    memories.await(mutes.end("shop", ALL));
+
+    assertThat(mutes.until(failing, end - 1)).isZero();
+    assertThat(mutes.until(failing, end + 10)).isEqualTo(end + 20);
+    assertThat(memories.await(mutes.end("shop", end + 10, ALL))).isTrue();
+    assertThat(mutes.active()).isEmpty();
+  }
 }

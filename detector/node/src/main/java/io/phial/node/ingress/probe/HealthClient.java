@@ -25,7 +25,7 @@ final class HealthClient {
   private final OutboundHttp client;
 
   /** Creates a client that abandons connection attempts after this time. */
-  HealthClient(Vertx vertx, int connectMillis) {
+  HealthClient(Vertx vertx, int connectMillis, boolean allowsLinkLocal) {
     client =
         new OutboundHttp(
             vertx,
@@ -33,7 +33,8 @@ final class HealthClient {
                 .setProtocolVersion(HttpVersion.HTTP_2)
                 .setIdleTimeout(IDLE_SECONDS_MAX)
                 .setConnectTimeout(connectMillis)
-                .setHttp2ClearTextUpgrade(false));
+                .setHttp2ClearTextUpgrade(false),
+            allowsLinkLocal);
   }
 
   /**

@@ -1,277 +1,166 @@
 package io.phial.node.ingress.probe;
 
 import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Transport;
-import io.phial.common.DurationText;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.net.ConnectFailures;
-import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
-import io.phial.node.config.Url;
 import io.phial.node.ingress.ConnectionTimingWheel;
-import io.phial.node.outbound.Outbound;
-import io.phial.node.outbound.OutboundHttp;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.RequestOptions;
-import io.vertx.core.net.ConnectOptions;
-import io.vertx.core.net.NetClient;
-import io.vertx.core.net.NetClientOptions;
-import io.vertx.core.net.NetSocket;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes targets that do not send beats. A success counts as a beat and a failure as silence. Every
- * node has the full list and probes the targets it owns, so a target moves with its slot when a
- * node dies. Runs on one event loop.
- *
- * <p>Probes beyond the concurrency limit are skipped and counted.
+ * Probes targets that do not send beats. A success counts as a beat, and a failure as silence with
+ * a cause. Thread-safe; it runs on an event loop of its own.
  */
 public final class Prober {
-  private static final long STAY_OPEN_MILLIS_MAX = 250;
-  private static final int REDIRECTS_MAX = 10;
-  private static final byte[] NOTHING = {};
   private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
 
+  /** New targets start this far apart, so that a long list causes no burst. */
+  private static final long START_GAP_NANOS = 2 * MILLI;
+
+  /** A later end counts once this many probes in a row have seen it. Replicas may differ. */
+  private static final int RENEWED_PROBES = 5;
+
+  private static final long LATE_SHOWN_NANOS = 60 * SECOND;
+  private static final byte[] NOTHING = {};
+
+  /** Gets the end of a target's certificate after each probe, in Unix milliseconds. */
+  @FunctionalInterface
+  public interface CertificateListener {
+    /** Must not block. */
+    void onSeen(String id, ProbeTarget target, long endMillis);
+  }
+
   private final Vertx vertx;
-  private final ClientProtocolSettings.Probes config;
+  private final Context context;
+  private final int concurrencyMax;
+  private final boolean allowsLinkLocal;
   private final ReportSink sink;
-  private final OutboundHttp http;
-  private final NetClient tcp;
-  private final HealthClient grpc;
+  private final CertificateListener certificates;
   private final Counter succeeded;
   private final Counter failed;
-  private final Counter leftOut;
-
-  /** The targets about which the log has warned. */
+  private final Counter postponed;
   private final Set<String> jobs = ConcurrentHashMap.newKeySet();
+  private volatile long lateUntilNanos = System.nanoTime();
+  private volatile boolean isStopped;
 
   // The fields below are confined to the event loop.
-  private final ConnectionTimingWheel<Turn> rounds = new ConnectionTimingWheel<>(System.nanoTime());
-  private @Nullable Context context;
-  private long timer;
-  private int running;
-  private boolean stopped;
+  private final Map<String, Turn> turns = new HashMap<>();
+  private final ConnectionTimingWheel<Turn> wheel = new ConnectionTimingWheel<>(System.nanoTime());
 
-  /** Creates a prober without starting it. */
+  /** By their time to connect, which Vert.x has only for a whole client. */
+  private final Map<Integer, ProbeCalls> calls = new HashMap<>();
+
+  private boolean isTurning;
+  private int running;
+
+  /** Creates a prober without targets. */
   public Prober(
-      Vertx vertx, ClientProtocolSettings.Probes config, ReportSink sink, MeterRegistry meters) {
+      Vertx vertx,
+      int concurrencyMax,
+      boolean allowsLinkLocal,
+      ReportSink sink,
+      CertificateListener certificates,
+      MeterRegistry meters) {
     this.vertx = vertx;
-    this.config = config;
+    this.context = DedicatedEventLoop.of(vertx);
+    this.concurrencyMax = concurrencyMax;
+    this.allowsLinkLocal = allowsLinkLocal;
     this.sink = sink;
-    int longestMillis =
-        config.targets().stream().mapToInt(t -> (int) t.timeout().toMillis()).max().orElse(0);
-    // Each probe opens a new connection, to verify that the target still accepts connections.
-    this.http =
-        new OutboundHttp(
-            vertx, new HttpClientOptions().setKeepAlive(false).setConnectTimeout(longestMillis));
-    this.tcp = vertx.createNetClient(new NetClientOptions());
-    this.grpc = new HealthClient(vertx, longestMillis);
+    this.certificates = certificates;
     this.succeeded = meters.counter("phial_probes", "outcome", "succeeded");
     this.failed = meters.counter("phial_probes", "outcome", "failed");
-    this.leftOut = meters.counter("phial_probes", "outcome", "left_out");
+    this.postponed = meters.counter("phial_probes", "outcome", "postponed");
   }
 
-  /** Starts probing on a dedicated event loop. Call once. */
-  public Future<Void> start() {
-    context = DedicatedEventLoop.of(vertx);
-    return DedicatedEventLoop.call(context, this::schedule);
+  /** Replaces the targets, and completes once it reports on no others. New ones start at once. */
+  public Future<Void> follow(Map<String, ProbeTarget> targets) {
+    return DedicatedEventLoop.call(
+        context,
+        () -> {
+          turns.values().removeIf(turn -> !turn.target.equals(targets.get(turn.id)));
+          jobs.retainAll(targets.keySet());
+          long dueNanos = System.nanoTime();
+          wheel.resume(dueNanos);
+          for (var target : targets.entrySet()) {
+            if (!turns.containsKey(target.getKey())) {
+              Turn turn = new Turn(target.getKey(), target.getValue(), dueNanos);
+              turns.put(turn.id, turn);
+              wheel.add(turn);
+              dueNanos += START_GAP_NANOS;
+            }
+          }
+          if (!isTurning) {
+            turnWheel();
+          }
+          return Future.succeededFuture();
+        });
   }
 
-  private Future<Void> schedule() {
-    long nowNanos = System.nanoTime();
-    config.targets().forEach(target -> rounds.add(new Turn(target, nowNanos)));
-    timer =
-        vertx.setPeriodic(ConnectionTimingWheel.TICK_MILLIS, id -> rounds.turn(System.nanoTime()));
-    return Future.succeededFuture();
-  }
-
-  /** Stops probing. Running probes finish or time out. */
-  public Future<Void> stop() {
-    return DedicatedEventLoop.callIfStarted(context, this::cancel);
-  }
-
-  private Future<Void> cancel() {
-    stopped = true;
-    vertx.cancelTimer(timer);
-    return Future.succeededFuture();
-  }
-
-  private void probe(ProbeTarget target) {
-    if (!sink.isOwner(target.id())) {
-      return;
-    }
-    if (running >= config.concurrencyMax()) {
-      leftOut.increment();
-      return;
-    }
-    running++;
-    Context own = Vertx.currentContext();
-    ask(target)
-        .timeout(target.timeout().toMillis() + stayOpenMillis(target), TimeUnit.MILLISECONDS)
-        .onComplete(
-            answer ->
-                own.runOnContext(
-                    nothing -> {
-                      running--;
-                      report(target, answer.cause());
-                    }));
-  }
-
-  private void report(ProbeTarget target, @Nullable Throwable failure) {
-    (failure == null ? succeeded : failed).increment();
-    ClientSpec spec =
-        new ClientSpec(target.id(), 0, 0, Transport.UDP, target.interval().toNanos(), false);
-    if (stopped) {
-      return;
-    }
-    Report report =
-        failure == null
-            ? new Report.DeclaredBeat(spec, Caller.UNKNOWN, Report.DeclaredBeat.PROBE, NOTHING, 0)
-            : new Report.ProbeFailed(
-                spec,
-                target.host() + ":" + target.port() + ": " + cause(target, failure),
-                ConnectFailures.isRefused(failure));
-    sink.request(report).onSuccess(reply -> warnIfJob(target, reply));
-  }
-
-  private void warnIfJob(ProbeTarget target, Reply reply) {
-    if (reply.equals(Reply.Refused.IS_JOB) && jobs.add(target.id())) {
-      LOG.warn(
-          "the probes of {} count for nothing, because that id is a job; give the probe another id",
-          target.id());
+  private void turnWheel() {
+    isTurning = !isStopped && wheel.turn(System.nanoTime());
+    if (isTurning) {
+      vertx.setTimer(ConnectionTimingWheel.TICK_MILLIS, timer -> turnWheel());
     }
   }
 
-  static String cause(ProbeTarget target, Throwable failure) {
-    return Outbound.isTimeout(failure)
-        ? "timed out after " + DurationText.exact(target.timeout())
-        : Outbound.describe(failure);
+  /** Stops probing. Running probes report nothing. */
+  public void stop() {
+    isStopped = true;
   }
 
-  // A tenth of the interval keeps healthy targets well below the concurrency limit.
-  private static long stayOpenMillis(ProbeTarget target) {
-    return target.kind() == ProbeTarget.Kind.TCP
-        ? Math.min(STAY_OPEN_MILLIS_MAX, target.interval().toMillis() / 10)
-        : 0;
-  }
-
-  /** A proxy without a backend accepts a connection, then closes it without sending anything. */
-  private Future<Void> staysOpen(NetSocket socket, long millis) {
-    Promise<Void> open = Promise.promise();
-    long wait = vertx.setTimer(millis, id -> open.tryComplete());
-    socket.handler(greeting -> open.tryComplete());
-    socket.exceptionHandler(open::tryFail);
-    socket.endHandler(end -> open.tryFail("connection accepted but closed at once"));
-    return open.future()
-        .andThen(
-            done -> {
-              vertx.cancelTimer(wait);
-              socket.close().otherwiseEmpty();
-            });
-  }
-
-  private static Future<Void> require(boolean holds, String otherwise) {
-    return holds ? Future.succeededFuture() : Future.failedFuture(otherwise);
-  }
-
-  private Future<Void> ask(ProbeTarget target) {
-    long millis = Math.max(1, target.timeout().toMillis());
-    return switch (target.kind()) {
-      case TCP ->
-          Outbound.of(vertx)
-              .connect(
-                  target.host(),
-                  millis,
-                  address ->
-                      tcp.connect(
-                          new ConnectOptions()
-                              .setHost(address.getHostAddress())
-                              .setPort(target.port())
-                              // Otherwise the attempt would run for a minute, outside the
-                              // concurrency
-                              // limit.
-                              .setTimeout((int) millis)))
-              .compose(socket -> staysOpen(socket, stayOpenMillis(target)));
-      case HTTP ->
-          get(
-              target,
-              Url.parse("http://" + target.host() + ":" + target.port() + target.path()),
-              REDIRECTS_MAX);
-      case GRPC ->
-          grpc.isServing(target.host(), target.port(), target.path(), millis)
-              .compose(serving -> require(serving, "not SERVING"));
-    };
-  }
-
-  /** As the kubelet does, this follows a redirect only on the same host. */
-  private Future<Void> get(ProbeTarget target, Url url, int redirectsLeft) {
-    RequestOptions options =
-        new RequestOptions()
-            .putHeader("user-agent", "phial-probe")
-            .putHeader("connection", "close");
-    var route = target.usesProxy() ? OutboundHttp.Route.BY_SETTINGS : OutboundHttp.Route.DIRECT;
-    // Only the head matters, so skip the body.
-    return http.send(
-            url,
-            route,
-            options,
-            Math.max(1, target.timeout().toMillis()),
-            request -> request.send().map(response -> response.exceptionHandler(bodyCutOff -> {})))
-        .compose(
-            response -> {
-              int status = response.statusCode();
-              Url next = status == target.expect() ? null : redirect(url, response);
-              if (next == null) {
-                return require(
-                    status == target.expect(),
-                    "status " + status + " instead of " + target.expect());
-              }
-              return redirectsLeft == 1
-                  ? Future.failedFuture(REDIRECTS_MAX + " redirects in a row")
-                  : get(target, next, redirectsLeft - 1);
-            });
-  }
-
-  private static @Nullable Url redirect(Url from, HttpClientResponse response) {
-    String location = response.getHeader("location");
-    if (response.statusCode() / 100 != 3 || location == null) {
-      return null;
+  /** Returns what is wrong, one sentence each. Anybody can read them, so they name no id. */
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>();
+    if (System.nanoTime() - lateUntilNanos < 0) {
+      problems.add(
+          "probes run late, because "
+              + concurrencyMax
+              + " targets are slow at once; shorten their timeouts or add nodes");
     }
-    try {
-      Url to = Url.parse(from.uri().resolve(location).toString());
-      return to.isHttp() && to.host().equalsIgnoreCase(from.host()) ? to : null;
-    } catch (IllegalArgumentException malformed) {
-      return null;
+    if (!jobs.isEmpty()) {
+      problems.add(
+          "some probes count for nothing, because their ids are those of jobs; the log names them");
     }
+    return problems;
   }
 
   private final class Turn implements ConnectionTimingWheel.Item {
-    private final ProbeTarget target;
+    final String id;
+    final ProbeTarget target;
+    private final ArrayDeque<Long> certificateEnds = new ArrayDeque<>();
     private long dueNanos;
+    private boolean isRunning;
+    private boolean hasFailed;
+    private boolean isWaiting;
 
-    // Spread the first probes over one interval by id, to avoid bursts.
-    Turn(ProbeTarget target, long nowNanos) {
+    Turn(String id, ProbeTarget target, long dueNanos) {
+      this.id = id;
       this.target = target;
-      long spread = Math.floorMod(target.id().hashCode() * 0x9E3779B97F4A7C15L, 1_000_000);
-      this.dueNanos = nowNanos + target.interval().toNanos() / 1_000_000 * spread;
+      this.dueNanos = dueNanos;
     }
 
     @Override
@@ -280,19 +169,83 @@ public final class Prober {
     }
 
     @Override
-    public void onDue(long nowNanos) {
-      long interval = target.interval().toNanos();
-      dueNanos += interval;
-      if (nowNanos - dueNanos >= 0) {
-        // This node was paused. Do not catch up on the missed probes.
-        dueNanos = nowNanos + Math.max(MILLI, interval);
-      }
-      probe(target);
+    public boolean isOver() {
+      return isStopped || !equals(turns.get(id));
     }
 
     @Override
-    public boolean isOver() {
-      return stopped;
+    public void onDue(long nowNanos) {
+      long intervalNanos = target.interval().toNanos();
+      if (isRunning) {
+        return;
+      }
+      // Targets that hang must leave room for the healthy ones, which would be DEAD otherwise.
+      if (running >= (hasFailed ? concurrencyMax * 3 / 4 : concurrencyMax)) {
+        postponed.increment(isWaiting ? 0 : 1);
+        isWaiting = true;
+        if (nowNanos - dueNanos > intervalNanos) {
+          lateUntilNanos = nowNanos + LATE_SHOWN_NANOS;
+        }
+        return;
+      }
+      isWaiting = false;
+      // After a pause, do not catch up on the missed probes.
+      dueNanos = (nowNanos - dueNanos >= intervalNanos ? nowNanos : dueNanos) + intervalNanos;
+      if (sink.isOwner(id)) {
+        probe();
+      }
+    }
+
+    private void probe() {
+      running++;
+      isRunning = true;
+      int connectMillis = Integer.highestOneBit((int) target.timeout().toMillis()) * 2;
+      AtomicLong endMillis = new AtomicLong(Long.MAX_VALUE);
+      Future.succeededFuture()
+          .compose(
+              start ->
+                  calls
+                      .computeIfAbsent(
+                          connectMillis, millis -> new ProbeCalls(vertx, millis, allowsLinkLocal))
+                      .call(target, end -> endMillis.accumulateAndGet(end, Math::min)))
+          .onComplete(
+              answer -> context.runOnContext(onLoop -> onAnswer(answer.cause(), endMillis.get())));
+    }
+
+    private void onAnswer(@Nullable Throwable failure, long certificateEndMillis) {
+      running--;
+      isRunning = false;
+      hasFailed = failure != null;
+      (hasFailed ? failed : succeeded).increment();
+      if (isOver()) {
+        return;
+      }
+      if (certificateEndMillis != Long.MAX_VALUE) {
+        certificateEnds.add(certificateEndMillis);
+        if (certificateEnds.size() > RENEWED_PROBES) {
+          certificateEnds.remove();
+        }
+        certificates.onSeen(id, target, Collections.min(certificateEnds));
+      }
+      var spec = new ClientSpec(id, 0, 0, Transport.UDP, target.interval().toNanos(), false);
+      Report report =
+          failure == null
+              ? new Report.DeclaredBeat(spec, Caller.UNKNOWN, Report.DeclaredBeat.PROBE, NOTHING, 0)
+              : new Report.ProbeFailed(
+                  spec,
+                  ProbeCalls.cause(target, failure) + " (" + target.address() + ")",
+                  ConnectFailures.isRefused(failure));
+      sink.request(report).onSuccess(this::onReply);
+    }
+
+    private void onReply(Reply reply) {
+      if (!reply.equals(Reply.Refused.IS_JOB)) {
+        jobs.remove(id);
+      } else if (jobs.add(id)) {
+        LOG.warn(
+            "the probes of {} count for nothing, because that id is a job; give the probe another id",
+            id);
+      }
     }
   }
 }

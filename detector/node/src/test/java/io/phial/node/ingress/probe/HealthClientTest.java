@@ -22,7 +22,7 @@ class HealthClientTest {
       HealthCheckResponse.newBuilder().setStatus(ServingStatus.SERVING).build();
 
   private final Vertx vertx = Vertx.vertx();
-  private final HealthClient client = new HealthClient(vertx, 30_000);
+  private final HealthClient client = new HealthClient(vertx, 30_000, true);
   private final Set<HttpConnection> gone = ConcurrentHashMap.newKeySet();
 
   @AfterEach

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.node.config.ClientProtocolSettings;
-import io.phial.node.config.ProbeTarget;
+import io.phial.node.config.ConfigException;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.Expectation;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Vertx;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -58,34 +60,32 @@ class ProberTest {
     assumeTrue(Files.isReadable(Path.of("/proc/net/tcp")), "Linux tells who is connecting");
     try (ServerSocket deaf = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       fill(deaf.getLocalPort());
-      ProbeTarget target =
-          ProbeTarget.parse(
+      Expectation target =
+          parse(
               "db "
                   + scheme
                   + "://127.0.0.1:"
                   + deaf.getLocalPort()
                   + " interval=100ms timeout=100ms");
-      Prober prober =
-          new Prober(vertx, new ClientProtocolSettings.Probes(List.of(target), 64), sink, meters);
-      Await.completed(prober.start());
+      Prober prober = probe(List.of(target), 64);
+
       Await.isTrue(
           () -> meters.get("phial_probes").tag("outcome", "failed").counter().count() >= FAILED);
       assertThat(connecting(deaf.getLocalPort())).isLessThan(FAILED / 2);
-      Await.completed(prober.stop());
+      prober.stop();
     }
   }
 
   @Test
   void shouldTellWorkingPortsFromBrokenOnesAndSayWhy() throws Exception {
-    List<ProbeTarget> targets =
+    List<Expectation> targets =
         List.of(
             target("proxy tcp", NetSocket::close),
             target("greets tcp", socket -> socket.end(Buffer.buffer("hi"))),
             target("waits tcp", socket -> {}),
             target("hangs http", socket -> {}),
-            ProbeTarget.parse("off tcp://127.0.0.1:1 interval=500ms"));
-    Await.completed(
-        new Prober(vertx, new ClientProtocolSettings.Probes(targets, 64), sink, meters).start());
+            parse("off tcp://127.0.0.1:1 interval=500ms"));
+    probe(targets, 64);
 
     List<String> expected =
         List.of(
@@ -95,7 +95,8 @@ class ProberTest {
             "hangs: timed out after 500ms",
             "off: connection refused");
     Await.until(() -> expected.stream().filter(sink.calls::contains).toList(), expected);
-    assertThat(Prober.cause(targets.get(0), new UnknownHostException())).isEqualTo("no such host");
+    assertThat(ProbeCalls.cause(targets.get(0).probe(), new UnknownHostException()))
+        .isEqualTo("no such host");
   }
 
   @Test
@@ -120,30 +121,61 @@ class ProberTest {
                   request.response().setStatusCode(status).putHeader("location", next).end();
                 });
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
-    List<ProbeTarget> targets =
+    List<Expectation> targets =
         locations.keySet().stream()
             .map(
                 path ->
-                    ProbeTarget.parse(
-                        path.substring(1) + " http://localhost:" + port + path + " interval=1s"))
+                    parse(path.substring(1) + " http://localhost:" + port + path + " interval=1s"))
             .toList();
-    Await.completed(
-        new Prober(vertx, new ClientProtocolSettings.Probes(targets, 64), sink, meters).start());
+    probe(targets, 64);
 
     List<String> expected =
         List.of(
             "sick: status 503 instead of 200",
             "well 1000 probe ",
             "loop: 10 redirects in a row",
-            "away: status 302 instead of 200");
+            "away: status 302 instead of 200, a redirect to other.invalid");
     Await.until(() -> expected.stream().filter(sink.calls::contains).toList(), expected);
     Await.completed(server.close());
   }
 
-  private ProbeTarget target(String idAndScheme, Consumer<NetSocket> server) throws Exception {
+  @Test
+  void shouldKeepRoomForHealthyTargetsWhileOthersHangAndSayThatTheseAreLate() throws Exception {
+    List<Expectation> targets = new ArrayList<>();
+    for (int i = 0; i < 12; i++) {
+      targets.add(target("hangs-" + i + " http", socket -> {}));
+    }
+    targets.add(target("well tcp", socket -> socket.end(Buffer.buffer("hi"))));
+
+    Prober prober = probe(targets, 4);
+
+    Await.isTrue(() -> sink.calls.stream().filter("well 500 probe "::equals).count() >= 5);
+    assertThat(prober.problems()).singleElement().asString().startsWith("probes run late");
+  }
+
+  private static Expectation parse(String line) {
+    try {
+      return ConfigLoader.load(null, Map.of("PHIAL_PROBE_TARGETS", line), Map.of())
+          .config()
+          .expectations()
+          .get(0);
+    } catch (ConfigException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+
+  private Prober probe(List<Expectation> targets, int concurrencyMax) throws Exception {
+    var prober = new Prober(vertx, concurrencyMax, false, sink, (id, target, end) -> {}, meters);
+    Await.completed(
+        prober.follow(
+            targets.stream().collect(Collectors.toMap(Expectation::id, Expectation::probe))));
+    return prober;
+  }
+
+  private Expectation target(String idAndScheme, Consumer<NetSocket> server) throws Exception {
     var listening = vertx.createNetServer().connectHandler(server::accept).listen(0, "127.0.0.1");
     servers.add(Await.completed(listening));
-    return ProbeTarget.parse(
+    return parse(
         idAndScheme + "://127.0.0.1:" + listening.result().actualPort() + " interval=500ms");
   }
 

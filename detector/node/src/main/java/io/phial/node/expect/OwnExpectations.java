@@ -1,0 +1,138 @@
+package io.phial.node.expect;
+
+import io.phial.core.memory.Row;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.node.config.Expectation;
+import io.phial.node.config.ProbeTarget;
+import io.phial.node.memory.Memory;
+import io.phial.node.routing.ReportSink;
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Acts on the expectations whose ids this node owns. It hands their probes to the prober, and
+ * retires what is no longer expected. Runs on the memory's loop.
+ *
+ * <p>A removal from the settings leaves no trace, and may happen while all nodes are down. A
+ * removed probe just falls silent. So the owner writes a fact for each of these when it first sees
+ * it, and a fact without its expectation is one to retire.
+ */
+public final class OwnExpectations {
+  private static final String KIND = "declared";
+
+  private final Memory memory;
+  private final Expectations table;
+  private final ReportSink reports;
+  private final Predicate<String> isJob;
+  private final Function<Map<String, ProbeTarget>, Future<?>> prober;
+  private final Function<String, Future<?>> retireAlerts;
+  private final Set<String> retiring = new HashSet<>();
+  private List<Expectation> watched = List.of();
+  private Map<String, ProbeTarget> probes = Map.of();
+  private Future<?> probesFollow = Future.succeededFuture();
+  private long version = -1;
+
+  /**
+   * Creates it without acting.
+   *
+   * @param prober takes all targets, and completes once it reports on no others
+   */
+  public OwnExpectations(
+      Memory memory,
+      Expectations table,
+      ReportSink reports,
+      Predicate<String> isJob,
+      Function<Map<String, ProbeTarget>, Future<?>> prober,
+      Function<String, Future<?>> retireAlerts) {
+    this.memory = memory;
+    this.table = table;
+    this.reports = reports;
+    this.isJob = isJob;
+    this.prober = prober;
+    this.retireAlerts = retireAlerts;
+  }
+
+  /** Call about twice a second. */
+  public void tick() {
+    if (version != table.version()) {
+      version = table.version();
+      watched = table.all().values().stream().filter(this::needsFact).toList();
+    }
+    Map<String, ProbeTarget> own = new HashMap<>();
+    for (Expectation one : watched) {
+      if (reports.isOwner(one.id())) {
+        Row fact = memory.present(KIND, one.id());
+        if (fact == null || !fact.text().state().equals(one.kind().word())) {
+          memory.declare(new Row.Text(KIND, one.id(), one.kind().word(), "{}"));
+        }
+        if (one.probe() != null) {
+          own.put(one.id(), one.probe());
+        }
+      }
+    }
+    if (!own.equals(probes)) {
+      probes = own;
+      probesFollow = prober.apply(own);
+    }
+    if (!table.mayBeOutdated()) {
+      memory.facts(KIND).stream().filter(fact -> !fact.isRemoval()).forEach(this::retireIfOver);
+    }
+  }
+
+  private boolean needsFact(Expectation one) {
+    return one.probe() != null || table.isFromSettings(one.id());
+  }
+
+  private void retireIfOver(Row fact) {
+    String id = fact.text().subject();
+    Expectation now = table.all().get(id);
+    if ((now != null && needsFact(now)) || !reports.isOwner(id) || !retiring.add(id)) {
+      return;
+    }
+    Future<?> retired =
+        now != null
+            ? Future.succeededFuture()
+            : probesFollow.compose(stopped -> retire(id, fact.text().state()));
+    retired.onComplete(
+        done ->
+            memory
+                .loop()
+                .later(
+                    0,
+                    () -> {
+                      retiring.remove(id);
+                      if (done.succeeded() && fact.equals(memory.fact(KIND, id))) {
+                        memory.remove(KIND, id, "");
+                        memory.remove(Certificates.KIND, id, "");
+                      }
+                    }));
+  }
+
+  /** Fails if it must be repeated. */
+  private Future<?> retire(String id, String kind) {
+    boolean isProbe = kind.equals(Expectation.Kind.PROBE.word());
+    if (isProbe && isJob.test(id)) {
+      return Future.succeededFuture();
+    } else if (kind.equals(Expectation.Kind.GROUP.word())) {
+      return retireAlerts.apply(id);
+    }
+    Report goodbye =
+        isProbe
+            ? new Report.Goodbye(new Sender.Named(id), "it is no longer probed")
+            : Report.Goodbye.retire(id);
+    return reports
+        .request(goodbye)
+        .expecting(
+            reply ->
+                !(reply instanceof Reply.Refused) && !(isProbe && reply == Reply.Status.OUTDATED))
+        .compose(reply -> retireAlerts.apply(id));
+  }
+}
