@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
+import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
+import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
@@ -230,5 +232,25 @@ final class Browser implements AutoCloseable {
   @Override
   public void close() {
     driver.quit();
+  }
+
+  /** Clicks the first visible match that contains a text, as a mouse would. */
+  void click(String selector, String text) throws InterruptedException {
+    await(selector, text);
+    String script =
+        "return [...document.querySelectorAll(arguments[0])].find((one) => one.checkVisibility() && one.innerText.includes(arguments[1]))";
+    ((WebElement) run(script, selector, text)).click();
+  }
+
+  /** Replaces the text of a form's field. */
+  void fill(String name, String text) throws InterruptedException {
+    await("[name=" + name + "]");
+    WebElement field = driver.findElement(By.name(name));
+    field.clear();
+    field.sendKeys(text);
+  }
+
+  void deleteCookies() {
+    driver.executeCdpCommand("Network.clearBrowserCookies", Map.of());
   }
 }

@@ -78,6 +78,7 @@ class PageAccessIT {
 
   @AfterEach
   void stopNode() {
+    browser.deleteCookies();
     browser.open("about:blank");
     browser.takeErrors();
     if (node != null) {
@@ -96,6 +97,7 @@ class PageAccessIT {
     signIn(token(VALID));
     browser.await(ALERT, "no read right");
     assertThat(browser.inspect("sign-in")).isEmpty();
+    assertThat(browser.takeErrors()).allMatch(line -> line.contains("status of 401"));
 
     browser.run(BEAT, token(VALID));
     signIn(token(VALID, "shop/"));
@@ -103,7 +105,8 @@ class PageAccessIT {
     browser.open(url);
     browser.await("[data-event]", "shop/web-1");
     browser.await("[data-count=ALIVE]", "1");
-    assertThat(browser.texts("body").get(0)).doesNotContain("bank", "null", "NaN", "Mute");
+    assertThat(browser.texts("body").get(0))
+        .doesNotContain("bank", "null", "NaN", "Mute", "Watch a");
     assertThat(browser.inspect("signed-in")).isEmpty();
     assertThat(browser.takeErrors()).isEmpty();
 
@@ -115,9 +118,12 @@ class PageAccessIT {
     browser.await(ALERT, "refused your token");
     signIn(token(VALID, "*"));
     browser.await("[data-event]", "bank/vault");
-    String expired = token(VALID.negated(), "*");
-    browser.run("(await import('/page/token.js')).setToken(arguments[0])", expired);
+    assertThat(browser.run("return document.cookie")).isEqualTo("");
+    browser.run("await fetch('sign-in', { method: 'DELETE', headers: { 'x-phial-page': '1' } })");
+    browser.await("h1", "Sign in");
+    signIn(token(VALID.negated(), "*"));
     browser.await(ALERT, "has expired");
+
     // The browser logs each refusal, and no page can prevent that.
     assertThat(browser.takeErrors()).allMatch(line -> line.contains("status of 401"));
   }
@@ -137,6 +143,49 @@ class PageAccessIT {
 
     browser.tabToAndType("[name=prefix]", "/", Keys.ENTER);
     browser.await("[data-mute='shop/']");
+  }
+
+  @Test
+  void shouldLetNoPageOfTheSameHostUseTheCookie(@TempDir Path dir) throws Exception {
+    String url =
+        start("auth.jwks", Files.writeString(dir.resolve("jwks.json"), ISSUER.jwks()).toString());
+    browser.open(url);
+    signIn(
+        ISSUER.issue(
+            new Rights(
+                "ada",
+                List.of(),
+                List.of("*"),
+                List.of("*"),
+                false,
+                System.currentTimeMillis() + VALID.toMillis())));
+    browser.await("#mute");
+    HttpServer neighbour =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    neighbour.start();
+    try {
+      // Browsers count another port as the same site, and so send the cookie.
+      browser.open("http://127.0.0.1:" + neighbour.getAddress().getPort());
+      String attack =
+          """
+          const [credentials, headers] = ["include", { "x-phial-page": "1" }];
+          const attempts = await Promise.allSettled([
+            fetch(`${arguments[0]}/v1/clients`, { credentials }),
+            fetch(`${arguments[0]}/v1/clients`, { credentials, headers }),
+            fetch(`${arguments[0]}/v1/mutes/*`, { method: "PUT", credentials, headers }),
+            fetch(`${arguments[0]}/sign-in`, { method: "DELETE", credentials, headers }),
+          ]);
+          return attempts.some(({ value }) => value);
+          """;
+      assertThat(browser.run(attack, url)).isEqualTo(false);
+    } finally {
+      neighbour.stop(0);
+    }
+
+    browser.open(url);
+    browser.await("#caller", "Signed in as ada");
+    browser.await("h2", "No alert is open");
+    assertThat(browser.texts("[data-mute]")).isEmpty();
   }
 
   @Test

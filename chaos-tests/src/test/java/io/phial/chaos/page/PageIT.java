@@ -120,8 +120,6 @@ class PageIT {
   void shouldCountClientsAndShowADeathOnTheOverview() throws Exception {
     open("/");
     awaitCount("ALIVE", "13");
-    browser.await("[aria-label='False alarms'] tr", "Dead", "No promise");
-    assertThat(browser.texts("main").get(0)).contains("long outages").doesNotContain("million");
     browser.until("three nodes", () -> browser.texts("[data-state=ALIVE]").size() == 3);
 
     shop.tell("abandon 11 12");
@@ -212,6 +210,8 @@ class PageIT {
     assertThat(browser.inspect("unmet")).isEmpty();
 
     browser.tabToAndType("[data-alert='group:mail/smtp'] a", Keys.ENTER);
+    browser.await("h1", "mail/smtp", "1 of 2 live");
+    open("/groups?open=mail/");
     browser.await("tr:first-child[data-group=mail]", "2 unmet");
     browser.await("[data-group='mail/smtp']", "1 of 2");
     browser.await("[data-group='mail/imap']", "0 of 3");
@@ -232,7 +232,7 @@ class PageIT {
           summary.unmet = [{ id: 'a', min: 0, live: 0 }]  | Client a is missing.
           summary.nodes[0].problems = ['the disk is full'] | Node n1 reports a problem.
           summary.restarting = ['a']                      | Client a keeps restarting.
-          summary.alerts = [{ closesAt: 1 }]              | 1 alert is open.
+          summary.alerts = [{ closesAt: 1 }]              | 1 alert is about to close.
           summary.alerts = [{}, { mutedUntil: 1 }]        | 2 alerts are open, 1 muted.
           summary.areAlertsPartial = true                 | The counts are not complete yet.
           summary.clients.DEAD = 1                        | 1 client is dead.
@@ -257,7 +257,7 @@ class PageIT {
     request("PUT", job + "&exit=0", "");
     open("/clients/taxes");
     browser.await(".facts", "Schedule", "0 3 1 * * in Europe/Berlin");
-    browser.await(".history li", "run succeeded after");
+    browser.await(".runs li", "Succeeded", "took");
     assertThat(browser.texts(".tile")).noneMatch(tile -> tile.contains("beats every"));
   }
 
@@ -275,6 +275,7 @@ class PageIT {
   void shouldShowWhoObservesWhom() throws Exception {
     open("/nodes");
     browser.until("six links", () -> browser.texts("tr[data-link=heard]").size() == 6);
+    browser.await("[aria-label='Accuracy of phi'] tr", "Dead", "No promise");
     awaitChange("tr[data-link]");
   }
 
@@ -430,7 +431,7 @@ class PageIT {
     }
     assertThat(browser.texts(CLIENT)).hasSizeBetween(1, 100);
 
-    browser.tabToAndType("#search", Keys.END, "73519");
+    browser.tabToAndType("#search", Keys.HOME, Keys.DELETE, Keys.DELETE, Keys.END, "73519");
     long typedAt = System.currentTimeMillis();
 
     browser.await(CLIENT, "device-73519");

@@ -1,12 +1,12 @@
-import { change } from "./api.js";
+import { change, refusalOf } from "./api.js";
 import { h } from "./dom.js";
-import { moment, withQuery } from "./format.js";
-import { button, card, clientLink, nodeLink, verdict, warning } from "./widgets.js";
+import { authorName, moment, plainReason, span, withQuery } from "./format.js";
+import { button, card, clientLink, notes, subjectLink, verdict, warning } from "./widgets.js";
 
 const DETAIL_LINES = 5;
 const DURATIONS = ["1h", "2h", "8h", "1d", "7d"];
 
-/** The open alerts and the mutes, or only those that name one client. */
+/** The open alerts and the mutes, or only those about one client or one prefix. */
 export class AlertCard {
   /** The prefix that the form opened with, or null while it is closed. */
   #prefix = null;
@@ -21,56 +21,74 @@ export class AlertCard {
     const { id, page } = this;
     const { alerts, mutes, areAlertsPartial } = page.connection.summary;
     const mayBeOld = areAlertsPartial || page.connection.state !== "live";
-    const own = alerts.filter((alert) => !id || namedIn(alert).includes(id));
+    const own = alerts.filter((alert) => namedIn(alert).some((name) => covers(id, name)));
+    const ownMutes = mutes.filter((mute) => covers(id, mute.id) || covers(mute.id, id));
     const items = [
-      ...own.toSorted((a, b) => !!a.mutedUntil - !!b.mutedUntil).map((one) => this.#alert(one)),
-      ...mutes.filter((mute) => !id || mute.id === id).map((mute) => this.#mute(mute)),
+      ...own.toSorted((a, b) => rank(a) - rank(b)).map((one) => this.#alert(one)),
+      ...ownMutes.map((mute) => this.#mute(mute)),
     ];
     if (id && !items.length && this.#prefix === null) return null;
-    const onclick = () => this.#showForm(this.#prefix === null ? id : null);
-    const toggle = { id: "mute", "aria-expanded": this.#prefix !== null, onclick };
     return card(
       {
         title: own.length || mayBeOld ? "Alerts" : "No alert is open",
         about: mayBeOld && "This list may be out of date.",
-        action: page.mayMute && h("button", toggle, "Mute…"),
+        action: !id && this.muteButton(),
       },
       this.#prefix !== null && this.#form(),
       warning(this.#error),
-      items.length > 0 && h("ul.alerts", { tabindex: 0, "aria-label": "Alerts and mutes" }, items),
+      items.length > 0 && h("ul.alerts", { "aria-label": "Alerts and mutes" }, items),
     );
+  }
+
+  /** Opens or closes the form. The view of a client or a group places it itself. */
+  muteButton() {
+    const onclick = () => this.#showForm(this.#prefix === null ? this.id : null);
+    const toggle = { id: "mute", "aria-expanded": this.#prefix !== null, onclick };
+    return this.page.mayChange && h("button", toggle, "Mute…");
   }
 
   #alert(alert) {
-    const { key, kind, subject, reason, examples, members, mutedUntil, closesAt } = alert;
-    const notes = [
-      `since ${moment(alert.openedAt)}`,
-      mutedUntil && `muted until ${moment(mutedUntil)}`,
+    const { key, kind, subject, examples, members, mutedUntil, closesAt, since } = alert;
+    const reason = plainReason(alert.reason);
+    const times = [
+      closesAt
+        ? `was down for ${span(alert.recoveredAt - since)} from ${moment(since)}`
+        : `since ${moment(since)}`,
+      mutedUntil && `muted by ${authorName(alert.mutedBy)} until ${moment(mutedUntil)}`,
       closesAt && `closes at ${moment(closesAt)} if it stays well`,
     ];
     const open = alert.warning ? verdict("SUSPECT", "Warning") : verdict("DEAD", "Open");
-    const unmuted = closesAt ? verdict("SUSPECT", "Recovering") : open;
+    const unmuted = closesAt ? verdict("ALIVE", "Recovered") : open;
     const state = mutedUntil ? verdict("LEFT", "Muted") : unmuted;
     const details = alert.details.trimEnd().split("\n").slice(-DETAIL_LINES).join("\n");
-    const mayMute = this.page.mayMute && !mutedUntil && kind !== "PHIAL" && kind !== "BLIND";
+    const mayMute = this.page.mayChange && !mutedUntil && kind !== "PHIAL" && kind !== "BLIND";
     return h(
       "li",
       { key, "data-alert": key },
-      h("p", state, subjectLink(alert), h("small.muted", notes.filter(Boolean).join(" · "))),
+      h("p", state, subjectLink(kind, subject), h("small.muted", times.filter(Boolean).join(" · "))),
       mayMute && button("Mute…", true, () => this.#showForm(subject || "*")),
       h("div.reason", closesAt ? `Before it recovered: ${reason}` : reason),
       examples.length > 0 && h("p.examples", "For example", examples.map((id) => clientLink(id))),
-      members.map((one) => h("p.examples", clientLink(one.id), h("span", one.reason))),
-      details && h("pre", details),
+      members.map((one) => h("p.examples", clientLink(one.id), h("span", plainReason(one.reason)))),
+      details && !closesAt && h("pre", details),
+      notes(alert),
     );
   }
 
-  #mute({ id, until, reason }) {
+  #mute({ id, from, until, reason, author }) {
+    const isPlanned = from > this.page.connection.summary.at;
+    const when = `${isPlanned ? `from ${moment(from)} ` : ""}until ${moment(until)}`;
+    const end = () => this.#send("DELETE", id, { from });
     return h(
       "li",
-      { key: `mute ${id}`, "data-mute": id },
-      h("p", h("b", "Mute"), h("span.id", id), h("small.muted", `until ${moment(until)}`)),
-      this.page.mayMute && button("Unmute", true, () => this.#send("DELETE", id, {})),
+      { key: `mute ${id} ${from}`, "data-mute": id },
+      h(
+        "p",
+        h("b", isPlanned ? "Planned mute" : "Mute"),
+        h("span.id", id),
+        h("small.muted.reason", `by ${authorName(author)}, ${when}`),
+      ),
+      this.page.mayChange && button(isPlanned ? "Cancel" : "Unmute", true, end),
       reason && h("div.reason", reason),
     );
   }
@@ -78,14 +96,15 @@ export class AlertCard {
   #form() {
     const onsubmit = (event) => {
       event.preventDefault();
-      const { prefix, ...query } = Object.fromEntries(new FormData(event.target));
-      this.#send("PUT", prefix.trim(), query);
+      const { prefix, from, ...query } = Object.fromEntries(new FormData(event.target));
+      this.#send("PUT", prefix.trim(), { ...query, from: from && Date.parse(from) });
     };
     const prefix = { name: "prefix", value: this.#prefix, required: true, autocapitalize: "off" };
     return h(
       "form.toolbar.mute",
       { key: this.#prefix, onsubmit },
       h("label", "Id or prefix", h("input", { ...prefix, placeholder: "shop/" })),
+      h("label.from", "From (empty for now)", h("input", { name: "from", type: "datetime-local" })),
       h("label", "For", h("select", { name: "for" }, DURATIONS.map((text) => h("option", text)))),
       h("label", "Reason", h("input", { name: "reason", maxlength: 128 })),
       h("button", "Mute"),
@@ -106,10 +125,8 @@ export class AlertCard {
       await change(method, withQuery(`v1/mutes/${encodeURIComponent(prefix)}`, query));
       this.#showForm(null);
       this.page.connection.hurry();
-    } catch ({ status, message }) {
-      this.#error = status
-        ? `The node refused: ${message}`
-        : "The node that served this page does not answer. Open the page on another node.";
+    } catch (error) {
+      this.#error = refusalOf(error);
       this.page.redraw();
     }
   }
@@ -121,13 +138,11 @@ const namedIn = ({ subject, examples, members }) => [
   ...members.map(({ id }) => id),
 ];
 
-function subjectLink({ kind, subject }) {
-  if (kind === "BLIND") return h("b", "Phial cannot tell");
-  if (kind === "CLIENT" || kind === "MACHINE") return clientLink(subject);
-  if (kind === "PHIAL") return h("span", "Node ", nodeLink(subject));
-  const href =
-    kind === "GROUP"
-      ? withQuery("#/groups", { open: subject.replace(/[^/]*$/, "") })
-      : withQuery("#/clients", { search: subject, verdict: "DEAD" });
-  return h("a.id", { href }, subject || "*");
+/** Whether a prefix, or the id of a client, covers a name. */
+function covers(prefix, name) {
+  const start = prefix.replace(/\*$|(?<=[^-/_.:*])$/, (star) => (star ? "" : "/"));
+  return name === prefix || name.startsWith(start);
 }
+
+/** What is wrong now comes first, then warnings, then what is muted, then what has recovered. */
+const rank = ({ closesAt, mutedUntil, warning }) => (closesAt ? 3 : mutedUntil ? 2 : Number(warning));

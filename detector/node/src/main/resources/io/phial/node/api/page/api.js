@@ -1,14 +1,26 @@
 // Every request that the page makes goes through this module.
 
-import { token } from "./token.js";
 
 const ANSWER_MS_MAX = 10_000;
+/** A test message waits for the receivers. */
+const CHANGE_MS_MAX = 20_000;
 /** Nodes send a comment every 15 s, so a stream that is silent for longer is broken. */
 const STREAM_SILENCE_MS_MAX = 20_000;
 
-async function request(method, url, ...signals) {
+/** The node accepts the cookie only with this header, which no other page may send. */
+const OWN_PAGE = { "x-phial-page": "1" };
+
+/** Whether the cookie of a sign-in gives this page its rights. Only its own address gets that. */
+export const session = { isSignedIn: false };
+
+/** The page never leaves HTTPS. */
+export const mayLinkTo = (url) => url.startsWith(location.protocol);
+export const mayMoveTo = (url) => mayLinkTo(url) && !session.isSignedIn;
+
+async function request(method, url, signals, ownHeaders) {
   const signal = AbortSignal.any(signals.filter(Boolean));
-  const headers = token ? { authorization: `Bearer ${token}` } : {};
+  const isOwn = new URL(url, location.href).origin === location.origin;
+  const headers = isOwn ? { ...OWN_PAGE, ...ownHeaders } : {};
   const response = await fetch(url, { method, signal, headers, cache: "no-store" });
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
@@ -18,11 +30,19 @@ async function request(method, url, ...signals) {
 
 /** Reads a JSON document. If the server refuses, the error has its `status`. */
 export async function getJson(url, signal, timeoutMs = ANSWER_MS_MAX) {
-  return (await request("GET", url, signal, AbortSignal.timeout(timeoutMs))).json();
+  return (await request("GET", url, [signal, AbortSignal.timeout(timeoutMs)])).json();
 }
 
 /** Changes something. Nodes allow browsers to do so only for their own page, so `path` is relative. */
-export const change = (method, path) => request(method, path, AbortSignal.timeout(ANSWER_MS_MAX));
+export async function change(method, path, headers) {
+  return (await request(method, path, [AbortSignal.timeout(CHANGE_MS_MAX)], headers)).json();
+}
+
+/** Words the failure of a change. */
+export const refusalOf = ({ status, message }) =>
+  status
+    ? `The node refused: ${message}`
+    : "The node that served this page does not answer. The change may or may not have been made.";
 
 /**
  * Passes each message of a node's event stream as { event, id, data, retry, comment }, until the
@@ -33,7 +53,7 @@ export async function readEvents(url, signal, onMessage) {
   const watch = () => setTimeout(() => silence.abort(), STREAM_SILENCE_MS_MAX);
   let timer = watch();
   try {
-    const reader = (await request("GET", url, signal, silence.signal)).body.getReader();
+    const reader = (await request("GET", url, [signal, silence.signal])).body.getReader();
     const decoder = new TextDecoder();
     let rest = "";
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {

@@ -1,14 +1,22 @@
 import { AlertCard } from "./alerts.js";
 import { Poller } from "./api.js";
+import { stateOf } from "./clients.js";
 import { element, h } from "./dom.js";
-import { duration, moment, number, percent, phi, withQuery } from "./format.js";
+import { duration, moment, number, percent, phi, plainReason, withQuery } from "./format.js";
+import { incidentsCard } from "./incidents.js";
+import { availabilityCard } from "./past.js";
 import { PhiChart } from "./phi-chart.js";
+import { runCards } from "./runs.js";
+import { describe, editLink } from "./setup.js";
 import {
   card,
   choice,
   empty,
+  facts,
+  groupLink,
   intro,
   nodeLink,
+  notes,
   PHI_EXPLAINED,
   verdict,
   warning,
@@ -19,7 +27,7 @@ const SPANS = [
   [300_000, "5m"],
 ];
 
-/** One client: its verdict and the evidence for it. */
+/** One client: its state, its past, and then how Phial judges it. */
 export class ClientDetail {
   poller = new Poller((signal) => this.#load(signal));
   /** The extension may fill this element. */
@@ -48,7 +56,7 @@ export class ClientDetail {
     const failure = client.reason ?? trace.reason;
     this.#error =
       client.reason?.status === 404
-        ? "No node reports this client. It has not beaten yet, was forgotten, or is changing nodes."
+        ? "No node lists this client now. It has not been heard yet, or is gone."
         : failure && `Cannot update this client: ${failure.message}`;
     this.#client = client.value ?? this.#client;
     this.#trace = trace.value ?? this.#trace;
@@ -63,18 +71,38 @@ export class ClientDetail {
 
   render() {
     const client = this.#client;
+    const { page, id } = this;
+    const expected = page.past.expectation(id);
+    const version = `${client?.verdict} ${client?.since}`;
+    const group = id.replace(/\/?[^/]*$/, "");
     const head = [
-      intro([h("span.id", this.id), " ", client && verdict(client.verdict)], client?.reason),
+      intro([h("span.id", id), " ", client && stateOf(client)], client && plainReason(client.reason)),
+      h(
+        "div.toolbar.summary",
+        facts({
+          Since: client?.since && moment(client.since),
+          Expected: expected && describe(expected),
+          "Next run": client?.nextRunAt && moment(client.nextRunAt),
+          Certificate: expected?.certificateExpiresAt && `valid until ${moment(expected.certificateExpiresAt)}`,
+          Group: group && groupLink(group),
+        }),
+        h("div.toolbar", editLink(page, expected), this.alerts.muteButton()),
+      ),
+      notes(expected ?? {}),
       warning(this.#error),
       this.alerts.render(),
+      ...(client?.kind === "job" ? runCards(page, id, version) : []),
+      availabilityCard(page.past, { subject: id }, version),
+      incidentsCard(page, { of: { subject: id }, rows: 10 }),
     ];
-    if (!client) return [...head, !this.#error && empty("Loading…"), this.slot];
+    if (!client) return [...head, this.slot];
     const senders = client.duplicateAddresses?.join(" and ");
     return [
       ...head,
       warning(senders && `Two senders use this id: ${senders}. Give each its own id.`),
       warning(client.partial && "A node that is out of reach may know better."),
       warning(blindText(client)),
+      h("h2.section", "How Phial judges it"),
       tiles(client),
       this.#trace && hasChart(client) && this.#chartCard(this.#trace),
       this.slot,
@@ -151,29 +179,21 @@ function historyCard({ id, kind, history = [] }) {
 
 function intervalCard(client) {
   const cron = cronOf(client);
-  const facts = {
+  const all = {
     Kind: client.kind,
     Health: client.health.toLowerCase().replaceAll("_", " "),
     Schedule: cron,
     Interval: hasChart(client) && duration(client.intervalMs),
     "Why this interval": hasChart(client) && client.intervalReason,
-    Received: `${number(client.beats)} since it registered`,
-    "Beats lost recently": percent(client.lossRate),
+    Received: client.kind !== "job" && `${number(client.beats)} on this node`,
+    "Beats lost recently": client.kind !== "job" && percent(client.lossRate),
     Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),
     Profile: client.profile,
     Machine: client.machine,
     Zone: client.zone,
     "Watched by": nodeLink(client.home),
   };
-  return card(
-    { title: "Heartbeats" },
-    h(
-      "dl.facts",
-      Object.entries(facts).map(
-        ([name, value]) => value && h("div", h("dt", name), h("dd", value)),
-      ),
-    ),
-  );
+  return card({ title: "Heartbeats" }, facts(all));
 }
 
 function payloadCard({ payload, payloadAgeMs }) {

@@ -1,7 +1,8 @@
 import { Poller } from "./api.js";
 import { h } from "./dom.js";
-import { count, duration, phi, withQuery, word } from "./format.js";
+import { count, duration, moment, plainReason, withQuery, word } from "./format.js";
 import { clientTotal } from "./health.js";
+import { smallBar } from "./past.js";
 import {
   button,
   choice,
@@ -9,7 +10,6 @@ import {
   empty,
   firstClientHelp,
   intro,
-  PHI_EXPLAINED,
   searchBox,
   table,
   verdict,
@@ -21,120 +21,147 @@ const TYPING_MS = 250;
 /** A search scans every client, so a large cluster is asked less often. */
 const CLIENTS_PER_PAUSE_MS = 30;
 const VERDICTS = ["ALIVE", "SUSPECT", "DEAD", "LEFT", "UNKNOWN"];
-const HEADINGS = [
-  "Client",
-  "Verdict",
-  "Phi.number.wide",
-  "Silent for.number",
-  "Interval.number.wide",
-  "Protocol.wide",
-  "Node.wide",
-];
 
-/** Searches on the nodes and holds one page of the result. */
-export class ClientSearch {
-  title = "Clients";
+/** One page of the clients that match a query of /v1/clients. */
+export class ClientList {
   poller = new Poller(
-    (signal) => this.#load(signal),
+    (signal) => this.load(signal),
     () => this.#pauseMs(),
   );
+  answer;
   /** The last id of each earlier page. */
   #cursors = [];
   #isLoading = true;
-  #answer;
   #error;
 
-  constructor(page, { search = "", verdict = "" }) {
-    this.page = page;
-    this.query = { search, verdict };
+  constructor(page, query, rows = ROWS) {
+    Object.assign(this, { page, query, rows });
   }
 
   #pauseMs() {
     return 1000 + clientTotal(this.page.connection.summary) / CLIENTS_PER_PAUSE_MS;
   }
 
-  async #load(signal) {
-    const query = { ...this.query, limit: ROWS + 1, after: this.#cursors.at(-1) };
+  async load(signal) {
+    const query = { ...this.query, limit: this.rows + 1, after: this.#cursors.at(-1) };
     try {
-      this.#answer = await this.page.connection.get(withQuery("/v1/clients", query), signal);
+      this.answer = await this.page.connection.get(withQuery("/v1/clients", query), signal);
       this.#error = null;
     } catch (error) {
       if (signal.aborted) return;
-      if (this.#isLoading) this.#answer = null;
+      if (this.#isLoading) this.answer = null;
       this.#error = `Cannot list the clients: ${error.message}`;
     }
     this.#isLoading = false;
     this.page.redraw();
   }
 
-  #show(change, cursors = []) {
+  /** Asks again, for the page after these ids. */
+  show(cursors, delayMs = 0) {
     this.#cursors = cursors;
     this.#isLoading = true;
-    this.page.setQuery(Object.assign(this.query, change));
-    this.poller.restart(change.search ? TYPING_MS : 0);
+    this.poller.restart(delayMs);
+    this.page.redraw();
   }
 
   render() {
-    const { summary, url } = this.page.connection;
-    const options = [["", "All"], ...VERDICTS.map((state) => [state, word(state)])];
-    const hasNone = clientTotal(summary) === 0 && !summary.partial && !this.#answer?.total;
     return [
-      intro(
-        "Clients",
-        "Everything that sends heartbeats. Open a client to see how Phial judges it.",
-      ),
-      h(
-        "div.toolbar",
-        searchBox("search", "Search by the start of an id", this.query.search, (search) =>
-          this.#show({ search }),
-        ),
-        choice("Verdict", options, this.query.verdict, (verdict) => this.#show({ verdict })),
-      ),
       warning(this.#error),
-      hasNone && firstClientHelp(url),
-      !hasNone && this.#answer && this.#results(this.#answer),
-      !this.#answer && !this.#error && empty("Searching…"),
+      this.answer ? this.#results(this.answer) : !this.#error && empty("Searching…"),
     ];
   }
 
   #results({ clients, total, partial }) {
+    const { rows, page } = this;
     const cursors = this.#cursors;
-    const hasNext = !this.#isLoading && clients.length > ROWS;
+    const hasNext = !this.#isLoading && clients.length > rows;
     const status = this.#isLoading
       ? "Searching…"
       : `${count(total, "client")}${partial ? ", possibly incomplete" : ""}`;
+    const headings = ["Client", "State", "Since", "Why", `Last ${page.past.period.label}`];
+    const shown = clients.slice(0, rows).map((client) => row(client, page));
     return h(
       "section.card",
       h(
         "div.card-head",
         h("h2", status),
-        (total > ROWS || cursors.length > 0) &&
+        (total > rows || cursors.length > 0) &&
           h(
             "div.toolbar",
-            button("Previous", cursors.length > 0, () => this.#show({}, cursors.slice(0, -1))),
-            button("Next", hasNext, () => this.#show({}, [...cursors, clients[ROWS - 1].id])),
+            button("Previous", cursors.length > 0, () => this.show(cursors.slice(0, -1))),
+            button("Next", hasNext, () => this.show([...cursors, clients[rows - 1].id])),
           ),
       ),
-      clients.length
-        ? h("div.client-list", table("Clients", HEADINGS, clients.slice(0, ROWS).map(row)))
-        : empty("No client matches. The search compares the start of the id, and case matters."),
-      h("p.footnote", `${PHI_EXPLAINED} This list refreshes every ${duration(this.#pauseMs())}.`),
+      shown.length
+        ? h("div.client-list.cards", table("Clients", headings, shown))
+        : empty("No client matches."),
+      this.#pauseMs() > 2000 && h("p.footnote", `This list refreshes every ${duration(this.#pauseMs())}.`),
     );
   }
 }
 
-function row(client) {
+/** The view that searches all clients. */
+export class ClientSearch {
+  title = "Clients";
+
+  constructor(page, { search = "", verdict = "" }) {
+    this.page = page;
+    this.list = new ClientList(page, { search, verdict });
+    this.poller = this.list.poller;
+  }
+
+  #show(change) {
+    this.page.setQuery(Object.assign(this.list.query, change));
+    this.list.show([], change.search ? TYPING_MS : 0);
+  }
+
+  render() {
+    const { page, list } = this;
+    const { summary } = page.connection;
+    const options = [["", "All"], ...VERDICTS.map((state) => [state, word(state)])];
+    const hasNone = clientTotal(summary) === 0 && !summary.partial && !list.answer?.total;
+    return [
+      intro("Clients", "Your services, devices and jobs. Open one to see its past."),
+      h(
+        "div.toolbar",
+        searchBox("search", "Search any part of an id", list.query.search, (search) =>
+          this.#show({ search }),
+        ),
+        choice("Verdict", options, list.query.verdict, (verdict) => this.#show({ verdict })),
+        page.past.choice(),
+      ),
+      ...(hasNone ? [firstClientHelp(page)] : list.render()),
+    ];
+  }
+}
+
+/** A client's verdict, or what that hides. */
+export function stateOf({ verdict: state, health, kind }) {
+  if (health === "RESTARTING") return verdict("SUSPECT", "Restarting");
+  if (health === "RUN_FAILED") return verdict(state, "Failed");
+  if (health === "RUN_MISSED") return verdict(state, "Overdue");
+  if (health === "STAYS_AWAY") return verdict("DEAD", "Missing");
+  return kind === "job" && state === "UNKNOWN" ? verdict(state, "Waiting") : verdict(state);
+}
+
+function why({ kind, verdict: state, health, reason, silenceMs, protocol }) {
+  if (state !== "ALIVE" || health !== "WELL") return plainReason(reason);
+  const what = kind === "job" ? "last reported" : protocol === "probe" ? "answered" : "last heard";
+  return `${what} ${duration(silenceMs)} ago`;
+}
+
+function row(client, { past, connection }) {
+  const { id, since, nextRunAt } = client;
+  const next = nextRunAt < connection.summary.at ? "was due" : "next run";
   return {
-    key: client.id,
-    "data-client-id": client.id,
+    key: id,
+    "data-client-id": id,
     cells: [
-      clientLink(client.id),
-      verdict(client.verdict),
-      phi(client.phi),
-      duration(client.silenceMs),
-      duration(client.intervalMs),
-      client.protocol ?? client.transport.toLowerCase(),
-      client.home,
+      clientLink(id),
+      stateOf(client),
+      since && h("span.time.since", moment(since)),
+      h("span.reason", why(client), nextRunAt && h("span.next", `${next} ${moment(nextRunAt)}`)),
+      smallBar(past.availability({ subject: id }, client.verdict)),
     ],
   };
 }

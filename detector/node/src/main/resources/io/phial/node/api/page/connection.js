@@ -1,12 +1,12 @@
-import { getJson, Poller, readEvents, sleep } from "./api.js";
+import { getJson, mayMoveTo, Poller, readEvents, sleep } from "./api.js";
 import { EventLog } from "./event-log.js";
 import { withQuery } from "./format.js";
-import { mayMoveTo, token } from "./token.js";
 
 /** A node that takes longer may be frozen, so others are asked too. The first answer wins. */
 const PATIENCE_MS = 1800;
 const SUMMARY_MS_MAX = 5000;
 const STALE_MS = 3000;
+const STEADY_STREAM_MS = 10_000;
 const OTHERS_ASKED_MAX = 3;
 const EVENTS_AT_START = 500;
 const EVENTS_AT_RESUME = 4000;
@@ -50,7 +50,7 @@ export class Connection {
 
   /**
    * The first of the urls is tried in every round. `onChange` gets true after a move. `onRefused`
-   * gets the error when the current node asks for a new token.
+   * is called when the current node asks for a new sign-in.
    */
   constructor(urls, onChange, onRefused) {
     this.urls = urls;
@@ -82,8 +82,6 @@ export class Connection {
   async needsReload(signal) {
     if (this.state !== "live") return false;
     const { url } = this;
-    // The token would stay behind at this origin.
-    if (token && url !== this.urls[0]) return false;
     const peers = this.#livePeerUrls().filter(mayMoveTo);
     const hasSpare = peers.some((peer) => this.urls.includes(peer));
     if (!peers.length || (hasSpare && url === this.urls[0])) return false;
@@ -175,6 +173,7 @@ export class Connection {
     const resume = this.#wasHidden ? { tail: EVENTS_AT_RESUME } : { since: this.#beganAt };
     const query = after ? { after, ...resume } : { tail: EVENTS_AT_START };
     const stream = ++this.#streams;
+    const openedAt = Date.now();
     try {
       const url = withQuery(`${this.url}/v1/events`, query);
       await readEvents(url, signal, (message) => this.#receive(message, stream));
@@ -182,7 +181,8 @@ export class Connection {
       if (signal.aborted) return;
       if (error.status) this.streamProblem = error.message;
     }
-    this.streamProblem ??= "the event stream broke";
+    // A stream also ends whenever the provider renews a sign-in. The next one resumes it.
+    if (Date.now() - openedAt < STEADY_STREAM_MS) this.streamProblem ??= "the event stream broke";
     this.#summaries.hurry();
   }
 

@@ -1,6 +1,6 @@
 // Updates the document in place. Strings only ever become text nodes, never markup.
 
-const SVG_TAGS = new Set(["svg", "g", "path", "circle", "text"]);
+const SVG_TAGS = new Set(["svg", "g", "path", "circle", "text", "title"]);
 const rendered = new WeakMap();
 
 /**

@@ -5,6 +5,7 @@ const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const SMALL = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 const CLOCK = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const DAY = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
+const DATE = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium" });
 const UNITS = [
   [86_400_000, "d"],
   [3_600_000, "h"],
@@ -26,17 +27,38 @@ export function duration(ms) {
   return `${number(ms / size)}${unit}`;
 }
 
-/** The local time, with the day unless it is today. */
-export function moment(ms) {
-  const isToday = new Date(ms).toDateString() === new Date().toDateString();
-  return isToday ? clock(ms) : `${DAY.format(ms)} ${clock(ms)}`;
+/** A length of time in its two largest units, as in "1h 5m". */
+export function span(ms) {
+  const index = UNITS.findIndex(([size]) => ms >= size);
+  if (index < 0) return "under 1s";
+  const [[size, unit], [smaller, smallerUnit] = [Infinity]] = UNITS.slice(index);
+  const rest = Math.floor((ms % size) / smaller);
+  return `${Math.floor(ms / size)}${unit}${rest ? ` ${rest}${smallerUnit}` : ""}`;
 }
 
-/** Appends the parameters that have a value. */
+/** The local time, with the day unless it is today, and with the year unless it is this one. */
+export function moment(ms) {
+  const [then, now] = [new Date(ms), new Date()];
+  if (then.toDateString() === now.toDateString()) return clock(ms);
+  return `${(then.getFullYear() === now.getFullYear() ? DAY : DATE).format(ms)} ${clock(ms)}`;
+}
+
+/** Rounds down, so that an outage never shows as 100%. */
+export const availability = (share) =>
+  share == null ? NONE : `${Math.floor(share * 10_000 + 1e-9) / 100}%`;
+
+/** Leaves out the figures of phi, which a client's own view has. */
+export const plainReason = (reason) =>
+  reason.replace(/: \d+ beats? missed, loss [\d.]+ %, phi [\d.]+/, "");
+
+/** An author without the id of the token and the address. */
+export const authorName = (author) => author.replace(/ \(token .*|:\d+$/, "");
+
+/** Appends the parameters that have a value. An array repeats its parameter. */
 export function withQuery(path, parameters) {
   const pairs = Object.entries(parameters)
     .filter(([, value]) => value)
-    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
+    .flatMap(([name, values]) => [values].flat().map((one) => `${name}=${encodeURIComponent(one)}`));
   return pairs.length ? `${path}?${pairs.join("&")}` : path;
 }
 

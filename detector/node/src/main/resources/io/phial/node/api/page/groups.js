@@ -1,19 +1,24 @@
 import { Poller } from "./api.js";
 import { h } from "./dom.js";
-import { count, number, withQuery, word } from "./format.js";
+import { count, number, withQuery } from "./format.js";
 import { clientTotal, unmetOf } from "./health.js";
-import { clientLink, empty, firstClientHelp, intro, table, verdict, warning } from "./widgets.js";
+import { smallBar } from "./past.js";
+import {
+  clientLink,
+  empty,
+  firstClientHelp,
+  groupLink,
+  intro,
+  table,
+  verdict,
+  warning,
+} from "./widgets.js";
 
 const ROWS = 50;
 const INDENTS_MAX = 6;
 const TROUBLES = ["DEAD", "SUSPECT", "UNKNOWN"];
-const VERDICTS = ["ALIVE", "SUSPECT", "DEAD", "LEFT", "UNKNOWN"];
-const HEADINGS = [
-  "Group",
-  "State",
-  "Live.number",
-  ...VERDICTS.map((state) => `${word(state)}.number.wide`),
-];
+/** Adding up a larger group would keep the database busy. Its own view still tries. */
+const BAR_CLIENTS_MAX = 1000;
 
 /** The tree of id prefixes. One branch is open at a time, which bounds the scans and the rows. */
 export class GroupTree {
@@ -54,21 +59,22 @@ export class GroupTree {
   }
 
   render() {
-    const { summary, url } = this.page.connection;
+    const { summary } = this.page.connection;
     const top = this.#levels.get("");
     const rows = top ? this.#rows("", 0, unmetOf(summary)) : [];
     const isPartial = [...this.#levels.values()].some(({ partial }) => partial);
     return [
       intro("Groups", "The slashes in ids such as shop/web/0 form groups. The worst come first."),
+      h("div.toolbar", this.page.past.choice()),
       warning(this.#error),
       !top && !this.#error && empty("Counting…"),
       top && !rows.length && !isPartial
-        ? firstClientHelp(url)
+        ? firstClientHelp(this.page)
         : top &&
           h(
             "section.card.group-tree",
             h("h2", count(clientTotal(top.total), "client"), isPartial && ", possibly incomplete"),
-            table("Groups", HEADINGS, rows),
+            table("Groups", ["Group", "State", "Live.number.wide", `Last ${this.page.past.period.label}`], rows),
             h(
               "p.footnote",
               "Live clients are alive, suspect, or unknown after a takeover. ",
@@ -76,6 +82,16 @@ export class GroupTree {
             ),
           ),
     ];
+  }
+
+  #bar({ id, leaf, live, clients }) {
+    const { past, connection } = this.page;
+    if (!id || !clients || clientTotal({ clients }) > BAR_CLIENTS_MAX) return null;
+    if (leaf) return smallBar(past.availability({ subject: id }, live));
+    const path = "/v1/expectations?kind=group";
+    const minimums = past.ask(path, () => connection.get(path)).value?.expectations;
+    const min = minimums?.find((group) => group.id === id)?.min ?? 1;
+    return minimums && smallBar(past.availability({ prefix: id, min }, live < min));
   }
 
   /** The rows of one level, and of the open level below it. */
@@ -89,13 +105,15 @@ export class GroupTree {
       const isOpen = !group.leaf && this.open.startsWith(below);
       const onclick = () => this.#show(isOpen ? prefix : below);
       const label = group.id.slice(prefix.length);
+      const toggle = { "aria-expanded": isOpen, "aria-label": `Members of ${group.id}`, onclick };
       const name = !group.leaf
-        ? h("button.id", { "aria-expanded": isOpen, "aria-label": below, onclick }, `${label}/`)
-        : group.clients
-          ? clientLink(group.id, label || group.id)
-          : h("span.id", label);
+        ? [h("button.toggle", toggle), groupLink(group.id, `${label}/`)]
+        : [
+            h("span.toggle"),
+            group.clients ? clientLink(group.id, label || group.id) : groupLink(group.id, label),
+          ];
       return [
-        row(`group ${group.id}`, indent(name), group),
+        row(`group ${group.id}`, indent(...name), group, this.#bar(group)),
         ...(isOpen ? this.#rows(below, depth + 1, unmet) : []),
       ];
     });
@@ -122,14 +140,9 @@ function withUnmet(groups, prefix, unmet) {
   return [...[...first.values()].slice(0, ROWS), ...groups.filter(({ id }) => !first.has(id))];
 }
 
-function row(key, name, group) {
-  const { id, live, clients } = group;
-  const cell = (state) => h(clients?.[state] ? "span" : "span.muted", number(clients?.[state]));
-  return {
-    key,
-    "data-group": id || null,
-    cells: [name, stateOf(group), number(live), ...VERDICTS.map(cell)],
-  };
+function row(key, name, group, bar) {
+  const { id, live } = group;
+  return { key, "data-group": id || null, cells: [name, stateOf(group), number(live), bar] };
 }
 
 function stateOf({ leaf, score, unmetBelow, clients }) {

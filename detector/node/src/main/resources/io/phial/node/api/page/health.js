@@ -66,10 +66,10 @@ export function headlineOf(summary) {
   const { ALIVE, SUSPECT, DEAD, UNKNOWN } = summary.clients;
   const are = (amount, state, noun = "client") =>
     `${count(amount, noun)} ${amount === 1 ? "is" : "are"} ${state}.`;
-  const { alerts = [] } = summary;
+  const alerts = (summary.alerts ?? []).filter(({ closesAt }) => !closesAt);
   if (alerts.length) {
     const muted = alerts.filter(({ mutedUntil }) => mutedUntil).length;
-    const isUrgent = alerts.some(({ mutedUntil, closesAt }) => !mutedUntil && !closesAt);
+    const isUrgent = alerts.some(({ mutedUntil, warning }) => !mutedUntil && !warning);
     const text = are(alerts.length, muted ? `open, ${number(muted)} muted` : "open", "alert");
     return { verdict: isUrgent ? "DEAD" : "SUSPECT", text };
   }
@@ -89,6 +89,8 @@ export function headlineOf(summary) {
   ].filter(Boolean);
   if (troubles.length)
     return { verdict: DEAD || dead || unmet.length ? "DEAD" : "SUSPECT", text: troubles.join(" ") };
+  if (summary.alerts?.length)
+    return { verdict: "SUSPECT", text: are(summary.alerts.length, "about to close", "alert") };
   if (UNKNOWN) return { verdict: "UNKNOWN", text: are(UNKNOWN, "yet to be heard") };
   if (summary.partial || summary.areAlertsPartial)
     return { verdict: "UNKNOWN", text: "The counts are not complete yet." };

@@ -2,19 +2,22 @@
 // and may have a `poller`, `isPaused` and `close()`.
 // All modules load now, because their node may die later.
 
-import { getJson, Poller, sleep } from "./api.js";
+import { getJson, mayLinkTo, mayMoveTo, Poller, sleep } from "./api.js";
 import { ClientDetail } from "./client.js";
 import { ClientSearch } from "./clients.js";
 import { Connection } from "./connection.js";
 import { h, isSelected, patch } from "./dom.js";
 import { moment, withQuery } from "./format.js";
+import { GroupDetail } from "./group.js";
 import { GroupTree } from "./groups.js";
 import { headlineOf, isGone } from "./health.js";
+import { Incidents } from "./incidents.js";
 import { Nodes } from "./nodes.js";
 import { Overview } from "./overview.js";
-import { callerLine, identify, signIn, signOut } from "./sign-in.js";
+import { Past } from "./past.js";
+import { Setup } from "./setup.js";
+import { callerLine, identify, returnToSavedView, signIn } from "./sign-in.js";
 import { Timeline } from "./timeline.js";
-import { mayMoveTo } from "./token.js";
 import { intro, verdict, warning } from "./widgets.js";
 
 const REDRAW_PAUSE_MS = 250;
@@ -23,10 +26,12 @@ const MOVE_NOTICE_MS = 15_000;
 const RELOAD_CHECK_MS = 3000;
 const TABS = [
   ["", "Overview", Overview],
-  ["groups", "Groups", GroupTree],
-  ["clients", "Clients", ClientSearch],
+  ["incidents", "Incidents", Incidents],
+  ["clients", "Clients", ClientSearch, ClientDetail],
+  ["groups", "Groups", GroupTree, GroupDetail],
+  ["setup", "Setup", Setup],
   ["nodes", "Nodes", Nodes],
-  ["timeline", "Timeline", Timeline],
+  ["timeline", null, Timeline],
 ];
 
 const [bar, notice, content, aside] = ["bar", "notice", "view", "extension"].map((id) =>
@@ -41,7 +46,7 @@ const connection = new Connection(
     if (hasMoved) view.poller?.restart();
     redrawSoon();
   },
-  (refusal) => signOut(connection, refusal),
+  () => connection.reloadPage(),
 );
 const reloader = new Poller(reloadIfNeeded, () => RELOAD_CHECK_MS);
 const clientListeners = [];
@@ -54,7 +59,10 @@ let pressedAt = 0;
 const page = {
   connection,
   redraw,
-  mayMute: caller.expect?.length > 0,
+  past: new Past(connection, (isUrgent) => (isUrgent ? redraw() : redrawSoon())),
+  isOpen: caller.open,
+  mayChange: caller.expect?.length > 0,
+  mayProbe: caller.probe,
   /** Keeps a view's state in the address, without opening the view anew. */
   setQuery(parameters) {
     history.replaceState(null, "", withQuery(location.hash.split("?")[0], parameters));
@@ -83,7 +91,7 @@ async function findCaller() {
   if (caller) return caller;
   patch(bar, [brand()]);
   patch(notice, []);
-  return signIn(content, problem);
+  return signIn(content, problem, config.signIn);
 }
 
 function nodeUrls() {
@@ -101,11 +109,11 @@ function route() {
   const [, name, id, query] = location.hash.match(/^#?\/?([^/?]*)\/?([^?]*)(.*)/);
   view?.poller?.stop();
   view?.close?.();
-  const [path, , View] = TABS.find(([path]) => path === name) ?? TABS[0];
+  const [path, , View, Detail] = TABS.find(([path]) => path === name) ?? TABS[0];
   tab = path;
   view =
-    path === "clients" && id
-      ? new ClientDetail(page, decode(id))
+    Detail && id
+      ? new Detail(page, decode(id))
       : new View(page, Object.fromEntries(new URLSearchParams(query)));
   document.title = `${view.title} · Phial`;
   content.replaceChildren();
@@ -133,6 +141,7 @@ function redrawSoon() {
 
 function redraw() {
   document.body.dataset.connection = connection.state;
+  page.past.beginRender();
   patch(bar, header());
   patch(notice, notices());
   patch(
@@ -167,7 +176,7 @@ function header() {
   };
   return [
     brand(summary),
-    h("nav", { "aria-label": "Views" }, TABS.map(link)),
+    h("nav", { "aria-label": "Views" }, TABS.filter(([, label]) => label).map(link)),
     h(
       "div",
       { id: "connection", "data-state": state, "data-node": summary?.self },
@@ -188,7 +197,7 @@ function notices() {
         "p.banner",
         `This page is stale: no node has answered since ${moment(answeredAt)}. Retrying. `,
         other &&
-          mayMoveTo(other.url) &&
+          mayLinkTo(other.url) &&
           h("a", { href: `${other.url}/${location.hash}` }, `Open it on ${other.id}`),
       ),
     ];
@@ -216,7 +225,8 @@ document.addEventListener("visibilitychange", () => {
   if (connection.summary) view.poller?.restart();
 });
 
-patch(document.getElementById("caller"), callerLine(caller, connection));
+patch(document.getElementById("caller"), callerLine(caller, Boolean(config.signIn)));
+returnToSavedView();
 route();
 connection.restart();
 reloader.restart(RELOAD_CHECK_MS);

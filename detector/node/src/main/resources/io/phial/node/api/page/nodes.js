@@ -56,6 +56,7 @@ export class Nodes {
         linksCard(links),
       ),
       membersCard(summary),
+      mistakesCard(summary.mistakes),
     ];
   }
 }
@@ -133,5 +134,36 @@ function membersCard({ nodes, self }) {
   return card(
     { title: "Members", about: `As ${self} sees them.` },
     h("div.member-list", table("Members", headings, rows)),
+  );
+}
+
+function mistakesCard(mistakes) {
+  if (!mistakes) return card({ title: "Accuracy of phi" }, empty("This needs the right to read all clients."));
+  const { beats, suspect, dead, ceiling } = mistakes;
+  const { promised, observed } = suspect;
+  // Chance alone rarely puts a count three standard deviations above its mean.
+  const conclusion =
+    observed > promised + 3 * Math.sqrt(promised)
+      ? "More than promised."
+      : observed > promised
+        ? "Above the average, but chance can explain that much."
+        : "No more than promised.";
+  const row = (state, promise, seen) => ({ cells: [verdict(state), promise, h("b", number(seen))] });
+  return card(
+    {
+      title: "Accuracy of phi",
+      about: "How often a silent client was heard again, with no failed check and no sign of a restart. It may have been frozen or cut off.",
+    },
+    table(
+      "Accuracy of phi",
+      ["Verdict", "Promised on average.number", "Observed.number"],
+      [
+        row("SUSPECT", promised > 0 && promised < 0.01 ? "< 0.01" : number(promised), observed),
+        // Outages decide how often a live client reaches the threshold of DEAD.
+        row("DEAD", "No promise", dead.observed),
+      ],
+    ),
+    h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),
+    ceiling > 0 && h("p.footnote", `The ceiling on silence caused ${count(ceiling, "such verdict")}, counted apart.`),
   );
 }

@@ -1,8 +1,11 @@
 import { AlertCard } from "./alerts.js";
+import { Poller } from "./api.js";
+import { ClientList } from "./clients.js";
 import { RATE_HISTORY_MS } from "./connection.js";
 import { h } from "./dom.js";
-import { count, number, percent } from "./format.js";
+import { number, percent } from "./format.js";
 import { clientTotal, findingsOf, headlineOf } from "./health.js";
+import { incidentsCard } from "./incidents.js";
 import {
   card,
   empty,
@@ -11,13 +14,15 @@ import {
   intro,
   isReadingEvents,
   nodeLink,
-  PHI_EXPLAINED,
   table,
   verdict,
 } from "./widgets.js";
 
 const SLOTS = 4096;
 const EVENTS_SHOWN = 8;
+const INCIDENTS_SHOWN = 5;
+/** With more clients, a list by name says nothing, and each refresh would scan them all. */
+const LISTED_MAX = 25;
 const NEEDS_READ_ALL = "needs the right to read all clients";
 const MEANINGS = {
   ALIVE: "clients beating on time",
@@ -30,12 +35,20 @@ export class Overview {
   #events = [];
 
   constructor(page) {
+    this.page = page;
     this.connection = page.connection;
+    this.clients = new ClientList(page, {}, LISTED_MAX);
+    this.poller = new Poller((signal) => (this.#isListed() ? this.clients.load(signal) : Promise.resolve()));
     this.alerts = new AlertCard(page);
   }
 
+  #isListed() {
+    const total = clientTotal(this.connection.summary);
+    return total > 0 && total <= LISTED_MAX;
+  }
+
   render() {
-    const { summary, log, rates, url, state } = this.connection;
+    const { summary, log, rates, state } = this.connection;
     const headline =
       state === "live"
         ? headlineOf(summary)
@@ -47,12 +60,16 @@ export class Overview {
     return [
       intro(
         verdict(headline.verdict, headline.text),
-        "Phial listens to the heartbeats of your services, devices and jobs (its clients) ",
-        "and tells you which have stopped.",
+        "Phial watches your services, devices and jobs, and tells you which have stopped.",
       ),
       this.alerts.render(),
       worst && !isAlerted(worst, summary) && findingCard(worst),
-      clientTotal(summary) === 0 && !summary.partial && firstClientHelp(url),
+      clientTotal(summary) === 0 && !summary.partial && firstClientHelp(this.page),
+      incidentsCard(this.page, {
+        rows: INCIDENTS_SHOWN,
+        action: h("a", { href: "#/incidents" }, "All incidents"),
+      }),
+      ...(this.#isListed() ? this.clients.render() : [null, null]),
       h(
         "div",
         h(
@@ -62,11 +79,10 @@ export class Overview {
         ),
         otherCounts(summary),
       ),
-      h("div.columns", nodesCard(summary), mistakesCard(summary.mistakes)),
+      nodesCard(summary),
       card(
         { title, action: h("a", { href: "#/timeline" }, "Full timeline") },
         this.#events.length ? eventList(this.#events) : empty("No verdicts yet."),
-        h("p.footnote", PHI_EXPLAINED),
       ),
     ];
   }
@@ -162,36 +178,5 @@ function nodesCard({ nodes }) {
       "div.scrolling",
       table("Nodes", ["Node", "State", "Share of the work", "Clients.number"], rows),
     ),
-  );
-}
-
-function mistakesCard(mistakes) {
-  if (!mistakes) return card({ title: "False alarms" }, empty(`This ${NEEDS_READ_ALL}.`));
-  const { beats, suspect, dead, ceiling } = mistakes;
-  const { promised, observed } = suspect;
-  // Chance alone rarely puts a count three standard deviations above its mean.
-  const conclusion =
-    observed > promised + 3 * Math.sqrt(promised)
-      ? "More than promised."
-      : observed > promised
-        ? "Above the average, but chance can explain that much."
-        : "No more than promised.";
-  const row = (state, promise, count) => ({ cells: [verdict(state), promise, h("b", number(count))] });
-  return card(
-    {
-      title: "False alarms",
-      about: "How often a client that Phial called suspect or dead was still running, even if frozen or cut off.",
-    },
-    table(
-      "False alarms",
-      ["Verdict", "Promised on average.number", "Observed.number"],
-      [
-        row("SUSPECT", promised > 0 && promised < 0.01 ? "< 0.01" : number(promised), observed),
-        // Outages decide how often a live client reaches the threshold of DEAD.
-        row("DEAD", "No promise", dead.observed),
-      ],
-    ),
-    h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),
-    ceiling > 0 && h("p.footnote", `The ceiling on silence caused ${count(ceiling, "false alarm")}, counted apart.`),
   );
 }

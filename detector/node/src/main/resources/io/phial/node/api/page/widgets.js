@@ -2,7 +2,6 @@
 
 import { h, isSelected } from "./dom.js";
 import { count, moment, nodeReason, withQuery, word } from "./format.js";
-import { token } from "./token.js";
 
 export const PHI_EXPLAINED =
   "Phi measures how unusual a silence is. On recorded networks, live senders reached phi 4 up to " +
@@ -14,6 +13,26 @@ export const verdict = (state, label = word(state)) =>
 const wrappable = (id) => id.split(/(?<=[/._:])/).flatMap((part, i) => (i ? [h("wbr"), part] : part));
 export const clientLink = (id, label = id) =>
   h("a.id", { href: `#/clients/${encodeURIComponent(id)}` }, ...wrappable(label));
+export const groupLink = (prefix, label = prefix) =>
+  h("a.id", { href: `#/groups/${encodeURIComponent(prefix)}` }, ...wrappable(label));
+
+/** Links to what an alert is about. */
+export function subjectLink(kind, subject) {
+  if (kind === "BLIND") return h("b", "Phial cannot tell");
+  if (kind === "PHIAL") return h("span", "Node ", nodeLink(subject));
+  if (kind !== "GROUP" && kind !== "MANY") return clientLink(subject);
+  return subject ? groupLink(subject) : h("a.id", { href: "#/clients?verdict=DEAD" }, "*");
+}
+
+/** The description and the runbook of an expectation or an alert. */
+export const notes = ({ description, runbook }) =>
+  (description || runbook) &&
+  h(
+    "p.notes",
+    description && h("bdi", description),
+    runbook && h("a", { href: runbook, rel: "noreferrer", target: "_blank" }, "Runbook"),
+  );
+
 export const nodeLink = (node) => h("a.id", { href: withQuery("#/nodes", { node }) }, node);
 export const empty = (text) => h("p.empty", text);
 export const warning = (text) => text && h("p.banner", text);
@@ -71,21 +90,40 @@ export function searchBox(id, label, value, onInput) {
   });
 }
 
-export function firstClientHelp(url) {
-  // Other users of a machine can read curl's arguments, so the token goes through a pipe.
-  const curl = token ? 'echo "Authorization: Bearer $PHIAL_TOKEN" | curl -H @-' : "curl";
-  const command = `${curl} -X PUT '${url}/v1/clients/web-1/beat?interval=5s'`;
-  const about = "A client is any service, device or job that sends heartbeats. Send your first:";
-  return card(
-    { title: "No clients yet", about },
-    h("pre.command", command),
+/** Links that add an expectation, as far as the user may. */
+export function addButtons({ mayChange, mayProbe }) {
+  const add = (kind, label) => h("a.button", { href: `#/setup?add=${kind}` }, label);
+  return (
+    mayChange &&
     h(
-      "p.muted",
-      "Repeat it every 5 seconds to keep web-1 alive. Stop, and Phial declares it dead.",
-      token && " Replace web-1 with an id that your token may beat for and read.",
+      "div.toolbar",
+      mayProbe && add("probe", "Watch a website or port"),
+      add("job", "Watch a cron job"),
+      add("group", "Require a minimum of replicas"),
+    )
+  );
+}
+
+export function firstClientHelp(page) {
+  // Other users of a machine can read curl's arguments, so the token goes through a pipe.
+  const curl = page.isOpen ? "curl" : 'echo "Authorization: Bearer $PHIAL_TOKEN" | curl -H @-';
+  return card(
+    { title: "No clients yet", about: "A client is a service, device or job that Phial watches." },
+    h(
+      "div.stack",
+      addButtons(page),
+      h("p.muted", "A program can also send heartbeats. It is dead when these stop:"),
+      h("pre.command", `${curl} -X PUT '${page.connection.url}/v1/clients/web-1/beat?interval=5s'`),
     ),
   );
 }
+
+/** A list of names and values. It leaves out those without a value. */
+export const facts = (all) =>
+  h(
+    "dl.facts",
+    Object.entries(all).map(([name, value]) => value && h("div", h("dt", name), h("dd", value))),
+  );
 
 /** Whether the user selects text in the list of events, or moves through it by keyboard. */
 export function isReadingEvents() {
