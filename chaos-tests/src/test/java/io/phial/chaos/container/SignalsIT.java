@@ -52,11 +52,11 @@ class SignalsIT {
             "--http-port=0");
     try {
       Tool.run("sh", "-c", "kill -HUP " + node.pid());
-      awaitLog("ignored SIGHUP");
+      awaitLog("got SIGHUP");
 
       assertThat(dir.resolve("log"))
           .content()
-          .contains("ignored SIGHUP")
+          .contains("got SIGHUP")
           .doesNotContain("node stopping");
     } finally {
       node.destroyForcibly();

@@ -182,7 +182,7 @@ class PageIT {
     browser.tabToAndType("[name=reason]", "<b>upgrade</b>");
     assertThat(browser.inspect("mute-form")).isEmpty();
     browser.tabToAndType("[name=reason]", Keys.ENTER);
-    browser.await(alert, "Muted", "muted until");
+    browser.await(alert, "Muted", "muted by", "until");
     browser.await("[data-mute='db/main']", "<b>upgrade</b>");
     browser.await("h1", "1 muted");
     assertThat(browser.texts("form")).isEmpty();

@@ -90,7 +90,7 @@ final class MuteCommand extends QueryCommand {
   }
 
   private static String from(Fields mute) {
-    return mute.number("from") == 0 ? "" : mute.time("from").toString();
+    return mute.number("from") <= 0 ? "" : mute.time("from").toString();
   }
 
   private @Nullable Long fromMillis() {

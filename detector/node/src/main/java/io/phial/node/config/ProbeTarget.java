@@ -81,7 +81,7 @@ public record ProbeTarget(
     require(options.containsKey("url"), "a probe needs a url");
     Url url;
     try {
-      url = Url.parse(options.get("url"));
+      url = Url.parse(options.getOrDefault("url", ""));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(URL_RULE, e);
     }

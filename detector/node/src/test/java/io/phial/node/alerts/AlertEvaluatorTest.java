@@ -179,7 +179,7 @@ class AlertEvaluatorTest {
     set("next", Health.DEAD);
     assertThat(pass(35)).containsExactly("ALERT: next");
     assertThat(pass(260)).isEmpty();
-    assertThat(pass(15)).singleElement().asString().startsWith("RESOLVED after 5m");
+    assertThat(pass(15)).singleElement().asString().startsWith("RESOLVED after 10s");
     assertThat(node.evaluator.toEpochMillis()).isEqualTo(stepMillis);
   }
 

@@ -25,15 +25,21 @@ const linkTo = ({ kind, id }) => (kind === "group" ? groupLink(id) : clientLink(
 export function describe({ min, schedule, probe }) {
   if (probe) return `Calls ${probe.url} every ${probe.interval}`;
   if (schedule?.cron) return `Runs at ${schedule.cron} (${schedule.tz})`;
-  if (schedule) return `Runs every ${schedule.interval}`;
+  if (schedule) return schedule.interval ? `Runs every ${schedule.interval}` : "Runs once";
   return min ? `Needs ${count(min, "live client")}` : "Must send heartbeats";
 }
 
 /** A link to an expectation's form, if the user may use it. */
 export function editLink({ mayChange }, expectation) {
   if (expectation?.source === "settings") return h("span.muted", "Set in the settings");
+  if (expectation?.management) return h("span.muted", "Set by annotations");
   const href = withQuery("#/setup", { edit: expectation?.id });
   return expectation && mayChange && h("a.button", { href }, "Change");
+}
+
+/** Lets a long URL wrap after its slashes, and adds nothing to what is copied. */
+function breakable(text) {
+  return text.split(/(?<=\/)/).flatMap((part) => [part, h("wbr")]);
 }
 
 /** Lists the expectations, or adds or changes one. */
@@ -210,13 +216,13 @@ export class Setup {
       `out=$(YOUR_COMMAND 2>&1); code=$?; echo "$out" | ${curl} --data-binary @- $url/$code`;
     return [
       intro(["The ping URL of ", h("span.id", id)], "It is a secret, and is shown only now."),
-      h("pre.command", { "data-ping-url": "" }, url),
+      h("pre.command", { "data-ping-url": "" }, ...breakable(url)),
       card(
         {
           title: schedule.cron ? "Paste this line into your crontab" : "Run the job with this line",
           about: "Put your job in place of YOUR_COMMAND. The line reports its start, exit code and output.",
         },
-        h("pre.command", { "data-ping-line": "" }, line),
+        h("pre.command", { "data-ping-line": "" }, ...breakable(line)),
       ),
       h("p", h("a.button.primary", linkTo({ id }).attributes, "Done")),
     ];
