@@ -74,7 +74,7 @@ final class Agent implements AutoCloseable {
             config.payload(),
             config.exitWait().toNanos(),
             System::nanoTime);
-    reporter.podEndsWhen(() -> PreStopHook.hasRun(config.endingFile()));
+    reporter.podEndsWhen(() -> PreStopHook.hasBegun(config.endingFile()));
     this.failures =
         new FailedCheckReporter(this::sendDown, System.nanoTime() + config.startLimit().toNanos());
     this.peers =
