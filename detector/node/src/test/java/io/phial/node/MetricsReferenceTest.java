@@ -74,7 +74,7 @@ class MetricsReferenceTest {
       metrics.registry().counter("phial_cluster_frames_dropped", "reason", "any").increment();
       var keys =
           new AuthSettings(
-              List.of("jwks.json"), List.of(), List.of(), List.of(), "", List.of(), false, "");
+              List.of("jwks.json"), List.of(), List.of(), List.of(), "", List.of(), false, "", "");
       Vertx vertx = Vertx.vertx();
       new AccessControl(vertx, keys, metrics.registry()).stop();
       vertx.close().await();

@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -145,6 +146,11 @@ class OpenApiPropertyTest {
     }
     if (parameters.containsKey("post-only")) {
       all.putAll(Map.of("id", "example/pinged", "interval", "1h"));
+    }
+    if (operation.equals("expect")
+        && Stream.of("live", "fault", "failing", "replace-within", "cursor")
+            .anyMatch(parameters::containsKey)) {
+      all.putAll(Map.of("id", "example/managed", "min", "1", "managed-by", "example/controller"));
     }
     return new Call(operation, all, bodyBytes);
   }

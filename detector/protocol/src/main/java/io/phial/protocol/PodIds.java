@@ -4,11 +4,16 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.Set;
 
 /**
  * The ids of Kubernetes pods, {@code NAMESPACE/WORKLOAD/POD}. Agents and nodes must agree on them.
  */
 public final class PodIds {
+  /** With these taints, Cluster Autoscaler and Karpenter announce the removal of a machine. */
+  public static final Set<String> REMOVAL_TAINTS =
+      Set.of("ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted");
+
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
 
@@ -22,6 +27,13 @@ public final class PodIds {
   /** Returns the last part of a pod's id: its name, shortened if the id would be too long. */
   public static String name(String group, String pod) {
     return shortened(pod, Math.max(NAME_CHARS_MIN, ClientIds.LENGTH_MAX - 1 - group.length()));
+  }
+
+  /** Returns the name of a ReplicaSet's Deployment, given the pod's label, which may be empty. */
+  public static String withoutHash(String owner, String templateHash) {
+    return owner.endsWith("-" + templateHash)
+        ? owner.substring(0, owner.length() - templateHash.length() - 1)
+        : owner;
   }
 
   /** True if the id has three parts. */

@@ -18,7 +18,8 @@ import java.util.function.Predicate;
  * @param details the client's last payload, such as the end of a job's log
  * @param machine the one that all of its clients run on
  * @param closedAtMillis 0 while the alert is open
- * @param members a few failing members, if it is about a group's minimum
+ * @param members a few failing members, if it is about a group's minimum; or the workloads and
+ *     nodes on a dark machine
  * @param isWarning true if its clients are members of a group with a minimum, which has an alert of
  *     its own when it matters
  * @param ending how it has ended, or would end if nothing else went wrong
@@ -187,6 +188,11 @@ public record Alert(
         isWarning,
         basis,
         ending);
+  }
+
+  /** Returns whether it is about a dark machine that ran a workload with such a prefix. */
+  public boolean hasHit(Predicate<String> isOwn) {
+    return kind == Kind.MACHINE && members.stream().map(Member::id).anyMatch(isOwn);
   }
 
   /** Returns whether the alert has not closed yet. */

@@ -71,10 +71,14 @@ public final class AlertTable {
   /** An alert waits no longer for the confirmation of a cluster that does not become whole. */
   static final long CONFIRM_MILLIS_MAX = 60_000;
 
+  /** A dark machine explains what it has hit for this long. Then the rest is news of its own. */
+  static final long EXPLAINED_MILLIS_MAX = 180_000;
+
   /**
    * A group below its minimum, a dark machine, a problem of Phial, or blind time. Their sources
    * bound their number.
    *
+   * @param members for blind time, the nodes that have it
    * @param patienceMillis how long it must last before its alert opens
    */
   public record Condition(
@@ -170,6 +174,7 @@ public final class AlertTable {
     final Set<String> clients = new LinkedHashSet<>();
     List<String> examples = List.of();
     List<Alert.Member> members = List.of();
+    List<String> blindNodes = List.of();
     Explanation why = new Explanation("");
     Basis basis = Basis.CONFIRMED;
     Ending ending = Ending.RECOVERED;
@@ -182,6 +187,7 @@ public final class AlertTable {
     long openedAtMillis;
     long beganAtMillis;
     long dueAtMillis = Long.MAX_VALUE;
+    long patienceMillis = Long.MAX_VALUE;
     long steadyAtMillis;
     long unlistedAtMillis;
     boolean isRetired;
@@ -193,6 +199,7 @@ public final class AlertTable {
     boolean isFound;
     boolean isFailing;
     boolean hasNews;
+    boolean isExplained;
     int unnamed;
 
     Entry(String key, Kind kind, String subject) {
@@ -226,6 +233,26 @@ public final class AlertTable {
 
     boolean isHidden() {
       return openedAtMillis == 0;
+    }
+
+    /** Returns whether this alert about a dark machine already tells of another one. */
+    boolean explains(Entry other, long nowMillis) {
+      if (other.kind == Kind.MACHINE || other.isWitnessed) {
+        return false;
+      } else if (other.subject.equals(subject)) {
+        return other.isHidden();
+      }
+      List<String> hit = members.stream().map(Alert.Member::id).toList();
+      if (other.kind.isAboutPhial()) {
+        // The node on the machine opens these while it is cut off, and brings them back with it.
+        return hit.contains(other.subject)
+            || (!other.blindNodes.isEmpty() && hit.containsAll(other.blindNodes));
+      }
+      return other.isHidden()
+          && (other.kind.isAboutClients()
+              ? Objects.equals(machine, other.machine)
+              : hit.contains(other.subject))
+          && (isHidden() || nowMillis - openedAtMillis < EXPLAINED_MILLIS_MAX);
     }
 
     void endsAs(Ending other) {
@@ -384,19 +411,33 @@ public final class AlertTable {
       entry.isFound = true;
       entry.isFailing = true;
       entry.count = condition.count;
-      entry.members = condition.members;
+      boolean isBlind = condition.kind == Kind.BLIND;
+      entry.members = isBlind ? List.of() : condition.members;
+      entry.blindNodes =
+          isBlind ? condition.members.stream().map(Alert.Member::id).toList() : List.of();
       entry.why = new Explanation(condition.reason);
       if (entry.isHidden()) {
-        entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis + condition.patienceMillis);
+        // A group's cause may turn out to be a milder one, such as a pod that was being deleted.
+        boolean isMilder =
+            entry.kind == Kind.GROUP
+                && !present.isPartial()
+                && condition.patienceMillis > entry.patienceMillis;
+        entry.dueAtMillis =
+            isMilder
+                ? entry.beganAtMillis + condition.patienceMillis
+                : Math.min(entry.dueAtMillis, nowMillis + condition.patienceMillis);
+        entry.patienceMillis = condition.patienceMillis;
       }
     }
+    List<Entry> machines = entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
     for (Entry entry : List.copyOf(entries.values())) {
+      entry.isExplained = machines.stream().anyMatch(one -> one.explains(entry, nowMillis));
       entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
       weigh(entry, present, nowMillis);
       describe(entry, present.clients, nowMillis);
       if (!entry.isHidden()) {
         closeIfSteady(entry, present, nowMillis);
-      } else if (entry.kind.isAboutClients()) {
+      } else if (entry.kind.isAboutClients() && !(entry.isExplained && entry.clients.isEmpty())) {
         // Even if they are back by now, they have failed.
         entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
       } else if (!entry.isFound && !isUncounted(entry, present)) {
@@ -475,6 +516,8 @@ public final class AlertTable {
   private void weigh(Entry entry, Present present, long nowMillis) {
     if (entry.isWitnessed) {
       entry.basis = Basis.CONFIRMED;
+    } else if (entry.isExplained && !entry.isHidden()) {
+      entry.basis = Basis.UNCONFIRMED;
     } else if (majorityAtMillis == 0) {
       boolean isDoubtful = entry.isHidden() || entry.basis != Basis.CONFIRMED;
       entry.basis = isDoubtful && entry.isFound ? Basis.CUT_OFF : entry.basis;
@@ -661,6 +704,7 @@ public final class AlertTable {
       boolean isDue =
           entry.isHidden()
               && !entry.isRetired
+              && !entry.isExplained
               && entry.dueAtMillis <= nowMillis
               && (entry.isFound || entry.kind != Kind.GROUP);
       // A receiver is about to hear that it is resolved. The step after the first has its reason.

@@ -154,15 +154,20 @@ public final class FailureScan {
       return;
     }
     List<String> groups = health.isJob(row) ? List.of() : health.expected().groupsOf(id);
+    boolean isManaged = groups.stream().anyMatch(health.expected().managed()::contains);
     if (!groups.isEmpty()) {
       PastVerdict last = health.lastVerdict(id);
       long atMillis = last == null ? 0 : last.atEpochMillis();
-      var one = new Members(1, List.of(new Failure(id, "", atMillis)));
-      groups.forEach(group -> pass.members.merge(group, one, Members::plus));
+      for (String group : groups) {
+        boolean isInPlace = state != Health.DEAD && health.expected().managed().contains(group);
+        var one = new Members(1, isInPlace ? 1 : 0, List.of(new Failure(id, "", atMillis)));
+        pass.members.merge(group, one, Members::plus);
+      }
     }
     boolean isApart = state == Health.RUN_FAILED || health.expected().clients().contains(id);
     // A member that is simply gone may have been replaced. Its group's minimum tells.
-    if (watched.contains(id) || (state == Health.DEAD && !isApart && health.isOrDiedAsMember(id))) {
+    boolean isLeftToGroup = isManaged || (state == Health.DEAD && health.isOrDiedAsMember(id));
+    if (watched.contains(id) || (isLeftToGroup && !isApart)) {
       return;
     }
     if (!isApart && isPod(row, id) && failsToStart(id, state)) {
@@ -249,6 +254,12 @@ public final class FailureScan {
 
   private Map<String, Members> members(AlertTable.Interest interest, long nowNanos) {
     Map<String, Members> members = new HashMap<>();
+    scannedMembers.forEach(
+        (group, found) -> {
+          if (found.inPlace() > 0 && !interest.groups().contains(group)) {
+            members.put(group, new Members(found.count(), found.inPlace(), List.of()));
+          }
+        });
     for (String group : interest.groups()) {
       Members found = scannedMembers.getOrDefault(group, Members.NONE);
       List<Failure> explained = new ArrayList<>();
@@ -262,7 +273,7 @@ public final class FailureScan {
       }
       int count = found.count() - found.latest().size() + explained.size();
       if (count > 0) {
-        members.put(group, new Members(count, explained));
+        members.put(group, new Members(count, Math.min(count, found.inPlace()), explained));
       }
     }
     return members;

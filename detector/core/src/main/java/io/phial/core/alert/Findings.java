@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  * @param failing the failing clients that are not watched, and that need an alert
  * @param watched the health of each watched client that is listed
  * @param explanations by id, for the failing clients that were asked about
- * @param members by group, the failing members of the groups that were asked about
+ * @param members by group, the failing members of the groups that were asked about, and of managed
+ *     groups with one that fails in place
  * @param blindness why verdicts are overdue; a cause appears once for each shard that it affects
  */
 public record Findings(
@@ -47,9 +48,13 @@ public record Findings(
   /** A failing member of a group, with the time of its last verdict, or 0. */
   public record Failure(String id, String reason, long atEpochMillis) {}
 
-  /** How many members of a group are failing, and the few that failed last. */
-  public record Members(int count, List<Failure> latest) {
-    static final Members NONE = new Members(0, List.of());
+  /**
+   * How many members of a group are failing, and the few that failed last.
+   *
+   * @param inPlace how many of a managed group fail while they are still there
+   */
+  public record Members(int count, int inPlace, List<Failure> latest) {
+    static final Members NONE = new Members(0, 0, List.of());
 
     /** Keeps only the latest few. Pods that were replaced long ago explain nothing. */
     public Members {
@@ -65,7 +70,9 @@ public record Findings(
 
     Members plus(Members other) {
       return new Members(
-          count + other.count, Stream.concat(latest.stream(), other.latest.stream()).toList());
+          count + other.count,
+          inPlace + other.inPlace,
+          Stream.concat(latest.stream(), other.latest.stream()).toList());
     }
 
     List<Alert.Member> named() {

@@ -54,9 +54,14 @@ public record Problem(Cause cause, String text) {
     /** The settings have changed in a way that needs a restart. */
     RESTART_NEEDED;
 
-    /** Returns whether each rollout of new settings has this problem for a while. */
-    boolean isPartOfRollout() {
-      return this == EXPECTATIONS_DIFFER || this == RESTART_NEEDED;
+    /**
+     * Returns whether a rollout of new settings, or a restart of Kubernetes, has it for a while.
+     */
+    boolean oftenPasses() {
+      return this == EXPECTATIONS_DIFFER
+          || this == RESTART_NEEDED
+          || this == MACHINES
+          || this == TOKEN_KEYS;
     }
 
     /** Returns one problem with this cause for each sentence. */

@@ -7,6 +7,7 @@ import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.Expected;
+import io.phial.core.health.Health;
 import io.phial.core.memory.MajorityClock;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the evaluating node has learned by asking all nodes. {@link #present} turns it into the
@@ -33,6 +35,7 @@ import java.util.function.Predicate;
  * @param groups all groups with a minimum
  * @param nodes the nodes as gossip sees them
  * @param isRemoved whether an id is that of a machine that no longer exists
+ * @param watchesMachines whether a dark machine may turn out to explain the loss of a node
  */
 public record Survey(
     String self,
@@ -42,7 +45,8 @@ public record Survey(
     List<PeerStatus> nodes,
     Expected expected,
     Predicate<String> isRemoved,
-    Coverage coverage) {
+    Coverage coverage,
+    boolean watchesMachines) {
 
   // How long each condition must last before it is worth an alert.
   private static final long LOST_MILLIS = 3_000;
@@ -50,6 +54,12 @@ public record Survey(
   private static final long UNCERTAIN_MILLIS = 60_000;
 
   private static final long ROLLOUT_MILLIS = 300_000;
+
+  /** Kubernetes needs a moment to name a cause, and so does the search for a dark machine. */
+  private static final long CAUSE_MILLIS = 20_000;
+
+  /** Longer than anybody would leave the alert about a controller open. */
+  private static final long NEVER_MILLIS = 365 * 86_400_000L;
 
   /** How much of the cluster the answers cover. */
   public enum Coverage {
@@ -102,9 +112,44 @@ public record Survey(
    * @param scope the subject of its alert
    * @param wasMet whether this node has ever seen it at this minimum
    * @param isPartial whether live members may be missing from the count
+   * @param managed null unless a controller manages it
    */
   public record Group(
-      String id, String scope, int min, long live, boolean wasMet, boolean isPartial) {}
+      String id,
+      String scope,
+      int min,
+      long live,
+      boolean wasMet,
+      boolean isPartial,
+      @Nullable Managed managed) {
+    /** Creates a group that no controller manages. */
+    public Group(String id, String scope, int min, long live, boolean wasMet, boolean isPartial) {
+      this(id, scope, min, live, wasMet, isPartial, null);
+    }
+  }
+
+  /**
+   * What a controller says about its group.
+   *
+   * @param controller its id as a client
+   * @param fault what is wrong, whatever the count; empty if nothing is
+   * @param failing how many members the fault is about
+   * @param replaceMillis how long it may take to replace members that have left in order
+   */
+  public record Managed(String controller, String fault, int failing, long replaceMillis) {}
+
+  /** Creates the survey of a cluster that does not look for dark machines. */
+  public Survey(
+      String self,
+      List<Answer> answers,
+      List<String> silent,
+      List<Group> groups,
+      List<PeerStatus> nodes,
+      Expected expected,
+      Predicate<String> isRemoved,
+      Coverage coverage) {
+    this(self, answers, silent, groups, nodes, expected, isRemoved, coverage, false);
+  }
 
   /** Returns the state of the cluster. */
   public AlertTable.Present present() {
@@ -112,23 +157,27 @@ public record Survey(
     List<Condition> conditions = new ArrayList<>();
     List<Condition> metGroups = new ArrayList<>();
     for (Group group : groups) {
-      if (group.live >= group.min) {
-        metGroups.add(condition(group, "has its minimum again", clients));
+      Condition failure = group.managed == null ? null : failure(group, group.managed, clients);
+      if (failure != null) {
+        conditions.add(failure);
+      } else if (group.live >= group.min) {
+        metGroups.add(condition(group, "has its minimum again", clients, 0));
       } else if (silent.isEmpty() || coverage == Coverage.WHOLE) {
         // A live node that does not answer still has its members.
-        conditions.add(condition(group, "is below its minimum", clients));
+        conditions.add(shortage(group, clients));
       }
     }
     answers.forEach(answer -> conditions.addAll(answer.machines));
     problems().forEach((node, own) -> addProblems(node, own, conditions));
     blindByCause(clients.blindness())
         .forEach((cause, postponed) -> conditions.add(blind(cause, postponed)));
+    long lostMillis = watchesMachines ? CAUSE_MILLIS : LOST_MILLIS;
     Set<String> wellNodes = new HashSet<>();
     for (PeerStatus node : nodes) {
       MemberState state = node.state();
       if (state == MemberState.DEAD || state == MemberState.UNREACHABLE) {
         String reason = "this node is " + state + ": " + node.reason();
-        long patienceMillis = state == MemberState.DEAD ? LOST_MILLIS : PROBLEM_MILLIS;
+        long patienceMillis = state == MemberState.DEAD ? lostMillis : PROBLEM_MILLIS;
         conditions.add(Condition.lostNode(node.node().id(), reason, patienceMillis));
       } else if (state == MemberState.ALIVE || state == MemberState.LEFT) {
         wellNodes.add(node.node().id());
@@ -143,6 +192,15 @@ public record Survey(
     return answers.stream().max(Comparator.comparingLong(Answer::version));
   }
 
+  /** Returns whether this node has lost both its majority and Kubernetes, as on a dark machine. */
+  public boolean isIsolated() {
+    return coverage == Coverage.MINORITY
+        && answers.stream()
+            .filter(answer -> answer.node.equals(self))
+            .flatMap(answer -> answer.problems.stream())
+            .anyMatch(problem -> problem.cause() == Problem.Cause.MACHINES);
+  }
+
   /** Returns whether the death of any client or group would be found now. */
   public boolean canTell() {
     return coverage == Coverage.WHOLE
@@ -153,23 +211,63 @@ public record Survey(
             .noneMatch(problem -> problem.cause() == Problem.Cause.STORE_AWAY);
   }
 
-  private Condition condition(Group group, String state, Findings clients) {
-    Findings.Members failing = clients.members().getOrDefault(group.id, Findings.Members.NONE);
+  /** Returns what is wrong with a managed group whatever its count, or null. */
+  private static @Nullable Condition failure(Group group, Managed managed, Findings clients) {
+    int inPlace = failingOf(group, clients).inPlace();
+    if (!managed.fault.isEmpty()) {
+      return condition(group, managed.fault, clients, LOST_MILLIS);
+    }
+    String state = inPlace == 1 ? "a member is failing" : inPlace + " members are failing";
+    return inPlace == 0 ? null : condition(group, state, clients, CAUSE_MILLIS);
+  }
+
+  private Condition shortage(Group group, Findings clients) {
+    // Members that are still starting get as long as an expected client.
+    long waitMillis = group.wasMet ? LOST_MILLIS : expected.withinNanos() / Nanos.MILLI;
+    if (group.managed != null && failingOf(group, clients).count() > 0) {
+      waitMillis = CAUSE_MILLIS;
+    } else if (group.managed != null) {
+      // Its members have left in order, and only the controller knows whether that was wanted.
+      Health controller = clients.watched().get(group.managed.controller);
+      waitMillis =
+          controller != null && controller.isFailing() ? NEVER_MILLIS : group.managed.replaceMillis;
+    }
+    long patienceMillis = Math.max(waitMillis, group.isPartial ? UNCERTAIN_MILLIS : LOST_MILLIS);
+    return condition(group, "is below its minimum", clients, patienceMillis);
+  }
+
+  /** A chat hears again when this grows, so one pod must count once, whoever reports it. */
+  private static int size(Group group, Findings.Members failing) {
+    int missing = (int) Math.max(0, group.min - group.live);
+    return group.managed == null
+        ? missing
+        : Math.max(Math.max(1, missing), Math.max(failing.inPlace(), group.managed.failing));
+  }
+
+  private static Findings.Members failingOf(Group group, Findings clients) {
+    return clients.members().getOrDefault(group.id, Findings.Members.NONE);
+  }
+
+  private static Condition condition(
+      Group group, String state, Findings clients, long patienceMillis) {
+    Findings.Members failing = failingOf(group, clients);
+    String count =
+        group.live >= group.min && group.managed != null
+            ? group.live + (group.live == 1 ? " member is live" : " members are live")
+            : group.live + " of " + group.min + " members are live";
     String reason =
-        (state + ": " + group.live + " of " + group.min + " members are live")
+        (state + (state.contains(": ") ? "; " : ": ") + count)
             + (failing.count() > failing.latest().size()
                 ? "; " + failing.count() + " failing"
                 : "");
-    // Members that are still starting get as long as an expected client.
-    long startMillis = group.wasMet ? 0 : expected.withinNanos() / Nanos.MILLI;
     return new Condition(
         Alert.GROUP + group.id,
         Kind.GROUP,
         group.scope,
-        (int) Math.max(0, group.min - group.live),
+        size(group, failing),
         reason,
         failing.named(),
-        Math.max(startMillis, group.isPartial ? UNCERTAIN_MILLIS : LOST_MILLIS));
+        patienceMillis);
   }
 
   private Map<String, List<Problem>> problems() {
@@ -191,7 +289,7 @@ public record Survey(
                     cause,
                     own.size(),
                     String.join("; ", own),
-                    cause.isPartOfRollout() ? ROLLOUT_MILLIS : PROBLEM_MILLIS)));
+                    cause.oftenPasses() ? ROLLOUT_MILLIS : PROBLEM_MILLIS)));
     // A store that is cut off soon continues without the others. That is still the same problem.
     if (node.equals(self) && !silent.isEmpty() && !texts.containsKey(Problem.Cause.STORE_AWAY)) {
       String reason =
@@ -264,6 +362,7 @@ public record Survey(
             .toList();
     String reason = cannotTell(cause, postponed) + " (on " + String.join(", ", affected) + ")";
     String subject = cause.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    return new Condition("blind:" + cause, Kind.BLIND, subject, postponed, reason, 0);
+    List<Alert.Member> where = affected.stream().map(node -> new Alert.Member(node, "")).toList();
+    return new Condition("blind:" + cause, Kind.BLIND, subject, postponed, reason, where, 0);
   }
 }

@@ -10,9 +10,11 @@ import java.util.Set;
  *
  * @param clients the ids of single clients
  * @param groups the prefixes of the groups with a minimum
+ * @param managed those of the groups that a controller manages. Each has one alert for all members
  * @param withinNanos how long an expected client may stay away, and a new group be too small
  */
-public record Expected(Set<String> clients, Set<String> groups, long withinNanos) {
+public record Expected(
+    Set<String> clients, Set<String> groups, Set<String> managed, long withinNanos) {
   /** No expectations. */
   public static final Expected NOTHING = new Expected(Set.of(), Set.of(), 0);
 
@@ -20,6 +22,12 @@ public record Expected(Set<String> clients, Set<String> groups, long withinNanos
   public Expected {
     clients = Set.copyOf(clients);
     groups = Set.copyOf(groups);
+    managed = Set.copyOf(managed);
+  }
+
+  /** Creates expectations that no controller manages. */
+  public Expected(Set<String> clients, Set<String> groups, long withinNanos) {
+    this(clients, groups, Set.of(), withinNanos);
   }
 
   /** Returns the groups whose prefix covers an id. They may be nested. */

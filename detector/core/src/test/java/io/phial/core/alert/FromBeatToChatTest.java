@@ -54,6 +54,8 @@ class FromBeatToChatTest {
   private final AlertTable table = new AlertTable(STEADY_SECONDS * 1_000L, false, List.of());
   private final Notifier chat = new Notifier(false, 0, false, Notifier.State.EMPTY);
   private Coverage coverage = Coverage.WHOLE;
+  private final Map<String, Survey.Managed> managed = new HashMap<>();
+  private List<AlertTable.Condition> machines = List.of();
   private boolean isChatAway;
   private boolean canTell;
   private long nowNanos;
@@ -110,7 +112,9 @@ class FromBeatToChatTest {
         shard.onProbeFailed(spec(id), check, nowNanos);
         health.onFailedCheck(id, nowNanos);
       }
-      health.expect(new Expected(expectedClients, minimums.keySet(), WITHIN_SECONDS * SECOND));
+      health.expect(
+          new Expected(
+              expectedClients, minimums.keySet(), managed.keySet(), WITHIN_SECONDS * SECOND));
       health.sweep(nowNanos);
       Survey survey = survey();
       canTell = survey.canTell();
@@ -131,9 +135,11 @@ class FromBeatToChatTest {
           if (live >= min) {
             wereMet.add(id);
           }
-          groups.add(new Survey.Group(id, id + "/", min, live, wereMet.contains(id), false));
+          groups.add(
+              new Survey.Group(
+                  id, id + "/", min, live, wereMet.contains(id), false, managed.get(id)));
         });
-    var answer = new Survey.Answer("n1", 0, 0, nowMillis(), found, List.of(), List.of());
+    var answer = new Survey.Answer("n1", 0, 0, nowMillis(), found, List.of(), machines);
     return new Survey(
         "n1",
         List.of(answer),
@@ -179,6 +185,77 @@ class FromBeatToChatTest {
   private void cutOff(boolean isCutOff) {
     shard.blind().minority(isCutOff, nowNanos);
     coverage = isCutOff ? Coverage.MINORITY : Coverage.WHOLE;
+  }
+
+  private void manage(String fault, String... members) {
+    start(members);
+    minimums.put("shop/web", 1);
+    managed.put("shop/web", new Survey.Managed("controller", fault, 1, 120_000));
+  }
+
+  @Test
+  void shouldGiveAManagedGroupOneAlertForAHungMemberAndItsCause() {
+    manage("", "shop/web/a", "shop/web/b");
+    pass(30);
+    beating.remove("shop/web/a");
+    hanging.add("shop/web/a");
+    pass(90);
+    assertThat(news()).containsExactly("OPENED group:shop/web");
+    assertThat(last().members()).map(Alert.Member::id).containsExactly("shop/web/a");
+    manage("not ready: pod a");
+    pass(30);
+    assertThat(news()).hasSize(1);
+    assertThat(table.alerts())
+        .singleElement()
+        .extracting(Alert::reason)
+        .asString()
+        .startsWith("not ready");
+  }
+
+  @Test
+  void shouldNotMissMembersThatHaveLeftWhileOnlyAnAbsentControllerKnowsWhy() {
+    manage("", "shop/web/a");
+    start("controller");
+    pass(30);
+    fail("controller", "killed");
+    pass(10);
+    beating.remove("shop/web/a");
+    shard.onGoodbye(shard.rowOf("shop/web/a"), "", nowNanos);
+    pass(600);
+    assertThat(news()).containsExactly("OPENED client:controller");
+    start("controller");
+    pass(130);
+    assertThat(news()).contains("OPENED group:shop/web");
+  }
+
+  @Test
+  void shouldGiveAManagedGroupTimeToReplaceAMemberThatDiedWhileItWasDeleted() {
+    manage("", "shop/web/a");
+    pass(30);
+    fail("shop/web/a", "port closed");
+    pass(10);
+    shard.onGoodbye(shard.rowOf("shop/web/a"), "", nowNanos);
+    pass(100);
+    assertThat(news()).isEmpty();
+    pass(20);
+    assertThat(news()).containsExactly("OPENED group:shop/web");
+  }
+
+  @Test
+  void shouldLetADarkMachineSpeakForWhatItHasHitButNotForLong() {
+    manage("", "shop/web/a", "_machines/m");
+    pass(30);
+    beating.clear();
+    pass(5);
+    var hit = List.of(new Alert.Member("shop/web/", "1 pod"));
+    machines =
+        List.of(
+            new AlertTable.Condition(
+                "dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", hit, 0));
+    pass(170);
+    assertThat(news()).containsExactly("OPENED dark");
+    pass(600);
+    assertThat(news()).containsExactly("OPENED dark", "OPENED group:shop/web");
   }
 
   @ParameterizedTest

@@ -374,6 +374,9 @@ public final class AlertEvaluator {
     facts.record(copy.rows(), rows, toEpochMillis());
     if (!waitsForOthers(survey, nowNanos)) {
       delivery.cutOff(survey.coverage() == Survey.Coverage.MINORITY, memory.isCatchingUp());
+      if (survey.isIsolated()) {
+        delivery.onIsolated(nowMillis);
+      }
       delivery.step(rows, port.muted(rows), survey.canTell(), nowMillis, toEpochMillis());
     }
     table.dropClosed(delivery::isSettled, nowMillis);

@@ -151,7 +151,9 @@ public final class AlertService {
     long toEpochMillis = evaluator.toEpochMillis();
     for (Row row : open().toList()) {
       Alert alert = row.alert().withMembers(rights::mayRead);
-      if (!alert.kind().isAboutPhial() && !rights.mayRead(alert.subject())) {
+      if (!alert.kind().isAboutPhial()
+          && !rights.mayRead(alert.subject())
+          && !alert.hasHit(rights::mayRead)) {
         List<String> own = row.clients().stream().filter(rights::mayRead).toList();
         alert = own.isEmpty() ? null : alert.partOf(own);
       }

@@ -13,6 +13,7 @@ import io.phial.membership.net.GossipLoop;
 import io.phial.node.api.ExpectationsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.config.Expectation;
+import io.phial.node.config.Management;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.expect.Certificates;
 import io.phial.node.expect.Expectations;
@@ -35,6 +36,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Asks all nodes what is wrong now, and answers that question for this node. Thread-safe. */
 public final class ClusterSurvey {
@@ -63,6 +65,7 @@ public final class ClusterSurvey {
   private final ExpectationCounts counts;
   private final Certificates certificates;
   private final Machines machines;
+  private final boolean watchesMachines;
   private final Shards shards;
   private final Predicate<String> isDeclaredGone;
   private final Supplier<List<Problem>> problems;
@@ -83,6 +86,7 @@ public final class ClusterSurvey {
       Supplier<List<Problem>> problems) {
     this.certificates = certificates;
     this.machines = machines;
+    this.watchesMachines = !config.auth().machineAccount().isEmpty();
     this.isDeclaredGone = isDeclaredGone;
     this.vertx = vertx;
     this.selfId = config.node().id();
@@ -216,7 +220,8 @@ public final class ClusterSurvey {
                 row.min(),
                 row.live(),
                 counts.wasMet(group),
-                counted.partial()));
+                counted.partial(),
+                managed(expectations.groups().get(row.id()))));
       }
     }
     GossipLoop.Snapshot gossip = members.all();
@@ -231,7 +236,16 @@ public final class ClusterSurvey {
         gossip.members().stream().filter(it -> !isDeclaredGone.test(it.node().id())).toList(),
         expectations.expectedGroups(),
         machines::isRemoved,
-        gossip.majority() && !expectations.mayBeOutdated() ? seen : Coverage.MINORITY);
+        gossip.majority() && !expectations.mayBeOutdated() ? seen : Coverage.MINORITY,
+        watchesMachines);
+  }
+
+  private static Survey.@Nullable Managed managed(@Nullable Expectation group) {
+    Management own = group == null ? null : group.management();
+    return own == null
+        ? null
+        : new Survey.Managed(
+            own.controller(), own.fault(), own.failing(), own.replaceWithin().toMillis());
   }
 
   // During a mass death, these messages are too large for an event loop.

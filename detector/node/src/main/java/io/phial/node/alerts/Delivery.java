@@ -41,6 +41,8 @@ public final class Delivery {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
   private static final long WATCHDOG_MILLIS = 60_000;
   private static final long WATCHDOG_RETRY_MILLIS = 10_000;
+  private static final long REJOIN_MILLIS = 20_000;
+  private static final long ISOLATED_RETRY_MILLIS = 600_000;
   private static final int WATCHDOG_FAILURES_OF_A_PROBLEM = 4;
 
   /** The way to the receivers. Its futures never fail. */
@@ -64,6 +66,8 @@ public final class Delivery {
   private final Map<String, Notifier> notifiers = new HashMap<>();
   private final Map<String, String> errors = new HashMap<>();
   private final Map<String, Future<?>> lastRequests = new HashMap<>();
+  private final Map<String, Long> failedAtMillis = new HashMap<>();
+  private long isolatedUntilMillis;
   private boolean isSending;
   private long nowMillis;
   private long watchdogCalledMillis;
@@ -174,6 +178,21 @@ public final class Delivery {
     notifiers.values().forEach(notifier -> notifier.catchingUp(isCatchingUp));
   }
 
+  /**
+   * Notes that this node seems to be on a dark machine. The other nodes tell of that. If a receiver
+   * fails too, the next message to get through would only repeat it, so none is sent for a while.
+   */
+  synchronized void onIsolated(long nowMillis) {
+    isolatedUntilMillis = nowMillis + REJOIN_MILLIS;
+  }
+
+  private boolean isHeld(Receiver receiver) {
+    Long atMillis = failedAtMillis.get(receiver.name());
+    return nowMillis < isolatedUntilMillis
+        && atMillis != null
+        && nowMillis - atMillis < ISOLATED_RETRY_MILLIS;
+  }
+
   /** Notes that another node sends. */
   public synchronized void rest() {
     isSending = false;
@@ -196,14 +215,14 @@ public final class Delivery {
     this.nowMillis = nowMillis;
     isSending = true;
     for (Receiver receiver : settings.receivers()) {
-      Notifier notifier = notifiers.get(receiver.name());
+      Notifier notifier = Objects.requireNonNull(notifiers.get(receiver.name()));
       List<Alert> own =
           rows.stream()
               .filter(row -> row.alert().openedAtMillis() != 0)
               .flatMap(row -> shown(receiver, row))
               .toList();
       List<Notifier.Notice> notices =
-          Objects.requireNonNull(notifier).poll(own, isMuted, nowMillis);
+          isHeld(receiver) ? List.of() : notifier.poll(own, isMuted, nowMillis);
       if (!notices.isEmpty()) {
         var messages =
             new Messages(
@@ -275,12 +294,13 @@ public final class Delivery {
   }
 
   /**
-   * A group also concerns a receiver that hears about only some of its members. Blind time concerns
-   * all, since it may hide the death of any client.
+   * A group also concerns a receiver that hears about only some of its members, and a dark machine
+   * those whose workloads it has hit. Blind time concerns all, since it may hide any death.
    */
   private static boolean covers(Receiver receiver, Alert alert) {
     String prefix = receiver.prefix();
     return alert.kind() == Alert.Kind.BLIND
+        || alert.hasHit(id -> ClientIds.hasPrefix(id, prefix) || ClientIds.hasPrefix(prefix, id))
         || ClientIds.hasPrefix(alert.kind() == Alert.Kind.PHIAL ? "" : alert.subject(), prefix)
         || (alert.kind() == Alert.Kind.GROUP && ClientIds.hasPrefix(prefix, alert.subject()));
   }
@@ -293,6 +313,7 @@ public final class Delivery {
 
   private synchronized void onAnswer(
       String name, Notifier notifier, List<Notifier.Notice> notices, Answer answer) {
+    failedAtMillis.compute(name, (same, before) -> answer.isOk() ? null : (Long) nowMillis);
     if (answer.isOk()) {
       notices.stream()
           .filter(one -> one.news() == Notifier.News.OPENED || one.news() == Notifier.News.MISSED)

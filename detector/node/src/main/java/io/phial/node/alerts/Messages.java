@@ -158,6 +158,7 @@ record Messages(
                 alert.kind() == Alert.Kind.PHIAL || alert.isWarning() ? "warning" : "critical")
             .put("id", alert.subject())
             .put("group", alert.group())
+            .put("namespace", namespace(alert))
             .put("zone", alert.zone())
             .put("machine", alert.machine());
     String members =
@@ -181,6 +182,13 @@ record Messages(
         // Another node's clock may have set the start, and it must not be after the end.
         .put("startsAt", time(Math.min(alert.openedAtMillis(), endMillis)))
         .put("endsAt", time(endMillis));
+  }
+
+  /** In Kubernetes, the first part of an id is a namespace. No namespace begins with "_". */
+  private static String namespace(Alert alert) {
+    return alert.kind().isAboutPhial()
+        ? ""
+        : alert.subject().replaceFirst("(?s)^(?:([a-z0-9-]+)/)?.*", "$1");
   }
 
   private String time(long millis) {
@@ -277,6 +285,13 @@ record Messages(
   }
 
   private static String members(Alert alert, String quote) {
+    if (alert.kind() == Alert.Kind.MACHINE && !alert.members().isEmpty()) {
+      String all =
+          alert.members().stream()
+              .map(one -> one.id().replaceFirst("/$", ""))
+              .collect(Collectors.joining(", "));
+      return "\n    it ran " + quoted(all, quote, 1_500);
+    }
     return alert.members().stream()
         .map(
             one ->
@@ -291,7 +306,7 @@ record Messages(
     }
     StringBuilder text = new StringBuilder(": " + quoted(alert.reason(), quote, 300));
     text.append(members(alert, quote));
-    if (!alert.machine().isEmpty()) {
+    if (!alert.machine().isEmpty() && alert.kind() != Alert.Kind.MACHINE) {
       text.append(", on machine ").append(quoted(alert.machine(), quote, 64));
     }
     if (hasRoom) {

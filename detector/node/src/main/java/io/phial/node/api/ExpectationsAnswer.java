@@ -3,6 +3,7 @@ package io.phial.node.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.node.config.Management;
 import io.phial.protocol.ClientIds;
 import java.util.List;
 import java.util.Map;
@@ -28,21 +29,24 @@ public record ExpectationsAnswer(boolean partial, List<Row> expectations) {
       String kind,
       @Nullable Map<String, String> schedule,
       @Nullable Map<String, String> probe,
+      @Nullable Map<String, String> management,
       @Nullable Long certificateExpiresAt,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String description,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String runbook) {
     /** Converts an expectation. */
     public static Row of(
         Expectation one, long live, String source, @Nullable Long certificateEndMillis) {
+      Management management = one.management();
       return new Row(
           one.id(),
           one.min(),
           live,
-          live >= Math.max(1, one.min()),
+          live >= Math.max(1, one.min()) && (management == null || management.fault().isEmpty()),
           source,
           one.kind().word(),
           one.schedule() == null ? null : one.scheduleOptions(),
           one.probe() == null ? null : one.probe().shownOptions(),
+          management == null ? null : management.options(),
           certificateEndMillis,
           one.notes().description(),
           one.notes().runbook());

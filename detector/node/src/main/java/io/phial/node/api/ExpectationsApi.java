@@ -4,6 +4,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.node.config.Management;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.expect.Changes;
@@ -114,6 +115,17 @@ public final class ExpectationsApi {
     }
     if (!rights.mayExpect(wanted.scope())) {
       return forbidden(wanted.id());
+    } else if (wanted.management() != null
+        && !parameters.containsKey(Management.OPTION)
+        && !wanted.withSecretHash("").equals(before)) {
+      String controller = wanted.management().controller();
+      return Future.succeededFuture(
+          new Outcome(
+              409,
+              wanted.id()
+                  + " is managed by "
+                  + controller
+                  + "; change the annotations of its workload"));
     } else if (wanted.probe() != null && !rights.probe()) {
       return Future.succeededFuture(
           new Outcome(
@@ -147,7 +159,9 @@ public final class ExpectationsApi {
                 }
                 change += " with a new ping URL";
               }
-              AdminApi.audit(request, rights, change);
+              if (result.isNews() || stored.management() == null) {
+                AdminApi.audit(request, rights, change);
+              }
               return new Outcome(200, body);
             })
         .recover(

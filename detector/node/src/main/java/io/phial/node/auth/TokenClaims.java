@@ -57,14 +57,20 @@ final class TokenClaims {
    */
   static Rights ofKubernetes(JsonObject claims, AuthSettings settings) {
     Rights account = ofServiceAccount(claims, settings.kubernetesDelegates());
-    if (!text(claims, "sub")
-        .equals("system:serviceaccount:" + settings.machineAccount().replace('/', ':'))) {
+    if (isAccount(claims, settings.controllerAccount())) {
+      List<String> all = List.of("*");
+      return new Rights(account.subject(), all, all, all, false, account.expiresAtMillis());
+    } else if (!isAccount(claims, settings.machineAccount())) {
       return account;
     }
     List<String> own =
         entries(claims, "kubernetes.io.node.name").map(name -> ClientIds.MACHINES + name).toList();
     require(own.size() == 1, "the token of a machine's agent must be bound to its pod");
     return new Rights(account.subject(), own, own, false, account.expiresAtMillis());
+  }
+
+  private static boolean isAccount(JsonObject claims, String account) {
+    return text(claims, "sub").equals("system:serviceaccount:" + account.replace('/', ':'));
   }
 
   /** Reads a list, or a text with spaces. A dot leads into a nested claim, or is part of a name. */

@@ -46,7 +46,7 @@ final class CheckCommand extends QueryCommand {
     if (!wanted.hasKind()) {
       for (Fields row : ExpectCommand.read(api).objects("expectations")) {
         if (row.number("min") > 0 && row.text("id").equals(Expectation.groupOf(wanted.id()))) {
-          return checkGroup((int) row.number("min"));
+          return row.has("management") ? checkManaged(row) : checkGroup((int) row.number("min"));
         }
       }
     }
@@ -68,6 +68,23 @@ final class CheckCommand extends QueryCommand {
       case "LEFT" -> 5;
       default -> isFailing ? 4 : 6;
     };
+  }
+
+  /** Its members may send no beats, and its controller may know of a fault. */
+  private int checkManaged(Fields row) {
+    String fault = row.object("management").text("fault");
+    String count = " has " + row.text("live") + " live and needs " + row.text("min");
+    if (!isQuiet) {
+      output.print(
+          row,
+          terminal ->
+              "Group "
+                  + terminal.bold(wanted.id())
+                  + count
+                  + (fault.isEmpty() ? "" : "; " + Terminal.escape(fault))
+                  + "\n");
+    }
+    return row.is("met") ? Main.OK : 4;
   }
 
   private int checkGroup(int needed) throws IOException {

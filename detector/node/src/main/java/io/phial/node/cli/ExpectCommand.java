@@ -223,16 +223,19 @@ final class ExpectCommand extends QueryCommand {
         answer.objects("expectations").stream().filter(row -> !row.is("met")).toList();
     List<String> problems = new ArrayList<>();
     for (Fields row : unmet.subList(0, Math.min(unmet.size(), UNMET_SHOWN_MAX))) {
+      String fault = row.object("management").text("fault");
       problems.add(
-          row.number("min") > 0
-              ? "group "
-                  + row.text("id")
-                  + " is below its minimum: "
-                  + row.text("live")
-                  + " of "
-                  + row.text("min")
-                  + " members are live"
-              : "client " + row.text("id") + " is expected, but is not live");
+          !fault.isEmpty()
+              ? "group " + row.text("id") + " is failing: " + fault
+              : row.number("min") > 0
+                  ? "group "
+                      + row.text("id")
+                      + " is below its minimum: "
+                      + row.text("live")
+                      + " of "
+                      + row.text("min")
+                      + " members are live"
+                  : "client " + row.text("id") + " is expected, but is not live");
     }
     if (unmet.size() > UNMET_SHOWN_MAX) {
       problems.add(unmet.size() + " expectations are not met; `phial expect` lists them all");

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * @param kubernetesDelegates service accounts that may beat for their whole namespace
  * @param acceptsCertificates whether a client CA is configured
  * @param machineAccount the service account of the machines' agents; empty for none
+ * @param controllerAccount the service account of the controller; empty for none
  */
 public record AuthSettings(
     List<String> jwks,
@@ -24,7 +25,8 @@ public record AuthSettings(
     String kubernetesJwks,
     List<String> kubernetesDelegates,
     boolean acceptsCertificates,
-    String machineAccount) {
+    String machineAccount,
+    String controllerAccount) {
   /** Where an issuer describes itself, below its URL. */
   public static final String DISCOVERY_PATH = "/.well-known/openid-configuration";
 
@@ -45,7 +47,8 @@ public record AuthSettings(
         rules.of(Settings.AUTH_KUBERNETES_JWKS),
         rules.of(Settings.AUTH_KUBERNETES_DELEGATES),
         !rules.of(Settings.TLS_CLIENT_CA).isEmpty(),
-        rules.of(Settings.MACHINES_ACCOUNT));
+        rules.of(Settings.MACHINES_ACCOUNT),
+        rules.of(Settings.AUTH_KUBERNETES_CONTROLLER));
   }
 
   /** Refuses a node that other hosts can reach without credentials, unless that is intended. */

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param probe makes the nodes call a single client; otherwise null
  * @param secretHash the {@linkplain #hashOf hash} of a job's ping secret; empty for none
  * @param isPostOnly whether only a POST counts as a ping, so that the preview of a link does not
+ * @param management null unless a controller keeps it up to date
  */
 public record Expectation(
     String id,
@@ -35,7 +36,8 @@ public record Expectation(
     @Nullable ProbeTarget probe,
     String secretHash,
     boolean isPostOnly,
-    Notes notes) {
+    Notes notes,
+    @Nullable Management management) {
 
   /** The most expectations in the settings. */
   public static final int COUNT_MAX = 1_000;
@@ -80,14 +82,17 @@ public record Expectation(
     } else if (schedule != null && probe != null) {
       throw new IllegalArgumentException(
           "a probe takes none of cron, tz, grace, max-run and post-only");
-    } else if (schedule != null && schedule.cron().isEmpty() && schedule.intervalNanos() == 0) {
+    } else if (schedule != null
+        && management == null
+        && schedule.cron().isEmpty()
+        && schedule.intervalNanos() == 0) {
       throw new IllegalArgumentException("a schedule needs cron or interval");
     }
   }
 
   /** Expects a client or a group without a schedule. */
   public Expectation(String id, int min) {
-    this(id, min, null, null, "", false, Notes.NONE);
+    this(id, min, null, null, "", false, Notes.NONE, null);
   }
 
   /** Reads the {@link #options}, and ignores others. */
@@ -113,7 +118,8 @@ public record Expectation(
         isProbe ? ProbeTarget.of(options) : null,
         "",
         ValueTypes.truth().parse(options.getOrDefault("post-only", "false")),
-        new Notes(options.getOrDefault("description", ""), options.getOrDefault("runbook", "")));
+        new Notes(options.getOrDefault("description", ""), options.getOrDefault("runbook", "")),
+        Management.of(options));
   }
 
   static Duration duration(String name, Map<String, String> options, Duration ifAbsent) {
@@ -132,9 +138,16 @@ public record Expectation(
   /**
    * Completes the options of a change with what it keeps. The notes, a probe's URL and {@code
    * post-only} stay until they are given again. A schedule or a probe stays whole unless one of its
-   * options is given.
+   * options is given. A controller gives all options each time.
    */
   public Map<String, String> keptIn(Map<String, String> change) {
+    if (change.containsKey(Management.OPTION)) {
+      return change;
+    } else if (management != null) {
+      Map<String, String> all = options();
+      all.putAll(change);
+      return all;
+    }
     Map<String, String> all = new HashMap<>(notes.options());
     boolean isUntouched =
         Collections.disjoint(change.keySet(), SCHEDULE_OPTIONS)
@@ -162,6 +175,7 @@ public record Expectation(
         new LinkedHashMap<>(probe == null ? scheduleOptions() : probe.options());
     options.put("min", Integer.toString(min));
     options.putAll(notes.options());
+    options.putAll(management == null ? Map.of() : management.options());
     return options;
   }
 
@@ -200,7 +214,7 @@ public record Expectation(
 
   /** Returns a copy with another ping secret. */
   public Expectation withSecretHash(String hash) {
-    return new Expectation(id, min, schedule, probe, hash, isPostOnly, notes);
+    return new Expectation(id, min, schedule, probe, hash, isPostOnly, notes, management);
   }
 
   /** Returns a prefix without its final slashes, unless it would then select other groups. */

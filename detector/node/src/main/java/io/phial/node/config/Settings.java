@@ -273,6 +273,10 @@ public final class Settings {
   static final Setting<List<String>> AUTH_KUBERNETES_DELEGATES =
       option("auth.kubernetes-delegates", ValueTypes.serviceAccounts(256), "")
           .help("Service accounts that may beat for every id under `<namespace>/`.");
+  static final Setting<String> AUTH_KUBERNETES_CONTROLLER =
+      option("auth.kubernetes-controller", ValueTypes.serviceAccount(), "")
+          .help(
+              "The service account of Phial's controller. It may read, expect and beat for every id.");
   static final Setting<Boolean> AUTH_OPEN =
       option("auth.open", ValueTypes.truth(), "false")
           .help(

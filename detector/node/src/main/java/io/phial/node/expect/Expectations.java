@@ -47,8 +47,12 @@ public final class Expectations {
   /** Its subject is the hash, and its details name the job. */
   private static final String SECRET = "secret";
 
-  /** The outcome of {@link #put}. */
-  public record Stored(Expectation expectation, boolean hasNewSecret) {}
+  /**
+   * The outcome of {@link #put}.
+   *
+   * @param isNews false if nothing has changed but what a controller observes
+   */
+  public record Stored(Expectation expectation, boolean hasNewSecret, boolean isNews) {}
 
   private final Memory memory;
   private final Changes changes;
@@ -291,7 +295,12 @@ public final class Expectations {
             .filter(one -> !one.isGroup())
             .map(Expectation::id)
             .collect(Collectors.toSet());
-    return new Expected(clients, Set.copyOf(groups.keySet()), withinNanos);
+    Set<String> managed =
+        groups.values().stream()
+            .filter(one -> one.management() != null)
+            .map(Expectation::id)
+            .collect(Collectors.toSet());
+    return new Expected(clients, Set.copyOf(groups.keySet()), managed, withinNanos);
   }
 
   /** As {@link #expected}, without the single clients. */
@@ -319,8 +328,9 @@ public final class Expectations {
           checkRoom(before, wanted, author);
           Expectation next = merge(before, wanted, isNewSecret).withSecretHash("");
           boolean isNewJob = before == null || before.schedule() == null;
-          boolean hasNewSecret =
-              next.schedule() != null && (isNewSecret || isNewJob || !secretsByJob.containsKey(id));
+          boolean needsSecret =
+              next.management() == null && (isNewJob || !secretsByJob.containsKey(id));
+          boolean hasNewSecret = next.schedule() != null && (isNewSecret || needsSecret);
           if (hasNewSecret) {
             revokeSecrets(id, author, rows);
             String job = JsonObject.of("job", id).encode();
@@ -329,13 +339,18 @@ public final class Expectations {
           }
           Row unchanged = next.equals(before) ? memory.present(EXPECTATION, id) : null;
           rows.add(unchanged != null ? unchanged : memory.put(text(next, author)));
-          if (unchanged == null || hasNewSecret) {
+          boolean isObservation =
+              before != null
+                  && before.management() != null
+                  && before.describe().equals(next.describe());
+          boolean isNews = (unchanged == null && !isObservation) || hasNewSecret;
+          if (isNews) {
             String text =
                 "expects " + next.describe() + (hasNewSecret ? " with a new ping URL" : "");
             rows.add(Changes.record(memory, next.scope(), text, author.name()));
           }
           onRows(rows);
-          return new Stored(next, hasNewSecret);
+          return new Stored(next, hasNewSecret, isNews);
         });
   }
 

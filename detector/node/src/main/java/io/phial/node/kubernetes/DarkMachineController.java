@@ -33,6 +33,12 @@ final class DarkMachineController {
   private static final Logger LOG = LoggerFactory.getLogger(DarkMachineController.class);
   private static final int ALERTS_MAX = 25;
 
+  /** The usual limit of pods on a machine. */
+  private static final int NAMED_MAX = 110;
+
+  /** The agent of a drained machine is retired by then, before it opens an alert of its own. */
+  private static final long RETIRE_MILLIS = 20_000;
+
   /**
    * An action is listed at least this long, so that its alert opens even if the machine is back.
    */
@@ -48,6 +54,12 @@ final class DarkMachineController {
 
     /** Calls {@link #onDecision} on the others, so that the next deciding node keeps to it. */
     void announce(String machine, @Nullable Condition action);
+
+    /** Returns whether a pod has the name of a node of Phial. */
+    boolean isNode(String pod);
+
+    /** Makes a machine's DEAD agent LEFT. */
+    void retire(String machine);
   }
 
   /** A machine's agent, as its owner sees it. */
@@ -69,6 +81,9 @@ final class DarkMachineController {
   /** Whether Phial acted, for each machine that it is done with until its agent is back. */
   private final Map<String, Boolean> settled = new ConcurrentHashMap<>();
 
+  /** The silent machines whose end was planned. They raise no alert. */
+  private final Set<String> drained = new HashSet<>();
+
   DarkMachineController(MachineApi api, Peers peers, LongSupplier uptimeMillis) {
     this.api = api;
     this.peers = peers;
@@ -85,6 +100,7 @@ final class DarkMachineController {
     Set<String> away = new HashSet<>(machines);
     away.removeIf(name -> agents.containsKey(name) && !agents.get(name).isSilent());
     settled.keySet().retainAll(away);
+    drained.retainAll(away);
     Predicate<Notice> isOld = notice -> listedAtMillis - notice.atMillis > LISTED_MILLIS_MIN;
     actions.entrySet().removeIf(one -> !isOut(one.getKey()) && isOld.test(one.getValue()));
     holds.entrySet().removeIf(one -> !away.contains(one.getKey()) || isOld.test(one.getValue()));
@@ -93,20 +109,27 @@ final class DarkMachineController {
     boolean isUndecided = isPartial;
     for (String name : away) {
       Agent agent = agents.get(name);
-      if (agent != null
-          && agent.verdict == Verdict.DEAD
-          && agent.silenceMillis < WINDOW_MILLIS
-          && !isSettled(name)) {
+      if (agent == null || agent.verdict != Verdict.DEAD || agent.silenceMillis >= WINDOW_MILLIS) {
+        continue;
+      }
+      if (!isSettled(name)) {
         isUndecided = true;
         long dueAtMillis = listedAtMillis - agent.silenceMillis + agent.intervalMillis;
         boolean isCrowd = DarkMachineRules.isCrowd(agent.silenceMillis, silences, machines.size());
         try {
+          if (peers.isDeciding() && api.isDrained(name)) {
+            drained.add(name);
+          }
           examine(name, dueAtMillis, isPartial || isCrowd, machines.size());
         } catch (IOException e) {
           if (!peers.probe(name).contains(Probe.ANSWERED)) {
             hold(name, e.getMessage());
           }
         }
+      }
+      if (drained.contains(name) && (isSettled(name) || agent.silenceMillis > RETIRE_MILLIS)) {
+        isUndecided = true;
+        peers.retire(name);
       }
     }
     return isUndecided;
@@ -148,7 +171,13 @@ final class DarkMachineController {
       hold(machine, objection.get());
       return;
     }
-    String text = "is dark: " + api.takeOut(machine, alsoDark);
+    MachineApi.Action action = api.takeOut(machine, alsoDark);
+    if (drained.contains(machine)) {
+      LOG.info("machine {} was drained and is off: {}", machine, action.text());
+      decide(machine, null);
+      return;
+    }
+    String text = "is dark: " + action.text();
     try {
       api.addEvent(machine, "Machine " + machine + " " + text);
     } catch (IOException e) {
@@ -156,7 +185,23 @@ final class DarkMachineController {
     }
     LOG.warn("machine {} {}", machine, text);
     // A chat hears only of new alerts, so each action has a key of its own.
-    decide(machine, alert("action:" + machine + ":" + nowMillis, machine, text));
+    decide(machine, alert("action:" + machine + ":" + nowMillis, machine, text, hit(action)));
+  }
+
+  private List<Alert.Member> hit(MachineApi.Action action) {
+    Stream<Alert.Member> nodes =
+        action.pods().values().stream()
+            .flatMap(List::stream)
+            .filter(peers::isNode)
+            .map(pod -> new Alert.Member(pod, "a node of Phial"));
+    Stream<Alert.Member> workloads =
+        action.pods().entrySet().stream()
+            .map(one -> new Alert.Member(one.getKey(), pods(one.getValue().size())));
+    return Stream.concat(nodes, workloads).limit(NAMED_MAX).toList();
+  }
+
+  private static String pods(int count) {
+    return count + (count == 1 ? " pod" : " pods");
   }
 
   private boolean isSuspected(String machine, long dueAtMillis, boolean mayBeCutOff)
@@ -175,8 +220,11 @@ final class DarkMachineController {
   }
 
   private void hold(String machine, String why) {
+    if (drained.contains(machine)) {
+      return;
+    }
     Condition alert =
-        alert("dark:" + machine, machine, "seems dark, but Phial does not act: " + why);
+        alert("dark:" + machine, machine, "seems dark, but Phial does not act: " + why, List.of());
     Notice before = holds.put(machine, new Notice(alert, uptimeMillis.getAsLong()));
     if (before == null || !before.alert.equals(alert)) {
       LOG.warn("machine {} {}", machine, alert.reason());
@@ -206,7 +254,7 @@ final class DarkMachineController {
         .toList();
   }
 
-  private static Condition alert(String key, String machine, String text) {
-    return new Condition(key, Alert.Kind.MACHINE, MACHINES + machine, 1, text, 0);
+  private static Condition alert(String key, String machine, String text, List<Alert.Member> hit) {
+    return new Condition(key, Alert.Kind.MACHINE, MACHINES + machine, 1, text, hit, 0);
   }
 }

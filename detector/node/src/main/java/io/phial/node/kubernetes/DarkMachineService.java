@@ -190,7 +190,7 @@ public final class DarkMachineService implements ClusterSurvey.Machines {
           && agent.verdict() == Verdict.DEAD
           && uptimeMillis() - agent.silenceMillis() < knownAtMillis) {
         // An autoscaler removes machines without stopping their agents.
-        var unused = reports.request(Report.Goodbye.retire(row.id()));
+        peers.retire(name);
       }
     }
     boolean isComplete = !list.partial() && uptimeMillis() > DarkMachineRules.WINDOW_MILLIS;
@@ -262,6 +262,16 @@ public final class DarkMachineService implements ClusterSurvey.Machines {
       }
       answers.add(Future.succeededFuture(probeHere(machine)));
       return await(Future.all(answers)).list();
+    }
+
+    @Override
+    public boolean isNode(String pod) {
+      return members.all().members().stream().anyMatch(member -> member.node().id().equals(pod));
+    }
+
+    @Override
+    public void retire(String machine) {
+      var unused = reports.request(Report.Goodbye.retire(MACHINES + machine));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.phial.node.kubernetes;
 
 import io.phial.core.machine.DarkMachineRules;
+import io.phial.protocol.PodIds;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.json.pointer.JsonPointer;
@@ -10,6 +11,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -33,8 +35,18 @@ final class MachineApi {
 
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** A Node object. It has been ready, by Kubernetes' own account, for {@code readyMillis}. */
+  /**
+   * A Node object. It has been ready and in use, by Kubernetes' own account, for {@code
+   * readyMillis}.
+   */
   record Machine(InetSocketAddress kubelet, long readyMillis) {}
+
+  /**
+   * What Phial did about a machine.
+   *
+   * @param pods the names of its pods, by the prefix of their workload
+   */
+  record Action(String text, Map<String, List<String>> pods) {}
 
   private final KubernetesApi api;
   private final boolean isDryRun;
@@ -58,9 +70,54 @@ final class MachineApi {
               text(node, "/metadata/name"),
               new Machine(
                   new InetSocketAddress(address, number),
-                  isReady(node) && !since.isEmpty() ? ageMillis(since) : 0));
+                  isReady(node) && !isCordoned(node) && !since.isEmpty() ? ageMillis(since) : 0));
         });
     return all;
+  }
+
+  /** Returns whether a machine is gone, or is closed for new pods and runs only its daemons. */
+  boolean isDrained(String machine) throws IOException {
+    List<JsonObject> found = new ArrayList<>();
+    forEach("/api/v1/nodes?fieldSelector=" + encoded("metadata.name=" + machine), found::add);
+    if (found.isEmpty() || !isCordoned(found.get(0))) {
+      return found.isEmpty();
+    }
+    List<JsonObject> pods = new ArrayList<>();
+    forEachPod(machine, pods::add);
+    return pods.stream()
+        .filter(pod -> !text(pod, "/metadata/ownerReferences/0/kind").matches("DaemonSet|Node"))
+        .noneMatch(MachineApi::isInUse);
+  }
+
+  /** Autoscalers set a taint of their own instead. */
+  private static boolean isCordoned(JsonObject node) {
+    return text(node, "/spec/unschedulable").equals("true")
+        || items(node, "/spec/taints").stream()
+            .anyMatch(taint -> PodIds.REMOVAL_TAINTS.contains(text(taint, "/key")));
+  }
+
+  private static boolean isInUse(JsonObject pod) {
+    return text(pod, "/metadata/deletionTimestamp").isEmpty()
+        && !text(pod, "/status/phase").matches("Succeeded|Failed");
+  }
+
+  /** Only the API server's cache, which version 0 selects, has an index by machine. */
+  private void forEachPod(String machine, Consumer<JsonObject> action) throws IOException {
+    forEach(
+        "/api/v1/pods?resourceVersion=0&fieldSelector=" + encoded("spec.nodeName=" + machine),
+        action);
+  }
+
+  private static String workloadOf(JsonObject pod) {
+    String given = text(pod, "/metadata/annotations/phial.io~1workload");
+    String owner = text(pod, "/metadata/ownerReferences/0/name");
+    String name =
+        switch (text(pod, "/metadata/ownerReferences/0/kind")) {
+          case "", "Node" -> text(pod, "/metadata/name");
+          default -> PodIds.withoutHash(owner, text(pod, "/metadata/labels/pod-template-hash"));
+        };
+    return PodIds.group(text(pod, "/metadata/namespace"), given.matches("[\\w.-]+") ? given : name)
+        + "/";
   }
 
   /** Relies on the kubelet's clock agreeing with ours. */
@@ -75,14 +132,18 @@ final class MachineApi {
    * @param alsoDark machines whose pods the EndpointSlices may still list as ready
    * @throws IOException only before the first write, so the caller may try again
    */
-  String takeOut(String machine, Set<String> alsoDark) throws IOException {
+  Action takeOut(String machine, Set<String> alsoDark) throws IOException {
     long startNanos = System.nanoTime();
     Map<String, String> uids = new TreeMap<>();
     Set<String> namespaces = new HashSet<>();
-    // Only the API server's cache, which version 0 selects, has an index by machine.
-    forEach(
-        "/api/v1/pods?resourceVersion=0&fieldSelector=" + encoded("spec.nodeName=" + machine),
+    Map<String, List<String>> hit = new TreeMap<>();
+    forEachPod(
+        machine,
         pod -> {
+          if (isInUse(pod)) {
+            hit.computeIfAbsent(workloadOf(pod), first -> new ArrayList<>())
+                .add(text(pod, "/metadata/name"));
+          }
           if (isReady(pod)) {
             uids.put(podPath(pod, "/metadata"), text(pod, "/metadata/uid"));
             namespaces.add(text(pod, "/metadata/namespace"));
@@ -120,10 +181,12 @@ final class MachineApi {
       }
     }
     int kept = uids.size() - chosen.size();
-    return (isDryRun ? "dry run: Phial would mark " : "Phial marked ")
-        + (done + " of its " + uids.size() + " ready pods as not ready")
-        + (kept == 0 ? "" : "; kept as the last pod of a Service: " + kept)
-        + (done == chosen.size() ? "" : "; writes failed: " + failure);
+    String text =
+        (isDryRun ? "dry run: Phial would mark " : "Phial marked ")
+            + (done + " of its " + uids.size() + " ready pods as not ready")
+            + (kept == 0 ? "" : "; kept as the last pod of a Service: " + kept)
+            + (done == chosen.size() ? "" : "; writes failed: " + failure);
+    return new Action(text, hit);
   }
 
   private static boolean isFinal(IOException e) {

@@ -9,6 +9,7 @@ import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
+import io.phial.node.config.Management;
 import io.phial.node.expect.Certificates;
 import io.phial.node.expect.Expectations;
 import io.phial.node.owner.ShardLoop;
@@ -193,7 +194,11 @@ public final class ExpectationCounts {
     List<ExpectationsAnswer.Row> rows = new ArrayList<>();
     List<MultiGauge.Row<?>> series = new ArrayList<>();
     for (Expectation one : all) {
-      long live = counted.getOrDefault(one.text(), 0L);
+      Management management = one.management();
+      long live =
+          management != null && management.live() >= 0
+              ? management.live()
+              : counted.getOrDefault(one.text(), 0L);
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
       rows.add(ExpectationsAnswer.Row.of(one, live, source, certificates.endMillis(one.id())));
       if (one.isGroup()) {

@@ -240,6 +240,32 @@ paths:
           in: query
           description: A link that its alerts repeat. It stays like `description`.
           schema: {type: string, examples: ['https://wiki.example/shop']}
+        - name: managed-by
+          in: query
+          description: >-
+            For controllers. The controller's id as a client. The request then replaces all options, a job needs no
+            schedule and gets no ping URL, and a group has one alert for all of its members.
+          schema: {type: string}
+        - name: live
+          in: query
+          description: With `managed-by`. The number of a group's live members, if they send no beats themselves.
+          schema: {type: integer, minimum: 0, maximum: 100000000}
+        - name: fault
+          in: query
+          description: With `managed-by`. What is wrong with a group, in up to 240 characters. It opens the group's alert.
+          schema: {type: string}
+        - name: failing
+          in: query
+          description: With `managed-by`. How many members the fault is about. A chat hears again when that grows.
+          schema: {type: integer, minimum: 0, maximum: 100000000}
+        - name: replace-within
+          in: query
+          description: With `managed-by`. How long a group may lack members that have left in order. The default is 2m.
+          schema: {type: string}
+        - name: cursor
+          in: query
+          description: With `managed-by`. Up to 32 letters and digits, which the controller can read back after a restart.
+          schema: {type: string}
         - name: new-url
           in: query
           description: Replaces the job's ping URL.
@@ -253,7 +279,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
           description: >-
-            The settings declare this id, there are too many expectations, a job or a probe would change its kind,
+            The settings declare this id, a controller manages it, there are too many expectations, a job or a probe would change its kind,
             or `new-url` names no job.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}

@@ -447,12 +447,16 @@ Expectation:
       type: integer
       format: int64
       description: The clients that have given a sign of life and are neither DEAD nor LEFT. A group counts no jobs.
-    met: {type: boolean, description: Enough live clients were counted.}
+    met: {type: boolean, description: Enough live clients were counted and no controller reports a fault.}
     source: {type: string, enum: [api, settings], description: Where it was declared.}
     kind: {type: string, enum: [client, group, job, probe], description: What is expected.}
     description: {type: string, description: What its alerts repeat.}
     runbook: {type: string, description: The link that its alerts repeat.}
     certificateExpiresAt: {$ref: '#/Time', description: The end of the certificate that a probe saw last.}
+    management:
+      type: object
+      description: Only if a controller manages it. The parameters `managed-by`, `live`, `fault`, `failing`, `replace-within` and `cursor` that apply.
+      additionalProperties: {type: string}
     probe: &probe
       type: object
       description: Only for a probe. Its `url` without the query, its `interval`, and its other parameters that differ from their defaults.

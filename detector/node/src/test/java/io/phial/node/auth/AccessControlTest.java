@@ -247,7 +247,15 @@ class AccessControlTest {
   void shouldLetOnlyTheMachinesAccountSpeakForItsOwnMachine() {
     var settings =
         new AuthSettings(
-            List.of(), List.of(), List.of(), List.of(), "k", List.of(), false, "phial/machine");
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            "k",
+            List.of(),
+            false,
+            "phial/machine",
+            "phial/controller");
     var bound =
         JsonObject.of("node", JsonObject.of("name", "m1"), "pod", JsonObject.of("name", "p"));
     var claims = JsonObject.of("aud", "phial", "exp", Integer.MAX_VALUE, "kubernetes.io", bound);
@@ -256,6 +264,11 @@ class AccessControlTest {
       assertThat(List.of("_machines/m1", "_machines/m10"))
           .filteredOn(TokenClaims.ofKubernetes(claims, settings)::mayBeat)
           .isEqualTo(account.equals("phial:machine") ? List.of("_machines/m1") : List.of());
+    }
+    for (String account : List.of("shop:controller", "phial:other", "phial:controller")) {
+      JsonObject own = claims.copy().put("sub", "system:serviceaccount:" + account);
+      assertThat(TokenClaims.ofKubernetes(own, settings).mayExpect("shop/web"))
+          .isEqualTo(account.equals("phial:controller"));
     }
     bound.remove("node");
     assertThatThrownBy(() -> TokenClaims.ofKubernetes(claims, settings))
@@ -511,7 +524,8 @@ class AccessControlTest {
                 kubernetes,
                 List.of("shop/web", "lab/*"),
                 false,
-                "phial/machine"),
+                "phial/machine",
+                ""),
             meters);
     await(auth.start());
   }

@@ -45,6 +45,8 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   private Runnable duringProbes = () -> {};
   private boolean isDeciding = true;
   private boolean isPartial;
+  private volatile JsonObject spec = JsonObject.of();
+  private volatile String owner = "ReplicaSet";
   private long uptimeMillis = 600_000;
   private final AtomicInteger unavailable = new AtomicInteger();
   private DarkMachineController other;
@@ -219,6 +221,39 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
     assertThat(alerts()).contains("1 of its 2", "pods/a/status got status 403");
   }
 
+  @Test
+  void shouldNameTheWorkloadsAndNodesThatItHasHit() {
+    step();
+    assertThat(controller.conditions().get(0).members())
+        .map(one -> one.id() + " " + one.reason())
+        .containsExactly("b a node of Phial", "shop/web/ 3 pods");
+  }
+
+  @Test
+  void shouldRaiseNoAlertForADrainedMachine() {
+    spec = JsonObject.of("taints", JsonArray.of(JsonObject.of("key", "karpenter.sh/disrupted")));
+    owner = "DaemonSet";
+    assertThat(step()).containsExactly("pods/a/status", "pods/b/status", "retire m1");
+    assertThat(controller.conditions()).isEmpty();
+  }
+
+  @Test
+  void shouldAlertIfACordonedMachineStillRunsAWorkload() {
+    spec = JsonObject.of("unschedulable", true);
+    assertThat(step()).isEqualTo(ACTION);
+    assertThat(alerts()).contains("is dark");
+  }
+
+  @Override
+  public boolean isNode(String pod) {
+    return pod.equals("b");
+  }
+
+  @Override
+  public void retire(String machine) {
+    writes.add("retire " + machine);
+  }
+
   @Override
   public boolean isDeciding() {
     return isDeciding;
@@ -259,6 +294,8 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
       status = 503;
     } else if (!exchange.getRequestMethod().equals("GET")) {
       writes.add(path.replaceFirst(".*/namespaces/[a-z]+/", ""));
+    } else if (path.endsWith("/nodes")) {
+      body.put("items", JsonArray.of(JsonObject.of("spec", spec)));
     } else if (path.contains("/leases/")) {
       Instant renewed = Instant.now().minusSeconds(leaseSeconds.get(path.replaceFirst(".*/", "")));
       body.put("spec", JsonObject.of("renewTime", renewed.toString()));
@@ -284,9 +321,12 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
     return JsonObject.of("namespace", "shop", "name", name);
   }
 
-  private static JsonObject pod(String name, String ready) {
+  private JsonObject pod(String name, String ready) {
     var conditions = JsonArray.of(JsonObject.of("type", "Ready", "status", ready));
-    return JsonObject.of(
-        "metadata", named(name), "status", JsonObject.of("conditions", conditions));
+    JsonObject metadata =
+        named(name)
+            .put("labels", JsonObject.of("pod-template-hash", "7d9"))
+            .put("ownerReferences", JsonArray.of(JsonObject.of("kind", owner, "name", "web-7d9")));
+    return JsonObject.of("metadata", metadata, "status", JsonObject.of("conditions", conditions));
   }
 }

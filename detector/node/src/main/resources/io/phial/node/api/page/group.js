@@ -24,7 +24,7 @@ export class GroupDetail {
     const min = expected?.min || 1;
     const unmet = page.connection.summary.unmet?.find((one) => one.id === id);
     const state = unmet
-      ? verdict("DEAD", `${unmet.live} of ${min} live`)
+      ? verdict("DEAD", unmet.management?.fault ? "Failing" : `${unmet.live} of ${min} live`)
       : expected?.min > 0 && verdict("ALIVE", "Has its minimum");
     const add = withQuery("#/setup", { add: "group", name: id });
     const about = `The group counts as up while at least ${count(min, "client")} of it ${min > 1 ? "are" : "is"} up.`;

@@ -54,10 +54,12 @@ export function findingsOf(summary) {
 
 /** The expectations that are not met, each with a `score` such as "1 of 2" and a `title`. */
 export function unmetOf({ unmet }) {
-  return (unmet ?? []).map(({ id, min, live }) => {
+  return (unmet ?? []).map(({ id, min, live, management }) => {
     const score = `${number(live)} of ${number(min || 1)}`;
     const title = min ? `Group ${id} has ${score} live members` : `Client ${id} is missing`;
-    return { id, score, title };
+    return management?.fault
+      ? { id, score: "Failing", title: `${id}: ${management.fault}` }
+      : { id, score, title };
   });
 }
 
