@@ -41,6 +41,7 @@
     <module>detector/core</module>
     <module>detector/client</module>
     <module>detector/agent</module>
+    <module>detector/controller</module>
     <module>detector/node</module>
     <module>detector/spring-boot-starter</module>
     <module>detector/bench</module>
@@ -81,6 +82,7 @@
     <logback.version>1.5.32</logback.version>
     <uplot.version>1.6.30</uplot.version>
     <jspecify.version>1.0.0</jspecify.version>
+    <fabric8.version>8.0.0</fabric8.version>
 
     <junit.version>6.1.3</junit.version>
     <jqwik.version>1.9.3</jqwik.version>

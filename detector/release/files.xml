@@ -59,6 +59,7 @@
 
     <program module="detector/node" id="phial" to="${home}/lib/phial.jar"/>
     <program module="detector/agent" id="phial-agent" to="${home}/lib/phial-agent.jar"/>
+    <program module="detector/controller" id="phial-controller" to="${home}/lib/phial-controller.jar"/>
     <program module="cluster-demo" id="phial-demo"/>
     <program module="chaos-tests" id="phial-chaos"/>
     <mkdir dir="${home}/completions"/>

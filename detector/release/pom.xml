@@ -27,6 +27,17 @@
     </dependency>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-controller</artifactId>
+      <version>${project.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-chaos-tests</artifactId>
       <version>${project.version}</version>
     </dependency>

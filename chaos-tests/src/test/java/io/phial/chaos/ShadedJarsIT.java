@@ -18,6 +18,7 @@ final class ShadedJarsIT {
   @ValueSource(
       strings = {
         "../detector/agent/target/phial-agent",
+        "../detector/controller/target/phial-controller",
         "../detector/node/target/phial",
         "../cluster-demo/target/phial-demo",
         "target/phial-chaos"

@@ -1,0 +1,100 @@
+package io.phial.controller;
+
+import io.phial.protocol.BeatLine;
+import io.phial.protocol.ClientIds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * What a workload asks of Phial. The controller's annotations may be on the workload or on its pod
+ * template. A wrong one is left out, and becomes a problem.
+ *
+ * @param values the valid ones, by their names without {@code phial.io/}
+ * @param problems only the first, because a workload can have thousands
+ */
+record Annotations(boolean isWatched, Map<String, String> values, List<String> problems) {
+  private static final String PREFIX = "phial.io/";
+
+  /** The chart's admission policy knows these names too. */
+  private static final Map<String, Predicate<String>> OWN =
+      Map.of(
+          "watch", text -> text.matches("true|false"),
+          "min", text -> text.matches("[1-9][0-9]{0,5}"),
+          "description", text -> text.matches("\\P{Cntrl}{0,200}"),
+          "runbook", text -> text.matches("https?://[!-~&&[^<>|`\"]]{1,492}"),
+          "start-limit", Annotations::isTime,
+          "grace", Annotations::isTime,
+          "max-run", Annotations::isTime);
+
+  /** These say nothing about whether somebody wants a workload watched. */
+  private static final Set<String> SILENT = Set.of("ca", "config", "inject");
+
+  static Annotations of(Json workload, Json template) {
+    Map<String, String> onWorkload = read(workload.at("/spec/jobTemplate"));
+    onWorkload.putAll(read(workload));
+    Map<String, String> all = read(template);
+    all.putAll(onWorkload);
+    Map<String, String> values = new TreeMap<>();
+    List<String> problems = new ArrayList<>();
+    all.forEach(
+        (name, value) -> {
+          Predicate<String> isValid = OWN.get(name);
+          if (isValid != null && isValid.test(value)) {
+            values.put(name, value);
+          } else if (isValid != null) {
+            problems.add("the value of " + PREFIX + name + " is invalid");
+          } else if (onWorkload.containsKey(name)) {
+            problems.add(PREFIX + name + " is unknown, or belongs on the pod template");
+          }
+        });
+    boolean isAsked = !all.isEmpty() || Pod.agentOf(template).has("/name");
+    return new Annotations(
+        isAsked && !"false".equals(values.get("watch")),
+        Map.copyOf(values),
+        problems.stream().limit(1).toList());
+  }
+
+  private static boolean isTime(String text) {
+    return ClientIds.isJobTime(BeatLine.millis(text));
+  }
+
+  private static Map<String, String> read(Json object) {
+    Map<String, String> own = new TreeMap<>();
+    object
+        .map("/metadata/annotations")
+        .forEach(
+            (key, value) -> {
+              if (key.startsWith(PREFIX)) {
+                own.put(key.substring(PREFIX.length()), value.strip());
+              }
+            });
+    own.keySet().removeAll(SILENT);
+    return own;
+  }
+
+  long millis(String name, long ifAbsent) {
+    String text = values.get(name);
+    return text == null ? ifAbsent : BeatLine.millis(text);
+  }
+
+  /** Returns how long a new pod may take to become ready. The default is the agent's. */
+  long startMillis() {
+    return millis("start-limit", 120_000);
+  }
+
+  /** By default, an autoscaler has time to add a machine. */
+  long scheduleMillis() {
+    return millis("start-limit", 300_000);
+  }
+
+  /** Returns the options that all kinds of expectations take. */
+  Map<String, String> notes() {
+    Map<String, String> notes = new TreeMap<>(values);
+    notes.keySet().retainAll(Set.of("description", "runbook"));
+    return notes;
+  }
+}

@@ -1,0 +1,44 @@
+package io.phial.controller;
+
+import io.phial.protocol.PodIds;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What Kubernetes has at one moment. It includes Jobs and their pods that were deleted a moment
+ * ago, so that no result is lost.
+ *
+ * @param pods by their owner's key
+ * @param machines by name
+ * @param isSettled false for the first minute of contact. After an outage, Kubernetes needs that
+ *     time to catch up, so nothing new counts as late
+ */
+record Cluster(
+    List<Workload> workloads,
+    Map<String, List<Pod>> pods,
+    Map<String, Machine> machines,
+    boolean isSettled) {
+  /** A Node object, and when it last became ready or unready. */
+  record Machine(String name, boolean isReady, long changedMillis, boolean isCordoned) {
+    static Machine of(Json node) {
+      return new Machine(
+          node.text("/metadata/name"),
+          node.condition("Ready").is("/status"),
+          node.condition("Ready").millis("/lastTransitionTime"),
+          node.is("/spec/unschedulable")
+              || node.list("/spec/taints").stream()
+                  .anyMatch(taint -> PodIds.REMOVAL_TAINTS.contains(taint.text("/key"))));
+    }
+  }
+
+  List<Pod> podsOf(Workload workload) {
+    return pods.getOrDefault(workload.name().key(), List.of());
+  }
+
+  /** Returns a pod's machine. One that no longer exists counts as switched off on purpose. */
+  Machine machineOf(Pod pod) {
+    boolean isUnplaced = pod.machine().isEmpty();
+    return machines.getOrDefault(
+        pod.machine(), new Machine(pod.machine(), isUnplaced, 0, !isUnplaced));
+  }
+}

@@ -1,0 +1,109 @@
+package io.phial.controller;
+
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.PodIds;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the controller. One thread works and beats, so a controller that hangs is DEAD. The chart
+ * sets its variables: {@code PHIAL_URL}, {@code PHIAL_TOKEN_FILE}, {@code PHIAL_CA_FILE} and {@code
+ * PHIAL_MACHINE}.
+ */
+public final class Main {
+  private static final Logger LOG = LoggerFactory.getLogger(Main.class);
+  private static final long REST_MILLIS = 2_000;
+  private static final long PASS_NANOS = TimeUnit.SECONDS.toNanos(8);
+  private static final long BEAT_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+  /** An API server that restarts is back within this time. */
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(45);
+
+  private final HttpNodes nodes;
+  private final KubernetesWatch watch;
+  private final Reconciler reconciler;
+  private final String machine;
+  private long workedAtNanos = System.nanoTime();
+  private long beatAtNanos = workedAtNanos - BEAT_NANOS;
+  private boolean hasWorked;
+  private String logged = "starting";
+
+  private Main(HttpNodes nodes, KubernetesWatch watch, String machine) {
+    this.nodes = nodes;
+    this.watch = watch;
+    this.reconciler = new Reconciler(nodes);
+    this.machine = PodIds.shortened(machine, ClientTraits.ZONE_CHARS_MAX);
+  }
+
+  /** Runs until the process is stopped. Exits with 2 without {@code PHIAL_URL}. */
+  public static void main(String[] args) throws IOException, InterruptedException {
+    Map<String, String> environment = System.getenv();
+    String url = environment.getOrDefault("PHIAL_URL", "");
+    if (!url.matches("https?://\\S+")) {
+      System.err.println(
+          "PHIAL_URL must be the address of the nodes' API, such as http://localhost:8080");
+      System.exit(2);
+    }
+    Config config = Config.autoConfigure(null);
+    config.setRequestTimeout(10_000);
+    config.setRequestRetryBackoffLimit(0);
+    var nodes =
+        new HttpNodes(
+            url,
+            environment.getOrDefault("PHIAL_TOKEN_FILE", ""),
+            environment.getOrDefault("PHIAL_CA_FILE", ""));
+    var watch = new KubernetesWatch(new KubernetesClientBuilder().withConfig(config).build());
+    Main main = new Main(nodes, watch, environment.getOrDefault("PHIAL_MACHINE", ""));
+    while (true) {
+      main.beat(main.work());
+      Thread.sleep(REST_MILLIS);
+    }
+  }
+
+  /** Returns why it could not work, or nothing. */
+  private String work() {
+    try {
+      Cluster cluster = watch.read(System.currentTimeMillis());
+      if (cluster == null) {
+        return "it has not finished loading the workloads from Kubernetes";
+      }
+      long startNanos = System.nanoTime();
+      reconciler.pass(
+          cluster, System.currentTimeMillis(), () -> System.nanoTime() - startNanos < PASS_NANOS);
+      workedAtNanos = System.nanoTime();
+      hasWorked = true;
+      return "";
+    } catch (Nodes.UnreachableException e) {
+      // The nodes notice silence by themselves. A failure would reach them only once it is over.
+      workedAtNanos = System.nanoTime();
+      hasWorked = false;
+      return String.valueOf(e.getMessage());
+    } catch (IOException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  private void beat(String trouble) {
+    String state = trouble;
+    long nowNanos = System.nanoTime();
+    boolean isFailing = !trouble.isEmpty() && nowNanos - workedAtNanos > PATIENCE_NANOS;
+    try {
+      // A controller that crashes before its first pass must not look alive.
+      if ((hasWorked || isFailing) && nowNanos - beatAtNanos >= BEAT_NANOS) {
+        nodes.beat(machine, isFailing ? Reconciler.line(trouble) : "");
+        beatAtNanos = nowNanos;
+      }
+    } catch (IOException e) {
+      state = String.valueOf(e.getMessage());
+    }
+    if (!state.equals(logged)) {
+      logged = state;
+      LOG.info("{}", state.isEmpty() ? "watching the workloads" : state);
+    }
+  }
+}

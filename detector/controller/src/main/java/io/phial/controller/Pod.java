@@ -1,0 +1,183 @@
+package io.phial.controller;
+
+import io.phial.protocol.PodIds;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the controller keeps of a pod.
+ *
+ * @param owner as in {@link Workload#key}
+ * @param isOver whether it is being deleted or has run to its end
+ * @param isPending whether none of its own containers has begun to work
+ * @param goneByMillis when its grace period ends, if it is being deleted; otherwise 0
+ * @param readyChangedMillis when it last became ready or unready
+ * @param trouble why it is not ready, with the cause first
+ * @param crash the latest failure of a container, or null
+ */
+record Pod(
+    String namespace,
+    String name,
+    String owner,
+    String machine,
+    boolean hasSidecar,
+    boolean isOver,
+    boolean isPending,
+    boolean isReady,
+    long createdMillis,
+    long goneByMillis,
+    long readyChangedMillis,
+    String trouble,
+    @Nullable Crash crash) {
+  private static final String AGENT = "phial-agent";
+  private static final String EVICTED = "Evicted: ";
+  private static final int MESSAGE_CHARS_MAX = 1_000;
+
+  /**
+   * The end of a container that has failed.
+   *
+   * @param text the cause first
+   * @param isKilled whether it was ended for what it used, such as memory
+   * @param message the end of its termination message; may be empty
+   */
+  record Crash(
+      String text,
+      boolean isKilled,
+      int exitCode,
+      String message,
+      long atMillis,
+      long ranMillis,
+      int restarts) {}
+
+  static Pod of(Json pod) {
+    String namespace = pod.text("/metadata/namespace");
+    String name = pod.text("/metadata/name");
+    Json ready = pod.condition("Ready");
+    long createdMillis = pod.millis("/metadata/creationTimestamp");
+    Crash crash = latestCrash(pod.list("/status/containerStatuses"), name);
+    // A sidecar ends with a signal when its Job is over, so the main containers come first.
+    crash = crash != null ? crash : latestCrash(pod.list("/status/initContainerStatuses"), name);
+    if (pod.text("/status/reason").equals("Evicted")) {
+      String text = Reconciler.line(EVICTED + "pod " + name + ": " + pod.text("/status/message"));
+      crash = new Crash(text, true, 0, "", ready.millis("/lastTransitionTime"), 0, 0);
+    }
+    return new Pod(
+        namespace.intern(),
+        name,
+        ownerOf(pod),
+        pod.text("/spec/nodeName").intern(),
+        agentOf(pod).has("/name"),
+        pod.has("/metadata/deletionTimestamp")
+            || pod.text("/status/phase").matches("Succeeded|Failed"),
+        pod.text("/status/phase").matches("Pending|") && !isInitialising(pod),
+        ready.is("/status"),
+        createdMillis,
+        pod.millis("/metadata/deletionTimestamp"),
+        Math.max(createdMillis, ready.millis("/lastTransitionTime")),
+        ready.is("/status") ? "" : Reconciler.line(trouble(pod, name, crash)),
+        crash);
+  }
+
+  /** Sidecars are init containers too, but they say nothing about progress. */
+  private static boolean isInitialising(Json pod) {
+    return pod.list("/spec/initContainers").stream()
+        .filter(one -> !one.has("/restartPolicy"))
+        .anyMatch(
+            one ->
+                pod.find("/status/initContainerStatuses", "name", one.text("/name"))
+                    .has("/state/running"));
+  }
+
+  /** Returns whether the kubelet has ended it for lack of resources. A drain deletes it instead. */
+  boolean isEvicted() {
+    return crash != null && crash.text.startsWith(EVICTED);
+  }
+
+  /** Returns the sidecar of a pod or a pod template. */
+  static Json agentOf(Json pod) {
+    return pod.find("/spec/initContainers", "name", AGENT);
+  }
+
+  static String ownerOf(Json object) {
+    Json owner = object.find("/metadata/ownerReferences", "controller", "true");
+    String kind = owner.text("/kind");
+    return Workload.key(
+        kind.equals("ReplicaSet") ? "Deployment" : kind,
+        object.text("/metadata/namespace"),
+        PodIds.withoutHash(owner.text("/name"), object.text("/metadata/labels/pod-template-hash")));
+  }
+
+  private static @Nullable Crash latestCrash(List<Json> containers, String pod) {
+    return containers.stream()
+        .flatMap(
+            one ->
+                Stream.of(one.at("/state/terminated"), one.at("/lastState/terminated"))
+                    .map(end -> crash(one, end, pod)))
+        .filter(crash -> crash.exitCode != 0)
+        .max(Comparator.comparingLong(Crash::atMillis))
+        .orElse(null);
+  }
+
+  private static Crash crash(Json container, Json end, String pod) {
+    int code = end.number("/exitCode", 0);
+    String reason = end.text("/reason");
+    String message = end.text("/message");
+    return new Crash(
+        (reason.matches("Error|") ? "exit code " + code : reason) + ": " + named(container, pod),
+        reason.equals("OOMKilled"),
+        code,
+        message.substring(Math.max(0, message.length() - MESSAGE_CHARS_MAX)),
+        end.millis("/finishedAt"),
+        end.millis("/startedAt") > 0 ? end.millis("/finishedAt") - end.millis("/startedAt") : 0,
+        container.number("/restartCount", 0));
+  }
+
+  /** The words stay the same while the kubelet alternates between trying and waiting. */
+  private static String trouble(Json pod, String name, @Nullable Crash crash) {
+    Json scheduled = pod.condition("PodScheduled");
+    if (scheduled.text("/status").equals("False")) {
+      return "unschedulable: pod "
+          + name
+          + ": "
+          + scheduled.text("/message").replaceFirst("(?s)\\.? (no new claims|preemption:).*", "");
+    }
+    List<Json> containers =
+        Stream.of("/status/initContainerStatuses", "/status/containerStatuses")
+            .flatMap(path -> pod.list(path).stream())
+            .toList();
+    for (Json container : containers) {
+      String reason = container.text("/state/waiting/reason");
+      if (reason.contains("Image")) {
+        return "failed pull: "
+            + named(container, name)
+            + " cannot get the image "
+            + container.text("/image");
+      } else if (reason.endsWith("Error")) {
+        return reason
+            + ": "
+            + named(container, name)
+            + ": "
+            + container.text("/state/waiting/message");
+      } else if (reason.equals("CrashLoopBackOff")) {
+        return crash == null ? reason + ": " + named(container, name) : crash.text;
+      }
+    }
+    return containers.stream()
+        .filter(one -> one.has("/state/running") && !one.is("/ready"))
+        .map(one -> "not ready: " + named(one, name))
+        .findFirst()
+        .orElse("not ready: pod " + name + " is " + pod.text("/status/phase"));
+  }
+
+  private static String named(Json container, String pod) {
+    return "container " + container.text("/name") + " of pod " + pod;
+  }
+
+  /** Returns when it should have started at the latest. */
+  long startDueMillis(Annotations annotations) {
+    return createdMillis
+        + (machine.isEmpty() ? annotations.scheduleMillis() : annotations.startMillis());
+  }
+}

@@ -1,0 +1,149 @@
+package io.phial.controller;
+
+import io.phial.protocol.PodIds;
+
+/** What the controller keeps of an object that may be watched. */
+sealed interface Workload {
+  /** Returns what all kinds have. */
+  Name name();
+
+  /** Names an object, as its pods and Jobs refer to it. */
+  static String key(String kind, String namespace, String name) {
+    return kind + " " + namespace + "/" + name;
+  }
+
+  /**
+   * Says which object a workload is.
+   *
+   * @param key see {@link Workload#key}
+   * @param id of its expectation. It always begins with its namespace
+   * @param isWanted false if it is not annotated, is suspended, or is being deleted
+   */
+  record Name(String key, String id, Annotations annotations, boolean isWanted) {
+    static Name of(String kind, Json object, Json template, String alias) {
+      String namespace = object.text("/metadata/namespace");
+      String name = object.text("/metadata/name");
+      Annotations annotations = Annotations.of(object, template);
+      return new Name(
+          Workload.key(kind, namespace, name),
+          PodIds.group(namespace, alias.isEmpty() ? name : alias),
+          annotations,
+          annotations.isWatched()
+              && !object.is("/spec/suspend")
+              // A time to live may delete a Job as soon as it has failed.
+              && (kind.equals("Job") || !object.has("/metadata/deletionTimestamp")));
+    }
+  }
+
+  /**
+   * A Deployment, StatefulSet or DaemonSet.
+   *
+   * @param spare how many pods a rollout or a drain may take away
+   * @param isNamedByAgents whether its sidecars, if it has any, beat under its id
+   * @param isStuck whether its rollout has passed its deadline
+   * @param refusal why Kubernetes cannot create its pods; may be empty
+   */
+  record Service(
+      Name name, int replicas, int spare, boolean isNamedByAgents, boolean isStuck, String refusal)
+      implements Workload {
+    /** From this length, a pod's name no longer holds all of it. */
+    private static final int CUT_NAME_CHARS = 57;
+
+    static Service of(String kind, Json object) {
+      Json template = object.at("/spec/template");
+      Json agent = Pod.agentOf(template);
+      String alias =
+          agent.has("/name")
+              ? agent.find("/env", "name", "PHIAL_AGENT_WORKLOAD").text("/value")
+              : template.text("/metadata/annotations/phial.io~1workload");
+      // A prefix that ended in punctuation would also cover other workloads.
+      boolean isAlias = alias.matches("[\\w.-]*[A-Za-z0-9]");
+      boolean isPlain = alias.isEmpty() && object.text("/metadata/name").length() < CUT_NAME_CHARS;
+      boolean isDaemon = kind.equals("DaemonSet");
+      int replicas =
+          isDaemon
+              ? object.number("/status/desiredNumberScheduled", 0)
+              : object.number("/spec/replicas", 1);
+      String unavailable =
+          object.text(
+              "/spec/"
+                  + (kind.equals("Deployment") ? "strategy" : "updateStrategy")
+                  + "/rollingUpdate/maxUnavailable");
+      return new Service(
+          Name.of(kind, object, template, isAlias ? alias : ""),
+          replicas,
+          Math.max(1, share(unavailable, replicas)),
+          (isAlias || isPlain) && !agent.find("/env", "name", "PHIAL_AGENT_GROUP").has("/name"),
+          object.condition("Progressing").text("/reason").equals("ProgressDeadlineExceeded"),
+          Reconciler.line(object.condition("ReplicaFailure").text("/message")));
+    }
+
+    private static int share(String text, int replicas) {
+      if (text.matches("\\d{1,3}%")) {
+        return (int) Math.ceil(replicas / 100.0 * Integer.parseInt(text.replace("%", "")));
+      }
+      return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
+    }
+  }
+
+  /**
+   * A CronJob.
+   *
+   * @param scheduledMillis when it was last due and got a Job, or 0
+   */
+  record CronJob(Name name, String schedule, String zone, long scheduledMillis)
+      implements Workload {
+    static CronJob of(Json object) {
+      return new CronJob(
+          Name.of("CronJob", object, object.at("/spec/jobTemplate/spec/template"), ""),
+          Reconciler.line(object.text("/spec/schedule")),
+          object.text("/spec/timeZone"),
+          object.millis("/status/lastScheduleTime"));
+    }
+  }
+
+  /**
+   * A Job, which is one run.
+   *
+   * @param uid tells it from an earlier one with the same name
+   * @param owner the key of its CronJob, if it has one
+   * @param endMillis 0 until it has ended
+   * @param failure why it has failed; empty if it has not
+   * @param deletedMillis 0 while it exists
+   */
+  record Job(
+      Name name,
+      String uid,
+      String owner,
+      boolean hasDeadline,
+      long createdMillis,
+      long startMillis,
+      long endMillis,
+      String failure,
+      long deletedMillis)
+      implements Workload {
+    static Job of(Json object) {
+      Json failed = object.condition("Failed");
+      Json end = failed.is("/status") ? failed : object.condition("Complete");
+      return new Job(
+          Name.of("Job", object, object.at("/spec/template"), ""),
+          object.text("/metadata/uid"),
+          Pod.ownerOf(object),
+          object.has("/spec/activeDeadlineSeconds"),
+          object.millis("/metadata/creationTimestamp"),
+          object.millis("/status/startTime"),
+          end.is("/status") ? end.millis("/lastTransitionTime") : 0,
+          failed.is("/status") ? failed.text("/reason") + ": " + failed.text("/message") : "",
+          0);
+    }
+
+    Job deletedAt(long millis) {
+      return new Job(
+          name, uid, owner, hasDeadline, createdMillis, startMillis, endMillis, failure, millis);
+    }
+
+    boolean isOfCronJob() {
+      return owner.startsWith("CronJob ");
+    }
+  }
+}

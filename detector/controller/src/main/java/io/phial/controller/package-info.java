@@ -1,0 +1,7 @@
+/**
+ * The controller tells the nodes what Kubernetes wants and knows, through their public API. Start
+ * reading at {@code Reconciler}. Only {@code Main}, {@code KubernetesWatch} and {@code HttpNodes}
+ * use sockets or a clock. All times are Unix times in milliseconds, as Kubernetes reports them.
+ */
+@org.jspecify.annotations.NullMarked
+package io.phial.controller;

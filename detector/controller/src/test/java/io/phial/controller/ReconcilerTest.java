@@ -1,0 +1,362 @@
+package io.phial.controller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.controller.Workload.CronJob;
+import io.phial.controller.Workload.Job;
+import io.phial.controller.Workload.Service;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.dataformat.yaml.YAMLMapper;
+
+/** The objects are written as Kubernetes lists them. Time begins at midnight. */
+class ReconcilerTest implements Nodes {
+  private static final long MIDNIGHT = Instant.parse("2026-06-01T00:00:00Z").toEpochMilli();
+  private static final String WATCH = "phial.io/watch: 'true'";
+  private static final String READY = "phase: Running, conditions: [{type: Ready, status: 'True'}]";
+
+  private final Map<String, Workload> workloads = new TreeMap<>();
+  private final Map<String, Pod> pods = new TreeMap<>();
+  private final Map<String, Map<String, String>> expected = new TreeMap<>();
+  private final List<String> reports = new ArrayList<>();
+  private final List<String> dead = new ArrayList<>();
+  private Reconciler reconciler = new Reconciler(this);
+  private boolean isSettled = true;
+  private boolean hasTime = true;
+  private long nowMillis = MIDNIGHT;
+  private int writes;
+  private long machineMillis;
+
+  @Test
+  void shouldFollowTheReplicasAndAllowForARollout() throws IOException {
+    deployment(WATCH, 8);
+    pod("a", READY);
+    pass(2);
+    assertThat(web()).containsEntry("min", "1").containsEntry("live", "1");
+    "bcdefgh".chars().forEach(name -> pod(Character.toString(name), READY));
+    pass(2);
+    assertThat(web()).containsEntry("min", "6").doesNotContainKey("fault");
+    deployment("phial.io/min: '8'", 8);
+    pass(2);
+    assertThat(web()).containsEntry("min", "8");
+    int before = writes;
+    pass(600);
+    assertThat(writes).isEqualTo(before);
+  }
+
+  @Test
+  void shouldForgetWhatWasScaledToZeroWhileItWasAwayButNothingOfOthers() throws IOException {
+    deployment(WATCH, 1);
+    pass(2);
+    expected.put("shop/other", Map.of("min", "1"));
+    deployment(WATCH, 0);
+    reconciler = new Reconciler(this);
+    pass(60);
+    assertThat(expected).containsOnlyKeys("shop/other");
+  }
+
+  @Test
+  void shouldForgetInTimeWhileOtherWorkloadsUseUpEachPass() throws IOException {
+    deployment(WATCH, 1);
+    pass(2);
+    workloads.clear();
+    cronJob("");
+    hasTime = false;
+    pass(60);
+    assertThat(expected).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "containerStatuses: [{name: app, image: x, state: {waiting: {reason: ErrImagePull}}}] | failed pull: container app of pod a cannot get the image x",
+        "conditions: [{type: PodScheduled, status: 'False', message: 'No cpu. preemption: none'}] | unschedulable: pod a: No cpu",
+        "containerStatuses: [{name: app, state: {running: {}}}] | not ready: container app of pod a"
+      })
+  void shouldNameTheCauseOnceAPodIsLate(String status, String cause) throws IOException {
+    deployment(WATCH, 1);
+    pod("a", status);
+    pass(100);
+    assertThat(web()).doesNotContainKey("fault");
+    isSettled = false;
+    pass(30);
+    assertThat(web()).doesNotContainKey("fault");
+    isSettled = true;
+    pass(2);
+    assertThat(web()).containsEntry("fault", cause);
+    reconciler = new Reconciler(this);
+    isSettled = false;
+    pass(2);
+    assertThat(web()).containsEntry("fault", cause);
+  }
+
+  @Test
+  void shouldTellOfAnOomKillAlthoughTheContainerIsBack() throws IOException {
+    deployment(WATCH, 1);
+    pod(
+        "a",
+        READY
+            + ", containerStatuses: [{name: app, lastState: {terminated: {reason: OOMKilled, exitCode: 137, finishedAt: "
+            + now()
+            + "}}}]");
+    pass(2);
+    assertThat(web()).containsEntry("fault", "OOMKilled: container app of pod a");
+    pass(60);
+    assertThat(web()).doesNotContainKey("fault");
+  }
+
+  @Test
+  void shouldTellOfPodsThatAreNeverCreated() throws IOException {
+    deployment(WATCH, 2);
+    pod("a", READY);
+    pass(130);
+    assertThat(web()).containsEntry("fault", "missing pods: it has 1 and wants 2");
+  }
+
+  @Test
+  void shouldRetireOnlyDeadPodsThatNoLongerExist() throws IOException {
+    deployment(WATCH, 1);
+    pod("a", READY);
+    dead.addAll(List.of("shop/web/a", "shop/web/gone", "shop/unwatched/gone"));
+    pass(20);
+    assertThat(dead).containsExactly("shop/web/a", "shop/unwatched/gone");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "phial.io/min: two | the value of phial.io/min is invalid",
+        "phial.io/http: 80/ | phial.io/http is unknown, or belongs on the pod template",
+        "phial.io/workload: ../bank/web | phial.io/workload is unknown",
+        "phial.io/description: refuse | the nodes say no"
+      })
+  void shouldShowAWrongAnnotationInItsOwnNamespace(String annotation, String problem)
+      throws IOException {
+    deployment(annotation, 1);
+    pass(2);
+    assertThat(expected.keySet()).allMatch(id -> id.matches("shop/\\w+"));
+    assertThat(expected.get("shop/_annotations").get("fault"))
+        .startsWith("Deployment shop/web: " + problem);
+    deployment(WATCH, 1);
+    pass(120);
+    assertThat(expected).containsOnlyKeys("shop/web");
+  }
+
+  @Test
+  void shouldReportEachRunOnceAcrossARestart() throws IOException {
+    cronJob("");
+    job("old", "Failed");
+    pass(2);
+    job("new", "Running");
+    pass(10);
+    job("new", "Complete");
+    pass(10);
+    job("unseen", "Failed");
+    reconciler = new Reconciler(this);
+    pass(10);
+    assertThat(reports)
+        .containsExactly("old END Why: failed", "new START ", "new END ", "unseen END Why: failed");
+    assertThat(expected.get("shop/backup"))
+        .containsEntry("cron", "0 3 * * *")
+        .containsEntry("tz", "Europe/Berlin");
+  }
+
+  @Test
+  void shouldReportAMissedRunOnceButNoneWhileSuspended() throws IOException {
+    cronJob("");
+    pass(3_600 + 290);
+    assertThat(reports).isEmpty();
+    pass(3_600);
+    assertThat(reports)
+        .singleElement()
+        .asString()
+        .contains("missed: Kubernetes started no Job at", "03:00");
+    cronJob("suspend: true,");
+    pass(86_400);
+    assertThat(expected).isEmpty();
+    cronJob("");
+    pass(600);
+    assertThat(reports).hasSize(1);
+  }
+
+  @Test
+  void shouldReportARunThatHangs() throws IOException {
+    cronJob("");
+    job("one", "Running");
+    pass(7_200);
+    assertThat(reports)
+        .containsExactly("one START ", "one LATE too long: it has not ended within 1h");
+  }
+
+  @Test
+  void shouldTellOfAnEviction() throws IOException {
+    deployment(WATCH, 1);
+    pod(
+        "a",
+        "phase: Failed, reason: Evicted, message: low on disk, conditions: [{type: Ready, lastTransitionTime: "
+            + now()
+            + "}]");
+    pod("b", READY);
+    pass(2);
+    assertThat(web()).containsEntry("fault", "Evicted: pod a: low on disk");
+  }
+
+  @Test
+  void shouldWaitForAPodThatStopsSlowly() throws IOException {
+    deployment(WATCH, 1);
+    String metadata = owner("ReplicaSet", "web") + ", deletionTimestamp: '2026-06-01T00:10:00Z'";
+    pods.put("a", Pod.of(object("a", metadata, "spec: {nodeName: m}")));
+    pass(600);
+    assertThat(web()).doesNotContainKey("fault");
+    pass(130);
+    assertThat(web()).containsKey("fault");
+  }
+
+  @Test
+  void shouldLetADaemonStartAgainWithItsMachine() throws IOException {
+    String status = "status: {desiredNumberScheduled: 1}";
+    workloads.put(
+        "web", Service.of("DaemonSet", object("web", "annotations: {" + WATCH + "}", status)));
+    pods.put("a", Pod.of(object("a", owner("DaemonSet", "web"), "spec: {nodeName: m}")));
+    machineMillis = nowMillis;
+    pass(110);
+    assertThat(web()).doesNotContainKey("fault");
+    pass(20);
+    assertThat(web()).containsKey("fault");
+  }
+
+  @Test
+  void shouldReportAFailedJobThatIsAlreadyBeingDeleted() throws IOException {
+    String metadata = "annotations: {" + WATCH + "}, deletionTimestamp: " + now();
+    String status =
+        "status: {conditions: [{type: Failed, status: 'True', reason: Why, lastTransitionTime: "
+            + now()
+            + "}]}";
+    workloads.put("once", Job.of(object("once", metadata, status)));
+    pass(2);
+    assertThat(reports).containsExactly("once END Why: ");
+  }
+
+  @Test
+  void shouldReportAJobThatNeverStartsButNotASlowInitContainer() throws IOException {
+    String template =
+        "spec: {schedule: '@daily', jobTemplate: {metadata: {annotations: {" + WATCH + "}}}}";
+    workloads.put("backup", CronJob.of(object("backup", "", template)));
+    workloads.put(
+        "queued",
+        Job.of(
+            object(
+                "queued",
+                owner("CronJob", "backup") + ", creationTimestamp: " + now(),
+                "spec: {suspend: true}")));
+    job("slow", "Running");
+    String rest =
+        "spec: {nodeName: m, initContainers: [{name: dump}]}, status: {phase: Pending, initContainerStatuses: [{name: dump, state: {running: {}}}]}";
+    pods.put("a", Pod.of(object("a", owner("Job", "slow"), rest)));
+    pass(600);
+    assertThat(reports)
+        .containsExactly("slow START ", "queued LATE missed: Job shop/queued has not started");
+  }
+
+  private void pass(int seconds) throws IOException {
+    for (int i = 0; i < seconds; i += 2) {
+      nowMillis += 2_000;
+      var byOwner = pods.values().stream().collect(Collectors.groupingBy(Pod::owner));
+      var machines = Map.of("m", new Cluster.Machine("m", true, machineMillis, false));
+      reconciler.pass(
+          new Cluster(List.copyOf(workloads.values()), byOwner, machines, isSettled),
+          nowMillis,
+          () -> hasTime);
+    }
+  }
+
+  private Map<String, String> web() {
+    return expected.get("shop/web");
+  }
+
+  private String now() {
+    return "'" + Instant.ofEpochMilli(nowMillis) + "'";
+  }
+
+  private static Json object(String name, String metadata, String rest) {
+    return new Json(
+        new YAMLMapper()
+            .readTree(
+                "{metadata: {namespace: shop, name: %s, uid: %s, %s}, %s}"
+                    .formatted(name, name, metadata, rest)));
+  }
+
+  private static String owner(String kind, String name) {
+    return "ownerReferences: [{controller: true, kind: %s, name: %s}]".formatted(kind, name);
+  }
+
+  private void deployment(String annotations, int replicas) {
+    String spec =
+        "spec: {replicas: " + replicas + ", strategy: {rollingUpdate: {maxUnavailable: 25%}}}";
+    workloads.put(
+        "web", Service.of("Deployment", object("web", "annotations: {" + annotations + "}", spec)));
+  }
+
+  private void pod(String name, String status) {
+    String metadata =
+        owner("ReplicaSet", "web-7d")
+            + ", labels: {pod-template-hash: 7d}, creationTimestamp: "
+            + now();
+    String rest = "spec: {nodeName: m}, status: {" + status + "}";
+    pods.put(name, Pod.of(object(name, metadata, rest)));
+  }
+
+  private void cronJob(String spec) {
+    String rest = "spec: {" + spec + " schedule: '0 3 * * *', timeZone: Europe/Berlin}";
+    workloads.put("backup", CronJob.of(object("backup", "annotations: {" + WATCH + "}", rest)));
+  }
+
+  private void job(String name, String condition) {
+    String status =
+        "status: {startTime: %s, conditions: [{type: %s, status: 'True', reason: Why, message: failed, lastTransitionTime: %s}]}"
+            .formatted(now(), condition, now());
+    workloads.put(name, Job.of(object(name, owner("CronJob", "backup"), status)));
+  }
+
+  @Override
+  public Listing expectations() {
+    return new Listing(new HashMap<>(expected), false);
+  }
+
+  @Override
+  public List<String> deadPods() {
+    return List.copyOf(dead);
+  }
+
+  @Override
+  public void expect(String id, Map<String, String> options) throws IOException {
+    if (options.containsValue("refuse")) {
+      throw new RefusedException("the nodes say no");
+    }
+    writes++;
+    expected.put(id, Map.copyOf(options));
+  }
+
+  @Override
+  public void forget(String id) {
+    expected.remove(id);
+    dead.remove(id);
+  }
+
+  @Override
+  public void report(String id, JobRules.Event event) {
+    reports.add(event.key() + " " + event.failure());
+  }
+}
