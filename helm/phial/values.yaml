@@ -6,6 +6,7 @@ replicas: 3
 image:
   repository: phial
   tag: ""            # the chart's appVersion when empty
+  digest: ""         # such as sha256:…; it wins over the tag
   pullPolicy: IfNotPresent
   pullSecrets: []    # names of secrets
 
@@ -33,6 +34,37 @@ node:
   # Java options that override the image's, for example -XX:MaxRAMPercentage=50.
   jvmOptions: ""
   extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
+# Watches annotated Deployments, StatefulSets, DaemonSets, CronJobs and Jobs: see docs/guides/workloads.md.
+# It may list and watch those, pods and machines in all namespaces. It needs auth.kubernetes.enabled or auth.open.
+controller:
+  enabled: true
+  resources:
+    requests: {cpu: 50m, memory: 160Mi}
+    limits: {memory: 256Mi}
+  jvmOptions: ""     # such as -Xmx256m, together with a higher limit
+
+# For the nodes' calls to receivers, webhooks and key sets. They always call the cluster's own names directly.
+proxy:
+  http: ""           # such as http://proxy.corp:3128; put one with a password into node.extraEnv, from a Secret
+  https: ""
+  except: []         # more domains, addresses or networks to call directly
+
+# For all pods of the chart. On OpenShift, set runAsUser, runAsGroup and fsGroup to null, and it assigns them.
+# Elsewhere, any ids will do, but the nodes need an fsGroup to read their keys.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 
 auth:
   # Turns access control off: anyone who can reach the nodes can read and change every verdict.
@@ -45,9 +77,10 @@ auth:
     # Nodes fetch this with their own service-account token, so it must be the API server.
     jwksUrl: https://kubernetes.default.svc/openid/v1/jwks
 
-# What must exist: see docs/guides/expectations.md. A job can also have tz, grace and maxRun, or interval instead of cron.
-#   - {id: shop/web, min: 2}
-#   - {id: shop/backup, cron: "0 3 * * *", pingSecret: {name: phial-pings, key: backup}}
+# What must exist outside annotated workloads: see docs/guides/expectations.md. A change restarts no node, unless it names
+# another Secret than <fullname>-pings. A job can also have tz, grace and maxRun, or interval instead of cron.
+#   - {id: office/printers, min: 2}
+#   - {id: office/backup, cron: "0 3 * * *", pingSecret: {name: phial-pings, key: backup}}
 expectations: []
 
 alerts:
@@ -85,11 +118,14 @@ secrets:
     caKey: ""            # the entry with the certificates to trust, such as ca.crt
 
 # Adds the agent to pods with an annotation such as phial.io/http, if the cluster has MutatingAdmissionPolicies.
-# They apply to all namespaces, so enable this in only one release.
+# Give a second release other namespaces. The annotation phial.io/inject: "false" leaves a pod alone.
 inject:
   enabled: true
   apiVersion: ""     # v1 or v1beta1; when empty, Helm asks the cluster, which `helm template` cannot
   resources: {}      # of the sidecar; the library chart's when empty
+  securityContext: {} # of the sidecar; when empty it is restricted, and runs as the pod's user
+  namespaceSelector:
+    matchExpressions: [{key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}]
 
 ports:
   gossip: 7946
@@ -151,6 +187,9 @@ probes:
 darkMachines:
   enabled: false
   dryRun: false      # only report, and grant no right to change pods
+  resources:         # of the agent on each machine
+    requests: {cpu: 50m, memory: 40Mi}
+    limits: {memory: 160Mi}
 
 podDisruptionBudget:
   enabled: true
@@ -200,6 +239,7 @@ serviceAccount:
   name: ""
   annotations: {}
 
+commonLabels: {}     # for all objects and pods
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}

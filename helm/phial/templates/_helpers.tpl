@@ -26,6 +26,9 @@ app.kubernetes.io/component: node
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- with .Values.commonLabels }}
+{{ toYaml . }}
+{{- end }}
 {{- end -}}
 
 {{- define "phial.headless" -}}
@@ -53,7 +56,21 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 
 {{- define "phial.image" -}}
-{{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
+{{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
+{{- end -}}
+
+{{/* Not empty if the controller runs. The nodes must be able to accept its token. */}}
+{{- define "phial.hasController" -}}
+{{- if and .Values.controller.enabled (or .Values.auth.open .Values.auth.kubernetes.enabled) -}}
+yes
+{{- end -}}
+{{- end -}}
+
+{{/* A hash of the settings that need a restart. The nodes reload the others. */}}
+{{- define "phial.restartHash" -}}
+{{- $secret := include (print .Template.BasePath "/config.yaml") . | fromYaml -}}
+{{- $settings := get $secret.stringData "phial.yaml" | fromYaml -}}
+{{ omit $settings "expect.ids" "probe.targets" "alerts.receivers" "alerts.watchdog-url" | toJson | sha256sum }}
 {{- end -}}
 
 {{/* Not empty when the API is meant to be reached from outside the Kubernetes cluster. */}}

@@ -24,18 +24,26 @@ admissionregistration.k8s.io/{{ $version }}
 {{- end -}}
 {{- end -}}
 
-{{/* The pods that get an agent. Those that it would make invalid get none. Our own charts set ca and config. */}}
+{{/* The annotations that ask for no agent: those of our own charts, and those that only the controller reads. */}}
+{{- define "phial.notForAgent" -}}
+['phial.io/ca', 'phial.io/config', 'phial.io/watch', 'phial.io/min', 'phial.io/grace', 'phial.io/max-run', 'phial.io/description', 'phial.io/runbook']
+{{- end -}}
+
+{{/* The pods that get an agent. Those that it would make invalid get none. */}}
 {{- define "phial.injectMatch" -}}
 failurePolicy: Ignore
 reinvocationPolicy: Never
 matchConstraints:
+  namespaceSelector: {{ toJson .Values.inject.namespaceSelector }}
   resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}
 matchConditions:
   - name: annotated
     expression: >-
       has(object.metadata.annotations) &&
-      object.metadata.annotations.exists(key, key.startsWith('phial.io/') && !(key in ['phial.io/ca', 'phial.io/config']))
+      object.metadata.annotations.exists(key, key.startsWith('phial.io/') && !(key in {{ include "phial.notForAgent" . }}))
+  - name: not-refused
+    expression: object.metadata.?annotations[?'phial.io/inject'].orValue('') != 'false'
   - name: not-static
     expression: "!object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue()"
   - name: linux

@@ -32,7 +32,10 @@
 {{- end -}}
 {{- range .Values.expectations -}}
 {{- $options := omit . "id" "pingSecret" -}}
-{{- with .pingSecret }}{{ $_ := set $options "secretFile" (printf "/etc/phial/pings/%s/%s" .name .key) }}{{ end -}}
+{{- with .pingSecret -}}
+{{- $directory := eq .name (print (include "phial.fullname" $) "-pings") | ternary "own-pings" (print "pings/" .name) -}}
+{{- $_ := set $options "secretFile" (printf "/etc/phial/%s/%s" $directory .key) -}}
+{{- end -}}
 {{- if and (omit $options "min") (or .min (not (or .cron .interval))) -}}
 {{- fail (printf "expectations: the job %s needs cron or interval, and cannot have min" .id) -}}
 {{- end -}}
@@ -54,6 +57,18 @@
 {{- $_ := set $defaults "clients.redirect" false -}}
 {{- end -}}
 {{- end -}}
+{{- $given := deepCopy .Values.node.config -}}
+{{- if include "phial.hasController" . -}}
+{{- if not .Values.auth.open -}}
+{{- $_ := set $own "auth.kubernetes-controller" (printf "%s/%s-controller" .Release.Namespace (include "phial.fullname" .)) -}}
+{{- end -}}
+{{- $controller := "_kubernetes/controller description='Without it Phial misses failed Jobs and stuck rollouts'" -}}
+{{- if hasKey $given "expect.ids" -}}
+{{- $_ := set $given "expect.ids" (printf "%v,%s" (get $given "expect.ids") $controller) -}}
+{{- else -}}
+{{- $_ := set $own "expect.ids" (append (dig "expect.ids" (list) $own) $controller) -}}
+{{- end -}}
+{{- end -}}
 {{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
 {{- $elsewhere = concat $elsewhere (list "webhooks.secret" "webhooks.secret-file" "alerts.receivers-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
 {{- range $key, $_ := .Values.node.config -}}
@@ -66,8 +81,9 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "phial.fullname" . }}-config
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
 type: Opaque
 stringData:
   phial.yaml: |
-    {{- merge (dict) .Values.node.config $own $defaults | toYaml | nindent 4 }}
+    {{- merge (dict) $given $own $defaults | toYaml | nindent 4 }}

@@ -15,6 +15,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $agent }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- $labels | nindent 4 }}
 automountServiceAccountToken: false
 ---
@@ -22,6 +23,7 @@ apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: {{ $agent }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- $labels | nindent 4 }}
 spec:
   selector:
@@ -50,7 +52,7 @@ spec:
         - name: {{ . }}
         {{- end }}
       {{- end }}
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+      securityContext: {{ toJson .Values.podSecurityContext }}
       containers:
         - name: agent
           image: {{ include "phial.image" . }}
@@ -77,10 +79,8 @@ spec:
             periodSeconds: 30
             timeoutSeconds: 5
             failureThreshold: 4
-          resources:
-            requests: {cpu: 50m, memory: 40Mi}
-            limits: {memory: 160Mi}
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          resources: {{ toJson .Values.darkMachines.resources }}
+          securityContext: {{ toJson .Values.securityContext }}
           volumeMounts: [{name: access, mountPath: /etc/phial/access, readOnly: true}]
       volumes:
         - name: access
@@ -99,8 +99,6 @@ metadata:
 rules:
   - {apiGroups: [""], resources: [nodes, pods], verbs: [list]}
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
-  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]}
-  - {apiGroups: [""], resources: [events], verbs: [create]}
   {{- if not .Values.darkMachines.dryRun }}
   - {apiGroups: [""], resources: [pods/status], verbs: [patch]}
   {{- end }}
@@ -112,6 +110,27 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $global }}}
 subjects: [{kind: ServiceAccount, name: {{ include "phial.serviceAccount" . }}, namespace: {{ .Release.Namespace }}}]
+{{- $leases := dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "get") }}
+{{- $events := dict "apiGroups" (list "") "resources" (list "events") "verbs" (list "create") }}
+{{- range $namespace, $rule := dict "kube-node-lease" $leases "default" $events }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $global }}
+  namespace: {{ $namespace }}
+  labels: {{- $labels | nindent 4 }}
+rules: [{{ toJson $rule }}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $global }}
+  namespace: {{ $namespace }}
+  labels: {{- $labels | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $global }}}
+subjects: [{kind: ServiceAccount, name: {{ include "phial.serviceAccount" $ }}, namespace: {{ $.Release.Namespace }}}]
+{{- end }}
 ---
 # Whoever may patch a pod's status can also redirect its traffic, through its labels or its address.
 apiVersion: admissionregistration.k8s.io/v1

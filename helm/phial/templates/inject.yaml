@@ -3,7 +3,7 @@
 {{- $name := printf "%s.%s" (include "phial.fullname" .) .Release.Namespace }}
 {{- $caAnnotation := printf "%s.ca.phial.io/%s" .Release.Namespace (include "phial.fullname" .) }}
 {{- $agent := dict "image" (include "phial.image" .) "pullPolicy" .Values.image.pullPolicy
-  "nodes" (include "phial.agentNodes" .) "resources" .Values.inject.resources }}
+  "nodes" (include "phial.agentNodes" .) "resources" .Values.inject.resources "securityContext" .Values.inject.securityContext }}
 {{- /* Any fixed port could be one that the program needs. Without the sleep, an exit may precede the agent's hook. */}}
 {{- $defaults := dict "port" "'0'" "exitWait" "(variables.sleeps ? '' : '10s')" }}
 {{- $known := list }}
@@ -38,7 +38,8 @@ spec:
     - name: wrong
       expression: >-
         object.metadata.annotations.filter(key,
-        key.startsWith('phial.io/') && key != 'phial.io/ca' && !(key in variables.valid))
+        key.startsWith('phial.io/') && !(key in {{ include "phial.notForAgent" . }}) && !(key in variables.valid) &&
+        !(key == 'phial.io/inject' && object.metadata.annotations[key] == 'true'))
     - name: sleeps
       expression: >-
         object.spec.restartPolicy == 'Always' && object.spec.terminationGracePeriodSeconds >= 10 &&
@@ -57,6 +58,11 @@ spec:
           [JSONPatch{op: 'add', path: '/spec/initContainers/0', value: {{ include "phial.cel" $container }} }] +
           (size(variables.wrong) == 0 ? [] : [JSONPatch{op: 'add', path: '/spec/initContainers/0/env/-',
             value: {'name': 'POD_WRONG_ANNOTATION', 'value': string(variables.wrong[0])} }]) +
+          {{- if not .Values.inject.securityContext }}
+          // The agent runs as the pod's user or the image's, but never as root.
+          (object.spec.?securityContext.?runAsUser.orValue(1) == 0 ? [] :
+            [JSONPatch{op: 'remove', path: '/spec/initContainers/0/securityContext/runAsUser'}]) +
+          {{- end }}
           // A pod is refused if its containers ask for more than its own budget.
           (has(object.spec.resources) ? [JSONPatch{op: 'remove', path: '/spec/initContainers/0/resources'}] : []) +
           ('phial.io/process' in variables.valid && !has(object.spec.shareProcessNamespace) && !object.spec.?hostPID.orValue(false)

@@ -15,6 +15,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $fullname }}-{{ $purpose }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" $ | nindent 4 }}
   annotations: {helm.sh/resource-policy: keep}
 type: Opaque
@@ -42,7 +43,7 @@ data: {{ dict $given.key (b64enc $given.value) | toJson }}
 {{- $plan := dict "name" $fullname "namespace" .Release.Namespace "entries" $entries "tlsSecret" $tls "hosts" $hosts }}
 {{- $labels := set (include "phial.labels" . | fromYaml) "app.kubernetes.io/component" "keys" }}
 {{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
-{{- $metadata := dict "name" $name "labels" $labels "annotations" $hook | toYaml | nindent 2 }}
+{{- $metadata := dict "name" $name "namespace" .Release.Namespace "labels" $labels "annotations" $hook | toYaml | nindent 2 }}
 {{- $pod := include "phial.keysPod" (dict "root" . "name" $name "labels" $labels "plan" $plan) }}
 ---
 apiVersion: v1
@@ -74,6 +75,7 @@ kind: Job
 metadata:
   # kubectl applies a hook like any other object, and a Job's pod cannot be changed.
   name: {{ $name }}-{{ sha256sum $pod | trunc 7 }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- toYaml $labels | nindent 4 }}
   annotations:
     {{- toYaml $hook | nindent 4 }}
@@ -108,7 +110,7 @@ spec:
   {{- with $values.affinity.nodeAffinity }}
   affinity: {nodeAffinity: {{ toJson . }}}
   {{- end }}
-  securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, seccompProfile: {type: RuntimeDefault}}
+  securityContext: {{ toJson $values.podSecurityContext }}
   containers:
     - name: keys
       image: {{ include "phial.image" .root }}
@@ -119,7 +121,7 @@ spec:
       resources:
         requests: {cpu: 100m, memory: 128Mi}
         limits: {memory: 256Mi}
-      securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+      securityContext: {{ toJson $values.securityContext }}
       volumeMounts: [{name: tmp, mountPath: /tmp}]
   volumes: [{name: tmp, emptyDir: {medium: Memory, sizeLimit: 8Mi}}]
 {{- end }}

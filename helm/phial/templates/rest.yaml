@@ -4,6 +4,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "phial.serviceAccount" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
@@ -16,6 +17,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "phial.fullname" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
@@ -31,6 +33,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "phial.fullname" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   podSelector:
@@ -74,6 +77,10 @@ spec:
       {{- if .Values.networkPolicy.apiFrom }}
       from:
         {{- toYaml .Values.networkPolicy.apiFrom | nindent 8 }}
+        {{- if include "phial.hasController" . }}
+        - podSelector:
+            matchLabels: {{- include "phial.selectorLabels" . | replace "component: node" "component: controller" | nindent 14 }}
+        {{- end }}
       {{- else if eq (include "phial.apiIsPublic" .) "" }}
       from:
         - namespaceSelector: {}
@@ -90,6 +97,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "phial.fullname" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "phial.labels" . | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}

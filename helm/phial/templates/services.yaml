@@ -3,6 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "phial.headless" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   clusterIP: None
@@ -19,6 +20,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "phial.fullname" . }}-agents
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   selector: {{- include "phial.selectorLabels" . | nindent 4 }}
@@ -33,6 +35,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "phial.fullname" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   clusterIP: None
@@ -56,6 +59,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "phial.fullname" $ }}-{{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" $ | nindent 4 }}
   {{- with $service.annotations }}
   annotations: {{- toYaml . | nindent 4 }}

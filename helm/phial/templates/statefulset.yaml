@@ -8,11 +8,14 @@
 {{- if not .Values.auth.open }}{{ $_ := set $keyFiles "jwks" "keys" }}{{ end -}}
 {{- if .Values.secrets.alerts.existingSecret }}{{ $_ := set $keyFiles "alerts" "receivers" }}{{ end -}}
 {{- $pings := list -}}
-{{- range .Values.expectations }}{{ with .pingSecret }}{{ $pings = append $pings . }}{{ end }}{{ end -}}
+{{- $ownPings := print (include "phial.fullname" .) "-pings" -}}
+{{- range .Values.expectations }}{{ with .pingSecret }}{{ if ne .name $ownPings }}{{ $pings = append $pings . }}{{ end }}{{ end }}{{ end -}}
+{{- $evict := "cluster-autoscaler.kubernetes.io/safe-to-evict" -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "phial.fullname" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
@@ -30,7 +33,11 @@ spec:
         {{- include "phial.labels" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        phial.io/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}
+        phial.io/config: {{ include "phial.restartHash" . }}
+        {{- if not (hasKey .Values.podAnnotations $evict) }}
+        # The other nodes have copies of all that is in its empty directories.
+        {{ $evict }}: "true"
+        {{- end }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "phial.serviceAccount" . }}
@@ -49,18 +56,12 @@ spec:
         {{- end }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
         {{- $low := false }}
         {{- range $ports := include "phial.clientPorts" . | fromYaml }}
         {{- range $ports }}{{ if lt (int .port) 1024 }}{{ $low = true }}{{ end }}{{ end }}
         {{- end }}
-        {{- if $low }}
+        {{- if and $low (not .Values.podSecurityContext.sysctls) }}
         # Allows ports below 1024 without root or extra capabilities.
         sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: "0"}]
         {{- end }}
@@ -120,6 +121,14 @@ spec:
             - name: _JAVA_OPTIONS
               value: {{ . | quote }}
             {{- end }}
+            {{- range $name, $value := dict "HTTP_PROXY" .Values.proxy.http "HTTPS_PROXY" .Values.proxy.https }}
+            {{- with $value }}
+            - {name: {{ $name }}, value: {{ quote . }}}
+            {{- end }}
+            {{- end }}
+            {{- if or .Values.proxy.http .Values.proxy.https }}
+            - {name: NO_PROXY, value: {{ concat (list "svc" .Values.clusterDomain) .Values.proxy.except | join "," | quote }}}
+            {{- end }}
             {{- with .Values.node.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: gossip-udp, containerPort: {{ .Values.ports.gossip }}, protocol: UDP}
@@ -142,11 +151,7 @@ spec:
             httpGet: {path: /readyz, port: health}
             {{- toYaml .Values.probes.readiness | nindent 12 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
+          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/phial/config, readOnly: true}
             {{- range $purpose, $_ := $keyFiles }}
@@ -161,8 +166,10 @@ spec:
             {{- if $pings }}
             - {name: pings, mountPath: /etc/phial/pings, readOnly: true}
             {{- end }}
+            - {name: own-pings, mountPath: /etc/phial/own-pings, readOnly: true}
             - {name: data, mountPath: /var/lib/phial}
             - {name: tmp, mountPath: /tmp}
+            {{- with .Values.node.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
           secret:
@@ -197,8 +204,14 @@ spec:
               - secret: {name: {{ quote .name }}, items: [{key: {{ quote .key }}, path: {{ .name }}/{{ .key }}}]}
               {{- end }}
         {{- end }}
+        # Always mounted, so that a new job restarts no node.
+        - name: own-pings
+          projected:
+            defaultMode: 0440
+            sources: [{secret: {name: {{ $ownPings }}, optional: true}}]
         - name: tmp
-          emptyDir: {sizeLimit: 64Mi}
+          emptyDir: {medium: Memory, sizeLimit: 64Mi}
+        {{- with .Values.node.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
         {{- if not .Values.persistence.enabled }}
         - name: data
           emptyDir: {sizeLimit: {{ .Values.persistence.size }}}

@@ -15,7 +15,7 @@ rejects unknown settings. The phial chart builds its admission policy from these
 */}}
 {{- define "phial.agent" -}}
 {{- $options := include "phial.agent.options" . | splitList " " | concat (list "group" "healthPort") -}}
-{{- $known := concat $options (list "image" "pullPolicy" "nodes" "resources" "ca" "tokenSecret") -}}
+{{- $known := concat $options (list "image" "pullPolicy" "nodes" "resources" "securityContext" "ca" "tokenSecret") -}}
 {{- range $key, $ := .agent -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "phial.agent: unknown setting %q; valid settings: %s" $key (join ", " $known)) -}}
@@ -39,8 +39,11 @@ rejects unknown settings. The phial chart builds its admission policy from these
     - name: PHIAL_AGENT_CA_FILE
       value: /etc/phial/access/ca.crt
     {{- end }}
+    # Every pod has this directory. An emptyDir would make `kubectl drain` refuse the pod.
+    - name: POD_UID
+      valueFrom: {fieldRef: {fieldPath: metadata.uid}}
     - name: PHIAL_AGENT_ENDING_FILE
-      value: /tmp/pod-ending
+      value: /dev/shm/phial-ending-$(POD_UID)
     - name: POD_NAMESPACE
       valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
     - name: PHIAL_AGENT_NAME
@@ -66,7 +69,7 @@ rejects unknown settings. The phial chart builds its admission policy from these
     preStop:
       # Announces the shutdown, so that your program becomes LEFT instead of DEAD.
       exec:
-        command: [java, -Xmx8m, -XX:TieredStopAtLevel=1, -XX:+UseSerialGC, -cp, /opt/phial/phial-agent.jar, io.phial.agent.PreStopHook]
+        command: [java, -Xmx8m, -XX:TieredStopAtLevel=1, -XX:+UseSerialGC, -XX:-UsePerfData, -cp, /opt/phial/phial-agent.jar, io.phial.agent.PreStopHook]
   resources:
     {{- if $agent.resources }}
     {{- toYaml $agent.resources | nindent 4 }}
@@ -75,6 +78,9 @@ rejects unknown settings. The phial chart builds its admission policy from these
     limits: {memory: 160Mi}
     {{- end }}
   securityContext:
+    {{- if $agent.securityContext }}
+    {{- toYaml $agent.securityContext | nindent 4 }}
+    {{- else }}
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
     runAsNonRoot: true
@@ -83,8 +89,8 @@ rejects unknown settings. The phial chart builds its admission policy from these
       drop: [ALL]
     seccompProfile:
       type: RuntimeDefault
+    {{- end }}
   volumeMounts:
-    - {name: phial-agent-tmp, mountPath: /tmp}
     - {name: phial-agent-access, mountPath: /etc/phial/access, readOnly: true}
 {{- end -}}
 
@@ -97,10 +103,8 @@ http tcp process workload profile zone interval timeout refused startLimit exitW
 {{ default "tls://phial-agents.phial.svc.cluster.local:7443:8443" .agent.nodes }}
 {{- end -}}
 
-{{/* The agent's temporary files, token and CA. The kubelet renews the token, which the API server does not accept. */}}
+{{/* The agent's token and CA. The kubelet renews the token, which the API server does not accept. */}}
 {{- define "phial.agent.volumes" -}}
-- name: phial-agent-tmp
-  emptyDir: {sizeLimit: 16Mi}
 - name: phial-agent-access
   projected:
     sources:

@@ -254,6 +254,32 @@ class ChartTest {
   }
 
   @Test
+  void shouldRestartNoNodeForAReceiverOrAnExpectation() throws IOException {
+    String values =
+        "{alerts: {receivers: ['a http://a']}, expectations: [{id: a, interval: 1h, pingSecret: {name: rel-phial-pings, key: k}}]}";
+    JsonNode before = Manifests.of(charts.nodes()).template();
+    assertThat(Manifests.of(charts.nodes(values)).template()).isEqualTo(before);
+    assertThat(Manifests.of(charts.nodes("node: {zone: a}")).template()).isNotEqualTo(before);
+  }
+
+  @Test
+  void shouldFitAnOrdinaryCluster() throws IOException {
+    String rendered =
+        charts.nodes(
+            charts.read("ci/ordinary-cluster-values.yaml"), "darkMachines: {enabled: true}");
+    assertThat(rendered)
+        .doesNotContain("unAsUser: 1000", "unAsUser\":1000")
+        .contains("@sha256:", "HTTPS_PROXY");
+    Manifests all = Manifests.of(rendered);
+    assertThat(all.objects())
+        .allMatch(one -> one.at("/metadata/labels/team").asText().equals("platform"))
+        .filteredOn(one -> !one.path("kind").asText().matches("Cluster.*|.*Admission.*"))
+        .allMatch(one -> one.path("metadata").has("namespace"));
+    assertThat(all.every("ClusterRole").toString()).doesNotContain("secrets", "leases", "\"*\"");
+    assertThat(web(CA).pod().toString()).doesNotContain("emptyDir");
+  }
+
+  @Test
   void shouldRenderTheCronJobExample() throws IOException {
     assertThat(charts.lints("examples/cronjob", "{}")).isTrue();
     String rendered = charts.render("examples/cronjob", "backup", "shop");
@@ -263,7 +289,7 @@ class ChartTest {
   @Test
   void shouldGiveTheAgentATokenAndNeverFallBackToPlainText() throws IOException {
     Manifests web = web(CA);
-    JsonNode access = web.pod().at("/volumes/1");
+    JsonNode access = web.pod().at("/volumes/0");
     assertThat(access.toString()).contains("\"audience\":\"phial\",\"expirationSeconds\":3600");
     assertThat(web.filesOf(access))
         .containsOnlyKeys("token", "ca.crt")

@@ -29,28 +29,6 @@ class CronJobIT {
       alerts:
         receivers: ["chat http://chat.shop.svc.cluster.local:8080/cgi-bin/post format=text"]
       """;
-  private static final String CHAT =
-      """
-      apiVersion: v1
-      kind: Pod
-      metadata: {name: chat, namespace: shop, labels: {app: chat}}
-      spec:
-        terminationGracePeriodSeconds: 1
-        securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
-        containers:
-          - name: chat
-            image: BUSYBOX
-            securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-            command:
-              - sh
-              - -ec
-              - |
-                mkdir /tmp/cgi-bin
-                echo '#!/bin/sh
-                head -c $CONTENT_LENGTH >&2; echo >&2; printf "Content-Length: 0\\r\\n\\r\\n"' >/tmp/cgi-bin/post
-                chmod +x /tmp/cgi-bin/post
-                exec httpd -f -p 8080 -h /tmp
-      """;
   private TestCluster cluster;
 
   @BeforeAll
@@ -60,8 +38,7 @@ class CronJobIT {
     for (String namespace : List.of("phial", "shop")) {
       cluster.kubectl("create secret generic phial-pings -n " + namespace, secret);
     }
-    cluster.apply(CHAT.replace("BUSYBOX", TestCluster.BUSYBOX));
-    cluster.kubectl("-n shop expose pod/chat --port 8080");
+    cluster.startChat();
     cluster.install(VALUES);
   }
 
@@ -71,15 +48,15 @@ class CronJobIT {
     cluster.kubectl("-n shop create job by-hand --from cronjob/backup");
     await("the failure", () -> state().matches("(?s)DEAD .*exit code 3.*disk full.*"));
     cluster.kubectl("-n shop wait --for condition=failed --timeout 4m job/by-hand");
-    await("the job's alert", () -> chat().contains(ID));
+    await("the job's alert", () -> cluster.chat().contains(ID));
 
     schedule("echo all saved");
     await("a scheduled success", () -> state().matches("(?s)ALIVE .*all saved.*"));
 
     cluster.helm("uninstall backup -n shop --cascade orphan");
     await("a missed run", () -> state().startsWith("DEAD missed its run"));
-    await("the group's alert", () -> chat().contains("store/web"));
-    assertThat(chat()).contains("exit code 3").doesNotContain("does not accept alerts");
+    await("the group's alert", () -> cluster.chat().contains("store/web"));
+    assertThat(cluster.chat()).contains("exit code 3").doesNotContain("does not accept alerts");
   }
 
   private void schedule(String script) throws Exception {
@@ -95,10 +72,6 @@ class CronJobIT {
   private String state() throws Exception {
     JsonNode job = cluster.api("/v1/clients/" + ID);
     return job.path("verdict").asText() + " " + job.path("reason").asText() + job.path("payload");
-  }
-
-  private String chat() throws Exception {
-    return cluster.kubectl("-n shop logs chat");
   }
 
   @AfterAll

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @OnKubernetes
 class SidecarIT {
   private static final String VALUES =
-      "{replicas: 1, node: {config: {auth.kubernetes-delegates: shop/gateway, expect.ids: shop/cart min=2}}}";
+      "{replicas: 1, controller: {enabled: false}, node: {config: {auth.kubernetes-delegates: shop/gateway, expect.ids: shop/cart min=2}}}";
   private static final String ZONE = "topology.kubernetes.io/zone";
   private static final String HTTP = "phial.io/http: 8080/hosts";
   private static final String SERVE = "httpd -f -p 8080 -h /etc & trap exit TERM; wait";
@@ -157,7 +157,20 @@ class SidecarIT {
           .contains("POD_WRONG_ANNOTATION")
           .doesNotContain("8080", "9090");
     }
-    assertThat(admitted(template("other: a", "", ""), "{..initContainers}")).isEmpty();
+    for (String none :
+        List.of("other: a", "phial.io/min: '2'", HTTP + ", phial.io/inject: 'false'")) {
+      assertThat(admitted(template(none, "", ""), "{..initContainers}")).as(none).isEmpty();
+    }
+    String user = "{.spec.initContainers[0].securityContext.runAsUser}";
+    assertThat(admitted(template(HTTP, "", ""), user)).isEmpty();
+    assertThat(
+            admitted(
+                template(HTTP, "", "").replace("true, runAsUser: 2000", "false, runAsUser: 0"),
+                user))
+        .isEqualTo("1000");
+    String system = cluster.file(pod("dry", template(HTTP, "", "")).replace("shop", "kube-system"));
+    assertThat(cluster.kubectl("create --dry-run=server -o yaml -f", system))
+        .doesNotContain("phial-agent");
     assertThat(cluster.get("-n phial pod/phial-0").toString()).doesNotContain("phial-agent");
   }
 

@@ -34,6 +34,34 @@ final class TestCluster {
   private static final boolean IS_KEPT = Boolean.getBoolean("phial.kube.keep");
   private static final String LABEL = "phial.io/test";
   private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String CHAT =
+      """
+      apiVersion: v1
+      kind: Pod
+      metadata: {name: chat, namespace: shop, labels: {app: chat}}
+      spec:
+        nodeName: MACHINE
+        terminationGracePeriodSeconds: 1
+        securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+        containers:
+          - name: chat
+            image: BUSYBOX
+            securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+            command:
+              - sh
+              - -ec
+              - |
+                mkdir /tmp/cgi-bin
+                echo '#!/bin/sh
+                head -c $CONTENT_LENGTH >&2; echo >&2; printf "Content-Length: 0\\r\\n\\r\\n"' >/tmp/cgi-bin/post
+                chmod +x /tmp/cgi-bin/post
+                exec httpd -f -p 8080 -h /tmp
+      ---
+      apiVersion: v1
+      kind: Service
+      metadata: {name: chat, namespace: shop}
+      spec: {selector: {app: chat}, ports: [{port: 8080}]}
+      """;
 
   private final String kubeconfig = System.getProperty("phial.kubeconfig");
   private final HttpClient http =
@@ -122,6 +150,16 @@ final class TestCluster {
         TokenIssuer.fromPem(new String(Base64.getDecoder().decode(key), UTF_8))
             .issue(new Rights("test", all, all, all, true, expiry));
     await("a whole summary", () -> !api("/v1/summary").path("partial").asBoolean(true));
+  }
+
+  /** Starts a receiver at {@code http://chat.shop.svc.cluster.local:8080/cgi-bin/post}. */
+  void startChat() throws Exception {
+    apply(CHAT.replace("BUSYBOX", BUSYBOX).replace("MACHINE", machines.get(0)));
+  }
+
+  /** Returns all messages that the receiver has got. */
+  String chat() throws Exception {
+    return kubectl("-n shop logs chat");
   }
 
   String address(String machine) throws Exception {
