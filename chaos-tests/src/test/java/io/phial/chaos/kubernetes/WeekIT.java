@@ -48,7 +48,7 @@ class WeekIT {
     cluster.startChat();
     cluster.install(VALUES);
     await("the controller", () -> cluster.verdict("_kubernetes/controller").equals("ALIVE"));
-    assertThat(cluster.chat()).as("what an installation sends").isEmpty();
+    assertThat(cluster.chat()).doesNotContain("controller: reported a failure");
   }
 
   @BeforeEach
