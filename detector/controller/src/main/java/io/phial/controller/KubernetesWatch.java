@@ -170,7 +170,7 @@ final class KubernetesWatch {
       Map<String, Object> fields = new HashMap<>(object.getAdditionalProperties());
       fields.put("metadata", metadata);
       deleted.remove(key);
-      return stub(
+      return bare(
           key,
           kept.put(
               key, new Kept<>(reader.apply(Json.of(fields)), metadata.getResourceVersion(), 0)));
@@ -182,7 +182,7 @@ final class KubernetesWatch {
       if (last != null) {
         deleted.put(key, new Kept<>(last.value, last.version, System.currentTimeMillis()));
       }
-      return stub(key, last);
+      return bare(key, last);
     }
 
     @Override
@@ -202,7 +202,7 @@ final class KubernetesWatch {
 
     @Override
     public @Nullable GenericKubernetesResource get(String key) {
-      return stub(key, kept.get(key));
+      return bare(key, kept.get(key));
     }
 
     @Override
@@ -210,7 +210,7 @@ final class KubernetesWatch {
       return false;
     }
 
-    private @Nullable GenericKubernetesResource stub(String key, @Nullable Kept<T> one) {
+    private @Nullable GenericKubernetesResource bare(String key, @Nullable Kept<T> one) {
       if (one == null) {
         return null;
       }
@@ -219,9 +219,9 @@ final class KubernetesWatch {
       metadata.setNamespace(slash < 0 ? null : key.substring(0, slash));
       metadata.setName(key.substring(slash + 1));
       metadata.setResourceVersion(one.version);
-      var stub = new GenericKubernetesResource();
-      stub.setMetadata(metadata);
-      return stub;
+      var bare = new GenericKubernetesResource();
+      bare.setMetadata(metadata);
+      return bare;
     }
   }
 }
