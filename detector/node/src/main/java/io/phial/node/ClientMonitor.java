@@ -32,7 +32,6 @@ import io.phial.node.expect.Expectations;
 import io.phial.node.expect.ExpectedClients;
 import io.phial.node.expect.GoneNodes;
 import io.phial.node.expect.Mutes;
-import io.phial.node.expect.OwnExpectations;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.udp.ClientSecrets;

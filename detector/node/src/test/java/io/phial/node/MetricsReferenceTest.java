@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.node.auth.AccessControl;
 import io.phial.node.config.AuthSettings;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.sockets.Reloader;
 import io.phial.testkit.ReferencePage;
 import io.vertx.core.Vertx;
 import java.io.InputStream;
@@ -68,10 +69,11 @@ class MetricsReferenceTest {
     return Pattern.compile(regex, Pattern.MULTILINE).matcher(text).results();
   }
 
-  /** Returns the meters that a node registers only after a failure or with access control. */
+  /** Returns the meters that a node registers only after a failure, or with certain settings. */
   private static String scrapeFailureMeters() {
     try (Metrics metrics = new Metrics("test", "n1")) {
       metrics.registry().counter("phial_cluster_frames_dropped", "reason", "any").increment();
+      new Reloader(metrics.registry(), "phial.settings.reloads", "the settings");
       var keys =
           new AuthSettings(
               List.of("jwks.json"), List.of(), List.of(), List.of(), "", List.of(), false, "", "");

@@ -44,7 +44,7 @@ class NodeLayeringTest {
         .check(classes);
     above.add("io.phial.node");
     for (String name :
-        "kubernetes alerts query api ingress routing expect owner auth events view store gossip disk memory sockets datagram logging metrics config"
+        "kubernetes alerts query api ingress routing expect owner auth events view store gossip disk memory sockets outbound datagram logging metrics config"
             .split(" ", -1)) {
       String layer = "io.phial.node." + name + "..";
       noClasses()

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * outlasts a takeover, a restart and an outage of the target. Thread-safe; no method blocks.
  */
 public final class Certificates {
-  static final String KIND = "certificate";
+  /** The kind of the facts. */
+  public static final String KIND = "certificate";
 
   /** The alerts must fit into one message. Further ones open as these are renewed. */
   private static final int WARNINGS_MAX = 100;

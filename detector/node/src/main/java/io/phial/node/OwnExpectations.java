@@ -1,4 +1,4 @@
-package io.phial.node.expect;
+package io.phial.node;
 
 import io.phial.core.memory.Row;
 import io.phial.core.report.Reply;
@@ -6,6 +6,8 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.expect.Certificates;
+import io.phial.node.expect.Expectations;
 import io.phial.node.memory.Memory;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
@@ -25,7 +27,7 @@ import java.util.function.Predicate;
  * removed probe just falls silent. So the owner writes a fact for each of these when it first sees
  * it, and a fact without its expectation is one to retire.
  */
-public final class OwnExpectations {
+final class OwnExpectations {
   private static final String KIND = "declared";
 
   private final Memory memory;
@@ -45,7 +47,7 @@ public final class OwnExpectations {
    *
    * @param prober takes all targets, and completes once it reports on no others
    */
-  public OwnExpectations(
+  OwnExpectations(
       Memory memory,
       Expectations table,
       ReportSink reports,
@@ -61,7 +63,7 @@ public final class OwnExpectations {
   }
 
   /** Call about twice a second. */
-  public void tick() {
+  void tick() {
     if (version != table.version()) {
       version = table.version();
       watched = table.all().values().stream().filter(this::needsFact).toList();
