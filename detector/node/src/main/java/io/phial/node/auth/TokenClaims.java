@@ -48,7 +48,10 @@ final class TokenClaims {
         "the token gives no rights: it has no entry such as beat:shop/ in auth.rights-claims "
             + settings.rightsClaims());
     String subject = text(claims, "sub");
+    // A provider's subject is often a random id. The user name is readable, but need not be unique.
+    String name = text(claims, "preferred_username");
     subject = subject.isEmpty() ? "token" : ClientIds.printable(subject);
+    subject = name.isEmpty() ? subject : ClientIds.printable(name) + " (" + subject + ")";
     return new Rights(subject, beat, read, expect, admin, expiresAtMillis).withProbe(probe);
   }
 

@@ -147,6 +147,8 @@ class AccessControlTest {
     assertThat(refusal(with("nbf", now + 3600))).hasMessageContaining("not valid yet");
     assertThat(await(ask(with("nbf", now + 50))).beat()).isEmpty();
     assertThat(await(ask(with("aud", JsonArray.of("a", "phial")))).subject()).isEqualTo("token");
+    String named = ISSUER.sign(claims().put("sub", "65b6").put("preferred_username", "ada"));
+    assertThat(await(ask(named)).subject()).isEqualTo("ada (65b6)");
     trust(ISSUER.jwks());
     assertThat(refusal(with("beat", JsonArray.of("")))).hasMessageContaining("prefixes");
     for (String wide : List.of("team-", "shop*", "/", "/*")) {

@@ -51,8 +51,9 @@ export const availability = (share) =>
 export const plainReason = (reason) =>
   reason.replace(/: \d+ beats? missed, loss [\d.]+ %, phi [\d.]+/, "");
 
-/** An author without the id of the token and the address. */
-export const authorName = (author) => author.replace(/ \(token .*|:\d+$/, "");
+/** An author without the ids of the account and the token, and without the address. */
+export const authorName = (author) =>
+  author.replace(/ \(token .*|:\d+$/, "").replace(/ \([\da-f-]{36}\)/, "");
 
 /** Appends the parameters that have a value. An array repeats its parameter. */
 export function withQuery(path, parameters) {

@@ -1,7 +1,7 @@
 // Signs in if the node asks for that, and shows who is signed in.
 import { change, getJson, refusalOf, session, sleep } from "./api.js";
 import { h, patch } from "./dom.js";
-import { moment } from "./format.js";
+import { authorName, moment } from "./format.js";
 import { intro, warning } from "./widgets.js";
 
 const JWT = /^[\w-]+\.[\w-]+\.[\w-]+$/;
@@ -109,7 +109,7 @@ export function callerLine({ open, subject, read, expiresAt, signedIn }, hasProv
   return [
     h(
       "p.muted",
-      subject ? ["Signed in as ", h("b", h("bdi", subject))] : "Signed in",
+      subject ? ["Signed in as ", h("b", h("bdi", authorName(subject)))] : "Signed in",
       // The node renews a provider's token.
       expiresAt && !hasProvider && ` until ${moment(expiresAt)}`,
       `. You may read ${scope}. `,
