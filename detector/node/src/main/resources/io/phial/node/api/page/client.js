@@ -156,7 +156,11 @@ function tiles(client) {
     client.graceMs
       ? tile("Grace", duration(client.graceMs), `how late a ${isJob ? "run" : "beat"} may be`)
       : tile("Phi now", phi(client.phi), "rises with silence"),
-    tile("Silent for", duration(client.silenceMs), hasDeadline ? rhythm : "has no schedule"),
+    tile(
+      client.protocol === "probe" ? "No good answer for" : "Silent for",
+      duration(client.silenceMs),
+      hasDeadline ? rhythm : "has no schedule",
+    ),
     tile("Deadline", duration(client.deadlineMs), hasDeadline ? "of silence" : "none"),
     tile("Dead in", deadInMs < 0 ? "Passed" : duration(deadInMs), deadInMs == null ? "" : unless),
   );
