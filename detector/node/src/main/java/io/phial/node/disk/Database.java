@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -116,6 +117,15 @@ public final class Database {
   }
 
   private <T> Future<T> run(Callable<T> work) {
+    try {
+      return submit(work);
+    } catch (RejectedExecutionException stopped) {
+      // Vert.x ends its workers before its timers.
+      return Future.failedFuture(stopped);
+    }
+  }
+
+  private <T> Future<T> submit(Callable<T> work) {
     return thread.executeBlocking(
         () -> {
           busySinceNanos = System.nanoTime();

@@ -95,6 +95,14 @@ class DatabaseTest {
   }
 
   @Test
+  void shouldFailButNotThrowOnceTheNodeHasStopped() throws Exception {
+    await(database.close());
+    await(vertx.close());
+
+    assertThat(writeFact("late").failed()).isTrue();
+  }
+
+  @Test
   void shouldKeepTheLastChangeOfEachRow() throws Exception {
     clients.put(record("a", Verdict.ALIVE));
     await(clients.putNow(record("a", Verdict.LEFT)));
