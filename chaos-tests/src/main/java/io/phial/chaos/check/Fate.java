@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -136,7 +137,8 @@ final class Fate {
         acts.stream()
             .filter(act -> act.beginMillis() <= untilMillis && ENDS_OF_RUNS.contains(act.action()))
             .count();
-    // A partition ends its connection too.
+    // A client also ends its connection when it gives up on a slow node, and in a partition.
+    crashes += failovers(untilMillis);
     crashes += isCutOff(0, untilMillis) ? 1 : 0;
     boolean isExpected = acts.get(0).action() == Action.EXPECT;
     return (crashes >= CRASHES_OF_A_LOOP && !isJob())
@@ -144,6 +146,18 @@ final class Fate {
         || hasNotSucceededSinceDeath(fromMillis, untilMillis)
         || LongStream.iterate(untilMillis, at -> at >= fromMillis, at -> at - SAMPLE_MILLIS)
             .anyMatch(at -> truth.isTrue(DEAD, at) || (isExpected && truth.isTrue(LEFT, at)));
+  }
+
+  /** Counts how often a client without an incarnation has gone on at another node. */
+  private long failovers(long untilMillis) {
+    if (acts.stream().noneMatch(act -> act.step().protocol() == Protocol.MQTT)) {
+      return 0;
+    }
+    List<History.Beat> beats = history.beats(id);
+    return IntStream.range(1, beats.size())
+        .filter(i -> beats.get(i - 1).sentMillis() <= untilMillis)
+        .filter(i -> beats.get(i - 1).node() != beats.get(i).node())
+        .count();
   }
 
   /** The start of another run does not make a job well. */

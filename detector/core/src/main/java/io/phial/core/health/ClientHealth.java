@@ -219,8 +219,7 @@ public final class ClientHealth {
     } else if (incarnation == 0
         && change.to() == Verdict.SUSPECT
         && change.evidence() == Evidence.CONNECTION_CLOSED) {
-      // Without an incarnation, a lost connection is the only trace of a restart.
-      crashLoops.onCrash(id, change.atNanos(), nowNanos);
+      crashLoops.onConnectionLost(id, change.atNanos(), nowNanos);
     }
   }
 

@@ -23,7 +23,7 @@ final class CrashLoops {
   /** Twice the longest delay before Kubernetes restarts a container. */
   private static final long STEADY_NANOS = 600 * Nanos.SECOND;
 
-  private record Crashes(long count, long run, long lastNanos) {}
+  private record Crashes(long count, long run, long lastNanos, boolean isCertain) {}
 
   /** Ordered by the latest crash, so a full table drops the steadiest of the largest tenant. */
   private final Map<String, Crashes> byId = new LinkedHashMap<>();
@@ -41,12 +41,21 @@ final class CrashLoops {
    * @param run any number that tells this run from the one before, so that it counts once
    */
   void onCrash(String id, long run, long nowNanos) {
+    add(id, run, nowNanos, true);
+  }
+
+  /** Notes a lost connection. Without an incarnation, that is the only trace of a restart. */
+  void onConnectionLost(String id, long atNanos, long nowNanos) {
+    add(id, atNanos, nowNanos, false);
+  }
+
+  private void add(String id, long run, long nowNanos, boolean isCertain) {
     Crashes before = byId.get(id);
     if (before != null && before.run == run) {
       return;
     }
     byId.remove(id);
-    byId.put(id, new Crashes(before == null ? 1 : before.count + 1, run, nowNanos));
+    byId.put(id, new Crashes(before == null ? 1 : before.count + 1, run, nowNanos, isCertain));
     if (byId.size() > ENTRIES_MAX) {
       // In batches, because the choice looks at all entries.
       int kept = ENTRIES_MAX * 3 / 4;
@@ -89,6 +98,8 @@ final class CrashLoops {
   String describe(String id) {
     Crashes crashes = byId.get(id);
     long count = crashes == null ? 0 : crashes.count;
-    return "keeps restarting: ended " + count + " times without a goodbye";
+    return crashes == null || crashes.isCertain
+        ? "keeps restarting: ended " + count + " times without a goodbye"
+        : "keeps restarting or reconnecting: lost its connection " + count + " times";
   }
 }

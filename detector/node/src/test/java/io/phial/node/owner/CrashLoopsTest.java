@@ -112,6 +112,8 @@ class CrashLoopsTest {
     }
 
     assertThat(restarting()).containsExactly("c0");
+    assertThat(node.shards.ofId("c0").health().describeCrashLoop("c0"))
+        .isEqualTo("keeps restarting or reconnecting: lost its connection 3 times");
   }
 
   @Test
