@@ -33,6 +33,13 @@ final class Agent implements AutoCloseable {
   private static final int GROUPS_MAX = 16;
   private static final int PEERS_MAX = 1_000;
   private static final int PUSH_PATIENCE = 3;
+
+  /**
+   * A machine's DEAD only starts the probes, so it may be wrong but must not be late. Phi would
+   * learn from a bad minute to wait for half a minute.
+   */
+  private static final Duration MACHINE_GRACE = Duration.ofMillis(1_750);
+
   private static final long OUTLIVED_NANOS = 3_000_000_000L;
 
   /** How long the next agent has to take over. A crash in between is reported up to this late. */
@@ -113,6 +120,9 @@ final class Agent implements AutoCloseable {
   private static Phial.Builder client(AgentConfig config, long incarnation) {
     Phial.Builder builder =
         plainClient(config).interval(config.interval()).incarnation(incarnation);
+    if (config.id().startsWith(ClientIds.MACHINES)) {
+      builder.grace(MACHINE_GRACE);
+    }
     return config.profile().isEmpty() ? builder : builder.profile(config.profile());
   }
 
