@@ -152,6 +152,25 @@ final class JobRules {
     return Optional.of(new Event(run.uid(), Step.LATE, run.startMillis() + runMillis, failure));
   }
 
+  /**
+   * Returns the end of the latest run if it began after a time, and its Job came and went unseen.
+   * Only a success leaves a trace in the CronJob.
+   */
+  static Optional<Event> unseen(CronJob job, List<Job> runs, long afterMillis) {
+    long dueMillis = job.scheduledMillis();
+    if (job.isActive()
+        || dueMillis <= afterMillis
+        || runs.stream().anyMatch(run -> run.createdMillis() >= dueMillis)) {
+      return Optional.empty();
+    }
+    String failure =
+        job.succeededMillis() >= dueMillis
+            ? ""
+            : "deleted: its Job went while the controller was away, and Kubernetes shows no success";
+    long endMillis = Math.max(dueMillis, job.succeededMillis());
+    return Optional.of(new Event("unseen", Step.END, endMillis, failure));
+  }
+
   /** Returns the first run after a time for which Kubernetes has started no Job, if it is late. */
   static Optional<Event> missed(CronJob job, Schedule schedule, long afterMillis, long nowMillis) {
     long fromMillis = Math.max(afterMillis, job.scheduledMillis());

@@ -255,10 +255,14 @@ final class Reconciler {
       // No run was due under a schedule that did not exist yet.
       reached = Math.max(reached, nowMillis - 2_000);
     } else if (job instanceof CronJob cron && cluster.isSettled() && !isRunning) {
-      Event missed = JobRules.missed(cron, schedule, reached, nowMillis).orElse(null);
-      if (missed != null) {
-        nodes.report(id, missed);
-        reached = missed.position();
+      long afterMillis = reached;
+      Event withoutJob =
+          JobRules.unseen(cron, runs, afterMillis)
+              .or(() -> JobRules.missed(cron, schedule, afterMillis, nowMillis))
+              .orElse(null);
+      if (withoutJob != null) {
+        nodes.report(id, withoutJob);
+        reached = withoutJob.position();
       }
     }
     options.put(CURSOR, Long.toString(reached));

@@ -90,15 +90,25 @@ sealed interface Workload {
    * A CronJob.
    *
    * @param scheduledMillis when it was last due and got a Job, or 0
+   * @param succeededMillis when a Job of it last succeeded, or 0
+   * @param isActive whether Kubernetes knows of a Job of it that has not ended
    */
-  record CronJob(Name name, String schedule, String zone, long scheduledMillis)
+  record CronJob(
+      Name name,
+      String schedule,
+      String zone,
+      long scheduledMillis,
+      long succeededMillis,
+      boolean isActive)
       implements Workload {
     static CronJob of(Json object) {
       return new CronJob(
           Name.of("CronJob", object, object.at("/spec/jobTemplate/spec/template"), ""),
           Reconciler.line(object.text("/spec/schedule")),
           object.text("/spec/timeZone"),
-          object.millis("/status/lastScheduleTime"));
+          object.millis("/status/lastScheduleTime"),
+          object.millis("/status/lastSuccessfulTime"),
+          object.has("/status/active/0"));
     }
   }
 

@@ -191,6 +191,25 @@ class ReconcilerTest implements Nodes {
     assertThat(reports).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"lastSuccessfulTime, 'unseen END $'", "other, 'unseen END deleted: .* no success'"})
+  void shouldReportOnceARunWhoseJobWentWhileItWasAway(String field, String report)
+      throws IOException {
+    cronJob("");
+    pass(2);
+    nowMillis = MIDNIGHT + 3_600_000;
+    String rest =
+        "spec: {schedule: '0 3 * * *', timeZone: Europe/Berlin}, status: {lastScheduleTime: %s, %s: %s}"
+            .formatted(now(), field, now());
+    workloads.put("backup", CronJob.of(object("backup", "annotations: {" + WATCH + "}", rest)));
+    nowMillis += 600_000;
+    for (int start = 0; start < 2; start++) {
+      reconciler = new Reconciler(this);
+      pass(600);
+    }
+    assertThat(reports).singleElement().asString().matches(report);
+  }
+
   @Test
   void shouldReportARunThatHangs() throws IOException {
     cronJob("");
