@@ -22,15 +22,18 @@ public final class DarkMachineRules {
   /** A kubelet renews its lease every 10 s. */
   private static final long LEASE_OVERDUE_MILLIS = 15_000;
 
+  /** After a takeover, an agent's silence may count from this long before its last beat. */
+  private static final long SILENCE_ERROR_MILLIS = 10_000;
+
   private static final long TOGETHER_MILLIS = 30_000;
 
   /** What a kubelet's lease says about a machine whose agent is DEAD. */
   public enum Lease {
     /** The machine has outlived its agent. */
     VETO,
-    /** The fault may be on Phial's side, and the next renewal will tell. */
+    /** The fault may be the agent's or on Phial's side, and the next renewal will tell. */
     AWAITED,
-    /** The kubelet has been silent as long as the agent. */
+    /** The kubelet has been silent as long as the agent, or has missed a renewal. */
     SILENT,
     /** Kubernetes has reacted by itself. */
     EXPIRED
@@ -75,10 +78,12 @@ public final class DarkMachineRules {
     if (leaseAgeMillis >= WINDOW_MILLIS) {
       return Lease.EXPIRED;
     }
-    if (leaseAgeMillis < overdueMillis) {
+    long outlivedMillis = overdueMillis - leaseAgeMillis;
+    if (outlivedMillis > SILENCE_ERROR_MILLIS) {
       return Lease.VETO;
     }
-    return mayBeCutOff && leaseAgeMillis < LEASE_OVERDUE_MILLIS ? Lease.AWAITED : Lease.SILENT;
+    boolean isInDoubt = mayBeCutOff || outlivedMillis > 0;
+    return isInDoubt && leaseAgeMillis < LEASE_OVERDUE_MILLIS ? Lease.AWAITED : Lease.SILENT;
   }
 
   /**

@@ -102,6 +102,16 @@ class DarkMachineControllerTest implements DarkMachineController.Peers {
   }
 
   @Test
+  void shouldAwaitTheNextLeaseWhenATakeoverHasLengthenedTheSilence() {
+    agents.put("m1", dead(15));
+    leaseSeconds.put("m1", 12);
+    assertThat(step()).isEmpty();
+    agents.put("m1", dead(19));
+    leaseSeconds.put("m1", 16);
+    assertThat(step()).isEqualTo(ACTION);
+  }
+
+  @Test
   void shouldLeaveAMachineThatKubernetesHasGivenUp() {
     leaseSeconds.put("m1", 300);
     assertThat(step()).isEmpty();
