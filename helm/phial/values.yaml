@@ -46,7 +46,7 @@ controller:
     limits: {memory: 256Mi}
   jvmOptions: ""     # such as -Xmx256m, together with a higher limit
 
-# For the nodes' calls to receivers, webhooks and key sets. They always call the cluster's own names directly.
+# For the nodes' calls to receivers, webhooks and key sets. Names that end in .svc or .cluster.local are called directly.
 proxy:
   http: ""           # such as http://proxy.corp:3128; put one with a password into node.extraEnv, from a Secret
   https: ""
@@ -84,7 +84,7 @@ auth:
 expectations: []
 
 alerts:
-  # Who hears of alerts, such as "pager http://alertmanager.monitoring:9093": see docs/guides/alerting.md.
+  # Who hears of alerts, such as "pager http://alertmanager.monitoring.svc:9093": see docs/guides/alerting.md.
   # To keep a secret URL out of your values, use secrets.alerts instead.
   receivers: []
 
@@ -214,7 +214,8 @@ networkPolicy:
     # Lets nodes call only each other, DNS and what the rules allow.
     enabled: false
     # NetworkPolicy egress rules. They must cover the API server, and your proxy, key sets, alert receivers,
-    # webhooks, broker and probe targets. Give each rule its ports, so that it does not open those of the nodes.
+    # webhooks, broker, probe targets and, for darkMachines, the kubelets.
+    # Give each rule its ports, so that it does not open those of the nodes.
     rules: []
 
 serviceMonitor:

@@ -31,6 +31,10 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end -}}
 
+{{- define "phial.podLabels" -}}
+{{ toYaml (merge (include "phial.selectorLabels" . | fromYaml) .Values.podLabels (include "phial.labels" . | fromYaml)) }}
+{{- end -}}
+
 {{- define "phial.headless" -}}
 {{ include "phial.fullname" . }}-nodes
 {{- end -}}

@@ -29,7 +29,7 @@ admissionregistration.k8s.io/{{ $version }}
 ['phial.io/ca', 'phial.io/config', 'phial.io/watch', 'phial.io/min', 'phial.io/grace', 'phial.io/max-run', 'phial.io/description', 'phial.io/runbook']
 {{- end -}}
 
-{{/* The pods that get an agent. Those that it would make invalid get none. */}}
+{{/* The pods that get an agent. Those that it would make invalid get none. A start limit alone is for the controller. */}}
 {{- define "phial.injectMatch" -}}
 failurePolicy: Ignore
 reinvocationPolicy: Never
@@ -41,7 +41,8 @@ matchConditions:
   - name: annotated
     expression: >-
       has(object.metadata.annotations) &&
-      object.metadata.annotations.exists(key, key.startsWith('phial.io/') && !(key in {{ include "phial.notForAgent" . }}))
+      object.metadata.annotations.exists(key, key.startsWith('phial.io/') && key != 'phial.io/start-limit' &&
+        !(key in {{ include "phial.notForAgent" . }}))
   - name: not-refused
     expression: object.metadata.?annotations[?'phial.io/inject'].orValue('') != 'false'
   - name: not-static

@@ -45,8 +45,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- $labels | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- include "phial.podLabels" . | replace "component: node" "component: controller" | nindent 8 }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       serviceAccountName: {{ $name }}

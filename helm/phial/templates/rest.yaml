@@ -67,8 +67,13 @@ spec:
         - {port: {{ .name }}, protocol: {{ .protocol }}}
         {{- end }}
         {{- end }}
-      {{- with .Values.networkPolicy.clientsFrom }}
-      from: {{- toYaml . | nindent 8 }}
+      {{- if .Values.networkPolicy.clientsFrom }}
+      from:
+        {{- toYaml .Values.networkPolicy.clientsFrom | nindent 8 }}
+        {{- if .Values.darkMachines.enabled }}
+        - podSelector:
+            matchLabels: {{- include "phial.selectorLabels" . | replace "component: node" "component: machine" | nindent 14 }}
+        {{- end }}
       {{- end }}
     - ports:
         {{- range $open.api }}

@@ -30,8 +30,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "phial.labels" . | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- include "phial.podLabels" . | nindent 8 }}
       annotations:
         phial.io/config: {{ include "phial.restartHash" . }}
         {{- if not (hasKey .Values.podAnnotations $evict) }}

@@ -340,6 +340,23 @@ class ChartTest {
   }
 
   @Test
+  void shouldTreatTheMachinesAgentsLikeItsOtherPods() throws IOException {
+    Manifests all =
+        Manifests.of(
+            charts.nodes(
+                "{darkMachines: {enabled: true}, commonLabels: {team: a}, podLabels: {team: b},"
+                    + " podAnnotations: {mesh: 'off'},"
+                    + " networkPolicy: {clientsFrom: [{podSelector: {matchLabels: {a: b}}}]}}"));
+    for (String kind : List.of("StatefulSet", "Deployment", "DaemonSet")) {
+      JsonNode pod = all.every(kind).get(0).at("/spec/template/metadata");
+      assertThat(pod.at("/labels/team").asText()).as(kind).isEqualTo("b");
+      assertThat(pod.at("/annotations/mesh").asText()).as(kind).isEqualTo("off");
+    }
+    assertThat(all.every("NetworkPolicy").get(0).at("/spec/ingress/1/from").toString())
+        .contains("machine");
+  }
+
+  @Test
   void shouldRefuseAGroupThatThePodsTokenDoesNotCover() {
     assertThatThrownBy(() -> web(CA, "phial: {group: shop}")).hasMessageContaining("WORKLOAD");
   }
