@@ -2,6 +2,7 @@ package io.phial.chaos;
 
 import io.phial.chaos.bench.BenchCommand;
 import io.phial.chaos.check.real.CheckCommand;
+import io.phial.chaos.check.real.SoakCommand;
 import io.phial.chaos.cost.CostCommand;
 import io.phial.chaos.prove.ProveCommand;
 import io.phial.chaos.qos.QosCommand;
@@ -31,7 +32,8 @@ import picocli.CommandLine.ParameterException;
       QosCommand.class,
       RecordCommand.class,
       RunCommand.class,
-      SimCommand.class
+      SimCommand.class,
+      SoakCommand.class
     })
 public final class Main {
   private Main() {}

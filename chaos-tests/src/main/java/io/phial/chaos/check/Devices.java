@@ -36,7 +36,9 @@ public final class Devices {
     long endMillis = plan.durationMillis();
     for (int i = 0; i < STEADY + MORTAL; i++) {
       List<Step> steps = i < STEADY ? List.of(step(Action.START, 0)) : mortal(random, endMillis);
-      Story story = new Story(PREFIX + "d" + i, random.nextLong(Story.INTERVAL_MILLIS), steps);
+      Story story =
+          new Story(
+              PREFIX + "d" + i + plan.suffix(), random.nextLong(Story.INTERVAL_MILLIS), steps);
       Player player = new Player(story, endMillis, backend, history, random.split());
       backend.later(story.startMillis(), player::nextStep);
     }

@@ -119,6 +119,11 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     return faults;
   }
 
+  /** Returns the same fault after another calm time. */
+  NodeFault after(long otherCalmMillis) {
+    return new NodeFault(kind, node, peer, otherCalmMillis, lastsMillis);
+  }
+
   /**
    * Returns how long a node with {@link Kind#PAUSES} stands still, runs, stands still and so on.
    * The last entry is a pause.

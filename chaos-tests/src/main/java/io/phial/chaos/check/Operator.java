@@ -82,12 +82,13 @@ public final class Operator {
 
   /** Mutes the {@link #PREFIX}, and then starts all operators at random times. */
   static void play(
-      long endMillis, Backend backend, Api api, History history, SplittableRandom random) {
+      Run.Plan plan, Backend backend, Api api, History history, SplittableRandom random) {
+    long endMillis = plan.durationMillis();
     Operator first = new Operator(PREFIX, endMillis, backend, api, history, random.split());
     Consumer<Answer> then =
         muted -> {
           for (int i = 0; i < JOBS + MUTES && muted.status() == Status.DONE; i++) {
-            String id = PREFIX + (i < JOBS ? "j" : "m") + i;
+            String id = PREFIX + (i < JOBS ? "j" : "m") + i + plan.suffix();
             Operator one = new Operator(id, endMillis, backend, api, history, random.split());
             int count = random.nextInt(2, STEPS_MAX + 1);
             backend.later(random.nextLong(endMillis), () -> one.nextStep(count));

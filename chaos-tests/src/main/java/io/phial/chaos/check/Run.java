@@ -2,8 +2,10 @@ package io.phial.chaos.check;
 
 import java.util.EnumSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
 
 /** Plays the stories and the faults of one seed on a backend whose cluster is ready. */
 public final class Run {
@@ -17,13 +19,25 @@ public final class Run {
    *
    * @param durationMillis after this time, no fault and no step of a story begins
    * @param gapMillis between the starts of two stories
+   * @param round of a soak, from 1; 0 for a run on new nodes
    */
   public record Plan(
       long seed,
       long durationMillis,
       long gapMillis,
       Set<NodeFault.Kind> faults,
-      Set<BrokerFault> brokerFaults) {
+      Set<BrokerFault> brokerFaults,
+      int round) {
+    /** Creates a plan for new nodes. */
+    public Plan(
+        long seed,
+        long durationMillis,
+        long gapMillis,
+        Set<NodeFault.Kind> faults,
+        Set<BrokerFault> brokerFaults) {
+      this(seed, durationMillis, gapMillis, faults, brokerFaults, 0);
+    }
+
     /** Creates a plan in which anything may happen to the broker. */
     public Plan(long seed, long durationMillis, long gapMillis, Set<NodeFault.Kind> faults) {
       this(seed, durationMillis, gapMillis, faults, EnumSet.allOf(BrokerFault.class));
@@ -31,7 +45,28 @@ public final class Run {
 
     /** Returns the same plan for another seed. */
     public Plan withSeed(long other) {
-      return new Plan(other, durationMillis, gapMillis, faults, brokerFaults);
+      return new Plan(other, durationMillis, gapMillis, faults, brokerFaults, round);
+    }
+
+    /**
+     * Returns what the names of this round end in. A table that never forgets a name then grows.
+     */
+    public String suffix() {
+      return round == 0 ? "" : "r" + round;
+    }
+
+    /**
+     * A round of a soak has one fault. It never restarts the first node, which would hide a leak.
+     */
+    private List<NodeFault> nodeFaults(RandomGenerator random) {
+      List<NodeFault> all = NodeFault.random(random, faults, durationMillis);
+      return round == 0
+          ? all
+          : all.stream()
+              .filter(fault -> !fault.kind().isRestart() || !fault.hits(0))
+              .limit(1)
+              .map(fault -> fault.after(durationMillis / 3))
+              .toList();
     }
   }
 
@@ -56,13 +91,14 @@ public final class Run {
   public void start() {
     SplittableRandom random = new SplittableRandom(plan.seed());
     long endMillis = plan.durationMillis();
-    injectNext(NodeFault.random(random.split(), plan.faults(), endMillis).iterator());
+    injectNext(plan.nodeFaults(random.split()).iterator());
     for (Story story : Story.random(random.split(), endMillis, plan.gapMillis())) {
-      Player player = new Player(story, endMillis, backend, history, random.split());
+      Player player =
+          new Player(story.withSuffix(plan.suffix()), endMillis, backend, history, random.split());
       backend.later(story.startMillis(), player::nextStep);
     }
     backend.broker().ifPresent(broker -> Devices.play(plan, backend, broker, history, random));
-    backend.api().ifPresent(api -> Operator.play(endMillis, backend, api, history, random.split()));
+    backend.api().ifPresent(api -> Operator.play(plan, backend, api, history, random.split()));
     count(0);
   }
 

@@ -150,6 +150,11 @@ public record Story(String id, long startMillis, List<Step> steps) {
     }
   }
 
+  /** Returns the same story with a text after the names of its client and its group. */
+  Story withSuffix(String suffix) {
+    return new Story(id.replace("/", suffix + "/") + suffix, startMillis, steps);
+  }
+
   /** Returns whether a client is on the side of the single node in each partition. */
   public static boolean isWithMinority(String id) {
     return Math.floorMod(id.hashCode(), 4) == 0 && !Devices.isDevice(id);

@@ -57,7 +57,7 @@ import picocli.CommandLine.Spec;
       "3:nothing was found, but not everything could be checked"
     })
 public final class CheckCommand implements Callable<Integer> {
-  private static final int INCOMPLETE = 3;
+  static final int INCOMPLETE = 3;
   private static final int HEAP_MEGABYTES = 256;
 
   /** A longer run would have more clients than one list of the API holds. */
@@ -65,7 +65,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   private static final Duration GAP_MIN = Duration.ofMillis(250);
 
-  private static final Set<Kind> NETWORK_FAULTS =
+  static final Set<Kind> NETWORK_FAULTS =
       Set.of(Kind.CUT, Kind.LOSS, Kind.STORE_AWAY, Kind.PARTITION);
 
   @Spec private @Nullable CommandSpec spec;
@@ -160,7 +160,7 @@ public final class CheckCommand implements Callable<Integer> {
           && (lossPercent > 0 || kinds.stream().anyMatch(NETWORK_FAULTS::contains))) {
         Optional<String> obstacle = Isolation.NAMESPACES.obstacle();
         if (obstacle.isEmpty()) {
-          return restartInOwnNetwork();
+          return restartInOwnNetwork(spec());
         }
         if (faults != null || lossPercent > 0) {
           throw new IOException(obstacle.get());
@@ -223,11 +223,10 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   /** All runs use the same addresses, so the clients of each need a network namespace too. */
-  private int restartInOwnNetwork() throws IOException, InterruptedException {
-    List<String> args =
-        new ArrayList<>(spec().root().commandLine().getParseResult().originalArgs());
+  static int restartInOwnNetwork(CommandSpec spec) throws IOException, InterruptedException {
+    List<String> args = new ArrayList<>(spec.root().commandLine().getParseResult().originalArgs());
     args.add("--in-own-network");
-    String main = spec().root().userObject().getClass().getName();
+    String main = spec.root().userObject().getClass().getName();
     String script = "ip link set lo up && exec \"$@\"";
     List<String> command = new ArrayList<>(List.of("unshare", "--net", "sh", "-c", script, "sh"));
     command.addAll(JavaCommand.of(main, HEAP_MEGABYTES, args));
@@ -263,7 +262,8 @@ public final class CheckCommand implements Callable<Integer> {
       allowClockSteps(cluster, kinds, out);
       String host = ownAddress(cluster);
       try (ReceiverServer receivers = new ReceiverServer(host, history);
-          Mosquitto broker = hasBroker ? new Mosquitto(cluster, host, directory, history) : null;
+          Mosquitto broker =
+              hasBroker ? new Mosquitto(cluster, host, directory, history::couldNotCheck) : null;
           ProcessBackend backend =
               new ProcessBackend(
                   nodes(cluster, directory, receivers, broker), broker, history, out)) {
@@ -291,7 +291,7 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   /** Returns the address at which the nodes reach this process. No packet is sent. */
-  private static String ownAddress(Cluster cluster) throws IOException {
+  static String ownAddress(Cluster cluster) throws IOException {
     Member node = cluster.members().get(0);
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(new InetSocketAddress(node.address(), node.port()));

@@ -7,6 +7,9 @@ import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.RegistrationMessage.Challenge;
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.RegistrationMessage.Welcome;
+import io.phial.protocol.SessionRequest;
+import io.phial.protocol.Tickets;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.datagram.DatagramPacket;
 import io.vertx.core.datagram.DatagramSocket;
@@ -23,10 +26,17 @@ final class DatagramLink implements Link {
   /** After this many attempts without an ack, which take 10 s, the client registers again. */
   private static final int UNANSWERED_MAX = 20;
 
+  /** Registers a client at a node with access control. */
+  interface Sessions {
+    /** Returns the body of the answer, on the clients' event loop. */
+    Future<String> request(int node, Hello hello);
+  }
+
   private final Sender sender;
   private final DatagramSocket socket;
   private final List<SocketAddress> nodes;
   private final IntConsumer onSentAway;
+  private final @Nullable Sessions sessions;
 
   private @Nullable Welcome session;
   private int counter;
@@ -40,7 +50,12 @@ final class DatagramLink implements Link {
   private @Nullable Consumer<Outcome> waiter;
 
   DatagramLink(
-      Sender sender, DatagramSocket socket, List<SocketAddress> nodes, IntConsumer onSentAway) {
+      Sender sender,
+      DatagramSocket socket,
+      List<SocketAddress> nodes,
+      @Nullable Sessions sessions,
+      IntConsumer onSentAway) {
+    this.sessions = sessions;
     this.sender = sender;
     this.socket = socket;
     this.nodes = nodes;
@@ -69,7 +84,15 @@ final class DatagramLink implements Link {
       int intervalMillis = (int) sender.timing().intervalMillis();
       hello = new Hello(nonce, 0, sender.incarnation(), intervalMillis, sender.id(), traits);
     }
-    write(hello.encode(), nodes.get(node));
+    if (sessions == null) {
+      write(hello.encode(), nodes.get(node));
+    } else {
+      long nonce = hello.nonce();
+      SocketAddress from = nodes.get(node);
+      sessions
+          .request(node, hello)
+          .onSuccess(body -> onReply(SessionRequest.welcome(nonce, body), from));
+    }
   }
 
   private void transmit() {
@@ -87,7 +110,7 @@ final class DatagramLink implements Link {
               BeatCodec.announcement(session.key(), number, counter, (int) message.quietMillis());
           default -> BeatCodec.goodbye(session.key(), number, counter);
         };
-    write(datagram, nodes.get(node));
+    write(Tickets.attach(session.ticket(), datagram), nodes.get(node));
   }
 
   private void onPacket(DatagramPacket packet) {
@@ -97,14 +120,17 @@ final class DatagramLink implements Link {
     byte[] data = packet.data().getBytes();
     if (data.length == BeatCodec.ACK_BYTES) {
       onAck(data, packet.sender());
-      return;
+    } else {
+      onReply(RegistrationMessage.decode(data, data.length), packet.sender());
     }
-    RegistrationMessage reply = RegistrationMessage.decode(data, data.length);
-    if (hello == null || reply == null || reply.nonce() != hello.nonce()) {
+  }
+
+  private void onReply(@Nullable RegistrationMessage reply, SocketAddress from) {
+    if (waiter == null || hello == null || reply == null || reply.nonce() != hello.nonce()) {
       return;
     }
     if (reply instanceof Challenge challenge) {
-      write(hello.withCookie(challenge.cookie()).encode(), packet.sender());
+      write(hello.withCookie(challenge.cookie()).encode(), from);
     } else if (reply instanceof Welcome welcome) {
       counter = session != null && session.session() == welcome.session() ? counter + 1 : 1;
       session = welcome;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 enum Dialect {
   HTTP {
     @Override
-    Exchange encode(Sender sender, Message message) {
+    Exchange encode(Sender sender, Message message, String token) {
       String path = " /v1/clients/" + sender.id() + "/beat";
       String run =
           (path + "?" + keys(sender, message, "&"))
@@ -37,8 +37,7 @@ enum Dialect {
             case GROUP -> "PUT" + expectation + "?min=" + Story.GROUP_MIN;
             case FORGET -> "DELETE" + expectation;
           };
-      String head =
-          " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+      String head = head(token) + "Connection: close\r\nContent-Length: 0\r\n\r\n";
       String body = message.kind() == Kind.FORGET ? ".*\"retired\":true" : "";
       return new Exchange(request + head, Pattern.compile("(?s)HTTP/1.1 2" + body));
     }
@@ -46,13 +45,15 @@ enum Dialect {
 
   TCP {
     @Override
-    Exchange greeting(Sender sender, Message first) {
+    Exchange greeting(Sender sender, Message first, String token) {
       boolean namesNobody = first.kind() == Kind.GOODBYE || first.kind() == Kind.FAILURE;
-      return namesNobody ? encode(sender, new Message(Kind.BEAT, 0, 0)) : NOTHING;
+      Exchange name = namesNobody ? encode(sender, new Message(Kind.BEAT, 0, 0), token) : NOTHING;
+      String auth = token.isEmpty() ? "" : "AUTH " + token + "\n";
+      return new Exchange(auth + name.request(), name.acknowledgement());
     }
 
     @Override
-    Exchange encode(Sender sender, Message message) {
+    Exchange encode(Sender sender, Message message, String token) {
       String beat = "HEARTBEAT " + sender.id() + " " + keys(sender, message, " ") + "\n";
       return switch (message.kind()) {
         case BEAT -> Exchange.of(beat, "ACK\n");
@@ -66,17 +67,17 @@ enum Dialect {
   /** Only messages count as beats, so the client need not answer pings. */
   WEBSOCKET {
     @Override
-    Exchange greeting(Sender sender, Message first) {
+    Exchange greeting(Sender sender, Message first, String token) {
       String keys = keys(sender, new Message(Kind.BEAT, 0, 0), "&");
       String request =
-          ("GET /v1/beat?count=messages&id=" + sender.id() + "&" + keys + " HTTP/1.1\r\n")
-              + "Host: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+          ("GET /v1/beat?count=messages&id=" + sender.id() + "&" + keys + head(token))
+              + "Connection: Upgrade\r\nUpgrade: websocket\r\n"
               + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
       return new Exchange(request, Pattern.compile("(?s)HTTP/1.1 101.*?\r\n\r\n"));
     }
 
     @Override
-    Exchange encode(Sender sender, Message message) {
+    Exchange encode(Sender sender, Message message, String token) {
       return switch (message.kind()) {
         case BEAT -> new Exchange(frame("HEARTBEAT"), ACK_FRAME);
         case QUIET -> new Exchange(frame("QUIET " + message.quietMillis() + "ms"), ACK_FRAME);
@@ -93,14 +94,18 @@ enum Dialect {
   /** Version 3.1.1, which has no incarnation and no grace. */
   MQTT {
     @Override
-    Exchange greeting(Sender sender, Message first) {
-      byte[] head = {Mqtt.V311, Mqtt.CLEAN, 0, (byte) (sender.timing().intervalMillis() / 1_000)};
-      byte[] connect = Mqtt.packet(0x10, Mqtt.string("MQTT"), head, Mqtt.string(sender.id()));
+    Exchange greeting(Sender sender, Message first, String token) {
+      int flags = Mqtt.CLEAN | (token.isEmpty() ? 0 : 0xC0); // user name and password
+      byte[] head = {Mqtt.V311, (byte) flags, 0, (byte) (sender.timing().intervalMillis() / 1_000)};
+      byte[] login =
+          token.isEmpty() ? new byte[0] : Mqtt.joined(Mqtt.string("any"), Mqtt.string(token));
+      byte[] connect =
+          Mqtt.packet(0x10, Mqtt.string("MQTT"), head, Mqtt.string(sender.id()), login);
       return Exchange.of(new String(connect, ISO_8859_1), "\40\2\0\0"); // CONNACK
     }
 
     @Override
-    Exchange encode(Sender sender, Message message) {
+    Exchange encode(Sender sender, Message message, String token) {
       return switch (message.kind()) {
         case BEAT -> Exchange.of("\300\0", "\320\0"); // PINGREQ, PINGRESP
         case QUIET -> {
@@ -117,7 +122,7 @@ enum Dialect {
   /** A device with a last will. It has no keep-alive, so the broker never notices a hang. */
   BROKER {
     @Override
-    Exchange greeting(Sender sender, Message first) {
+    Exchange greeting(Sender sender, Message first, String token) {
       byte[] head = {Mqtt.V311, Mqtt.CLEAN | Mqtt.WILL, 0, 0};
       byte[] connect =
           Mqtt.packet(
@@ -131,7 +136,7 @@ enum Dialect {
     }
 
     @Override
-    Exchange encode(Sender sender, Message message) {
+    Exchange encode(Sender sender, Message message, String token) {
       byte[] publish = Mqtt.packet(0x32, topic("beat/", sender), Mqtt.number(1)); // QoS 1
       return Exchange.of(new String(publish, ISO_8859_1), "\100\2\0\1"); // PUBACK
     }
@@ -156,12 +161,17 @@ enum Dialect {
     }
   }
 
-  /** Returns what a new connection needs before its first message. */
-  Exchange greeting(Sender sender, Message first) {
+  /** Returns what a new connection needs before its first message. The token may be empty. */
+  Exchange greeting(Sender sender, Message first, String token) {
     return NOTHING;
   }
 
-  abstract Exchange encode(Sender sender, Message message);
+  abstract Exchange encode(Sender sender, Message message, String token);
+
+  private static String head(String token) {
+    String login = token.isEmpty() ? "" : "Authorization: Bearer " + token + "\r\n";
+    return " HTTP/1.1\r\nHost: localhost\r\n" + login;
+  }
 
   private static String keys(Sender sender, Message message, String separator) {
     Timing timing = sender.timing();

@@ -2,7 +2,6 @@ package io.phial.chaos.check.real;
 
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Devices;
-import io.phial.chaos.check.History;
 import io.phial.chaos.check.Story;
 import io.phial.harness.ChildProcess;
 import io.phial.harness.Cluster;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A real MQTT broker on the clients' side of the network. It ends with the cluster. */
@@ -22,7 +22,7 @@ final class Mosquitto implements Backend.Broker, AutoCloseable {
   static final Path PROGRAM = Path.of("/usr/sbin/mosquitto");
 
   private final Cluster cluster;
-  private final History history;
+  private final Consumer<String> onFailure;
   private final SocketAddress address;
   private final Path settings;
 
@@ -32,9 +32,10 @@ final class Mosquitto implements Backend.Broker, AutoCloseable {
   private @Nullable ChildProcess process;
 
   /** Prepares the broker without starting it. */
-  Mosquitto(Cluster cluster, String host, Path directory, History history) throws IOException {
+  Mosquitto(Cluster cluster, String host, Path directory, Consumer<String> onFailure)
+      throws IOException {
     this.cluster = cluster;
-    this.history = history;
+    this.onFailure = onFailure;
     address = SocketAddress.inetSocketAddress(Ports.freePort(), host);
     settings =
         Files.write(
@@ -66,7 +67,7 @@ final class Mosquitto implements Backend.Broker, AutoCloseable {
             List<String> command = List.of(PROGRAM.toString(), "-c", settings.toString());
             process = cluster.startClient("broker", command, line -> {});
           } catch (IOException e) {
-            history.couldNotCheck("the broker did not start: " + e.getMessage());
+            onFailure.accept("the broker did not start: " + e.getMessage());
           }
         });
   }

@@ -12,6 +12,8 @@ import io.phial.harness.Member;
 import io.phial.harness.Poll;
 import io.phial.harness.Tool;
 import io.phial.membership.wire.KeyRing;
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -24,6 +26,8 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -43,6 +47,7 @@ final class Nodes {
   static final int MQTT = 3;
   private static final int GOSSIP = 4;
   private static final int HAZELCAST = 5;
+  static final int HTTPS = 6;
 
   static final Path PRLIMIT = Path.of("/usr/bin/prlimit");
 
@@ -67,12 +72,14 @@ final class Nodes {
   private final Cluster cluster;
   private final Path directory;
   private final @Nullable Path jar;
-  private final List<String> settings;
+  private final Map<String, String> settings = new LinkedHashMap<>();
   private final String keys;
   private final List<Fault> loss = new ArrayList<>();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private volatile OptionalInt cutOffNode = OptionalInt.empty();
+  private @Nullable TokenIssuer issuer;
+  private String ownToken = "";
 
   /**
    * Prepares the nodes without starting them.
@@ -83,10 +90,40 @@ final class Nodes {
     this.cluster = cluster;
     this.directory = directory;
     this.jar = jar;
-    this.settings = Stream.concat(SETTINGS.stream(), settings.stream()).toList();
+    Stream.concat(SETTINGS.stream(), settings.stream()).forEach(this::set);
     byte[] key = new byte[KeyRing.CLUSTER_BYTES];
     new SecureRandom().nextBytes(key);
     this.keys = KeyRing.of(1, key).withCluster(new byte[KeyRing.CLUSTER_BYTES]).text().strip();
+  }
+
+  private void set(String setting) {
+    settings.put(setting.replaceFirst("=.*", ""), setting);
+  }
+
+  /** Makes the nodes demand tokens, and gives the API a TLS port. Call it before the start. */
+  void protect() throws IOException, InterruptedException {
+    issuer = TokenIssuer.generate();
+    ownToken = token("checker");
+    String key = directory.resolve("tls.key").toString();
+    String cert = directory.resolve("tls.crt").toString();
+    Tool.run(
+        "openssl", "req", "-x509", "-nodes", "-subj", "/CN=soak", "-keyout", key, "-out", cert);
+    byte[] secret = new byte[16];
+    new SecureRandom().nextBytes(secret);
+    Path secretFile = directory.resolve("clients.secret");
+    set("clients.secret-file=" + Files.writeString(secretFile, HexFormat.of().formatHex(secret)));
+    set("tls.key=" + key);
+    set("tls.cert=" + cert);
+    set("auth.jwks=" + Files.writeString(directory.resolve("jwks.json"), issuer.jwks()));
+  }
+
+  /** Returns a new token with all rights, or an empty text if the nodes are open. */
+  String token(String subject) {
+    List<String> all = List.of("*");
+    long expiry = System.currentTimeMillis() + FOREVER.toMillis();
+    return issuer == null
+        ? ""
+        : issuer.issue(new Rights(subject, all, all, all, true, expiry).withProbe(true));
   }
 
   List<Member> all() {
@@ -117,7 +154,7 @@ final class Nodes {
         regular().stream()
             .map(seed -> seed.address() + ":" + (seed.port() + GOSSIP))
             .collect(Collectors.joining(","));
-    List<String> args = new ArrayList<>(List.of("--auth-open", "--print-events"));
+    List<String> args = new ArrayList<>(List.of("--print-events"));
     args.addAll(List.of("--id=" + node.name(), "--bind=" + node.address(), "--join=" + seeds));
     args.add("--node-data-dir=" + data);
     args.add("--http-port=" + node.port());
@@ -128,14 +165,19 @@ final class Nodes {
     args.add("--gossip-port=" + (node.port() + GOSSIP));
     args.add("--hazelcast-port=" + (node.port() + HAZELCAST));
     args.add("--hazelcast-bus-port=0");
-    settings.forEach(setting -> args.add("--set=" + setting));
+    if (issuer == null) {
+      args.add("--auth-open");
+    } else {
+      args.add("--http-tls-port=" + (node.port() + HTTPS));
+    }
+    settings.values().forEach(setting -> args.add("--set=" + setting));
     Path home = Path.of(System.getProperty("java.home"));
     List<String> command = new ArrayList<>(JavaCommand.node(home, List.of(), args));
     command.set(command.indexOf("-cp") + 1, classPath);
     node.relaunch(command, Map.of("PHIAL_GOSSIP_KEYS", keys));
   }
 
-  private Path dataOf(Member node) {
+  Path dataOf(Member node) {
     return directory.resolve(node.name() + "-data");
   }
 
@@ -365,9 +407,7 @@ final class Nodes {
   /** Sends a request without a body and without a timeout. Does not block. */
   CompletableFuture<HttpResponse<String>> send(Member node, String method, String path) {
     HttpRequest request =
-        HttpRequest.newBuilder(request(node, path).uri())
-            .method(method, HttpRequest.BodyPublishers.noBody())
-            .build();
+        builder(node, path).method(method, HttpRequest.BodyPublishers.noBody()).build();
     return http.sendAsync(request, BodyHandlers.ofString());
   }
 
@@ -398,8 +438,16 @@ final class Nodes {
     }
   }
 
-  private static HttpRequest request(Member node, String path) {
-    URI uri = URI.create("http://" + node.address() + ":" + node.port() + path);
-    return HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(5)).build();
+  private HttpRequest request(Member node, String path) {
+    return builder(node, path).timeout(Duration.ofSeconds(5)).build();
+  }
+
+  private HttpRequest.Builder builder(Member node, String path) {
+    HttpRequest.Builder builder = HttpRequest.newBuilder(uri(node, path));
+    return ownToken.isEmpty() ? builder : builder.header("Authorization", "Bearer " + ownToken);
+  }
+
+  static URI uri(Member node, String path) {
+    return URI.create("http://" + node.address() + ":" + node.port() + path);
   }
 }

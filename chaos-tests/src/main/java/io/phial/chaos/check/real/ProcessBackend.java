@@ -13,9 +13,19 @@ import io.phial.chaos.check.Notice;
 import io.phial.chaos.check.Protocol;
 import io.phial.chaos.check.Run;
 import io.phial.harness.Member;
+import io.phial.protocol.RegistrationMessage.Hello;
+import io.phial.protocol.SessionRequest;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
@@ -48,6 +58,8 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private static final long WATCH_MILLIS = 100;
   private static final int LIST_MAX = 10_000;
   private static final int SNAPSHOT_ATTEMPTS = 10;
+  private static final int SESSION_REQUESTS_MAX = 1_000;
+  private static final long SESSION_MILLIS = 3_000;
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Work for the calling thread. */
@@ -62,14 +74,25 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final Context loop = vertx.getOrCreateContext();
   private final NetClient connections = vertx.createNetClient();
+  private final HttpClient https =
+      vertx.createHttpClient(
+          new HttpClientOptions()
+              .setSsl(true)
+              .setTrustAll(true)
+              .setVerifyHost(false)
+              .setKeepAlive(false),
+          new PoolOptions().setHttp1MaxSize(SESSION_REQUESTS_MAX));
+  private final String token;
   private final BlockingQueue<Chore> chores = new LinkedBlockingQueue<>();
   private final @Nullable Mosquitto broker;
   private volatile long originMillis;
   private boolean isOver;
+  private boolean hasEarlierEvents;
 
   ProcessBackend(Nodes nodes, @Nullable Mosquitto broker, History history, PrintWriter out) {
     this.broker = broker;
     this.nodes = nodes;
+    this.token = nodes.token("clients");
     this.api = new HttpApi(nodes, this);
     this.history = history;
     this.out = out;
@@ -83,10 +106,22 @@ final class ProcessBackend implements Backend, AutoCloseable {
   /** Starts the nodes, plays the run and takes the snapshots. */
   void play(Run.Plan plan, double lossShare) throws IOException, InterruptedException {
     broker().ifPresent(Broker::start);
-    if (!nodes.start(line -> parse(line).ifPresent(history::add))) {
+    if (!nodes.start(this::onOutput)) {
       history.couldNotCheck("the nodes did not form a cluster");
       return;
     }
+    playOnRunningNodes(plan, lossShare);
+  }
+
+  /** Takes a line that a node has printed. */
+  void onOutput(String line) {
+    parse(line).ifPresent(history::add);
+  }
+
+  /** Like {@link #play}, for a caller that has started the broker and the nodes. */
+  void playOnRunningNodes(Run.Plan plan, double lossShare)
+      throws IOException, InterruptedException {
+    hasEarlierEvents = plan.round() > 1;
     if (lossShare > 0) {
       nodes.beginLoss(lossShare);
     }
@@ -153,7 +188,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   public Link link(Protocol protocol, Link.Sender sender, IntConsumer onSentAway) {
     if (protocol == Protocol.BROKER) {
       SocketAddress address = Objects.requireNonNull(broker).address();
-      return new StreamLink(Dialect.BROKER, sender, n -> connections.connect(address), n -> {});
+      return new StreamLink(Dialect.BROKER, sender, "", n -> connections.connect(address), n -> {});
     }
     int offset =
         switch (protocol) {
@@ -167,10 +202,33 @@ final class ProcessBackend implements Backend, AutoCloseable {
             .map(node -> SocketAddress.inetSocketAddress(node.port() + offset, node.address()))
             .toList();
     if (protocol == Protocol.UDP) {
-      return new DatagramLink(sender, vertx.createDatagramSocket(), ports, onSentAway);
+      return new DatagramLink(
+          sender,
+          vertx.createDatagramSocket(),
+          ports,
+          token.isEmpty() ? null : this::requestSession,
+          onSentAway);
     }
     Dialect dialect = Dialect.valueOf(protocol.name());
-    return new StreamLink(dialect, sender, n -> connections.connect(ports.get(n)), onSentAway);
+    return new StreamLink(
+        dialect, sender, token, n -> connections.connect(ports.get(n)), onSentAway);
+  }
+
+  private Future<String> requestSession(int node, Hello hello) {
+    Member member = nodes.all().get(node);
+    RequestOptions request =
+        new RequestOptions()
+            .setMethod(HttpMethod.POST)
+            .setHost(member.address())
+            .setPort(member.port() + Nodes.HTTPS)
+            .setURI(SessionRequest.target(hello))
+            .putHeader("Authorization", "Bearer " + token)
+            .setConnectTimeout(SESSION_MILLIS)
+            .setIdleTimeout(SESSION_MILLIS);
+    return https
+        .request(request)
+        .compose(opened -> opened.send().compose(HttpClientResponse::body))
+        .map(Buffer::toString);
   }
 
   @Override
@@ -263,7 +321,9 @@ final class ProcessBackend implements Backend, AutoCloseable {
     List<Notice> alerts = ReceiverServer.listed(nodes.ask(member, "/v1/alerts"), atMillis);
     List<Event> log = new ArrayList<>();
     for (String line : nodes.eventLog(member)) {
-      if (line.startsWith("{\"missed\"")) {
+      // The events of earlier rounds may be gone.
+      if (line.startsWith("{\"missed\"")
+          && !(hasEarlierEvents && log.stream().allMatch(event -> event.atMillis() < 0))) {
         throw new IOException("its events have a gap: " + line);
       }
       parse(line).ifPresent(log::add);

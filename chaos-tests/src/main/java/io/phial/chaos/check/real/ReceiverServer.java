@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 
 /** Serves the {@link Receivers} over HTTP, on the clients' side of the network. */
 final class ReceiverServer implements AutoCloseable {
-  private final Receivers receivers;
+  private volatile Receivers receivers;
   private final HttpServer server;
   private volatile LongSupplier clock = () -> 0;
 
@@ -29,6 +29,11 @@ final class ReceiverServer implements AutoCloseable {
     server = HttpServer.create(new InetSocketAddress(host, 0), 0);
     server.createContext("/", this::handle);
     server.start();
+  }
+
+  /** Writes further messages into another history. */
+  void use(History history) {
+    receivers = new Receivers(history);
   }
 
   /** Sets the clock of the run. */

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class StreamLink implements Link {
   private final Dialect dialect;
   private final Sender sender;
+  private final String token;
   private final IntFunction<Future<NetSocket>> connector;
   private final IntConsumer onSentAway;
   private @Nullable Connection connection;
@@ -25,17 +26,19 @@ final class StreamLink implements Link {
   StreamLink(
       Dialect dialect,
       Sender sender,
+      String token,
       IntFunction<Future<NetSocket>> connector,
       IntConsumer onSentAway) {
     this.dialect = dialect;
     this.sender = sender;
+    this.token = token;
     this.connector = connector;
     this.onSentAway = onSentAway;
   }
 
   @Override
   public void send(int node, Message message, Consumer<Outcome> onOutcome) {
-    Exchange exchange = dialect.encode(sender, message);
+    Exchange exchange = dialect.encode(sender, message, token);
     Connection old = connection;
     if (old != null && old.node == node && old.isIdle() && dialect != Dialect.HTTP) {
       old.exchange(exchange, onOutcome);
@@ -45,7 +48,7 @@ final class StreamLink implements Link {
     Connection fresh = new Connection(node);
     connection = fresh;
     fresh.open(
-        dialect.greeting(sender, message),
+        dialect.greeting(sender, message, token),
         greeted -> {
           if (greeted == Outcome.ACKNOWLEDGED) {
             fresh.exchange(exchange, onOutcome);

@@ -76,7 +76,7 @@ public final class Settings {
                   + " `phial/CLUSTER/ID` in the user's state directory, such as `~/.local/state`."
                   + " `none`: restarting all nodes at once forgets everything.");
   public static final Setting<Duration> HISTORY_RETENTION =
-      option("history.retention", ValueTypes.duration("1h", "3650d"), "90d")
+      option("history.retention", ValueTypes.duration("10m", "3650d"), "90d")
           .help("How long the history keeps a row. Only the time in which nodes run counts.");
   public static final Setting<Integer> HISTORY_MEGABYTES_MAX =
       option("history.megabytes-max", ValueTypes.integer(8, 1_000_000), "512")
