@@ -669,6 +669,25 @@
                   <include>com/sun/jna/linux-aarch64/**</include>
                 </includes>
               </filter>
+              <!-- These three would overwrite the description of a library that is in the jar too. -->
+              <filter>
+                <artifact>com.hazelcast:hazelcast</artifact>
+                <excludes>
+                  <exclude>META-INF/maven/com.fasterxml.jackson.core/**</exclude>
+                </excludes>
+              </filter>
+              <filter>
+                <artifact>io.netty:netty-common</artifact>
+                <excludes>
+                  <exclude>META-INF/maven/org.jctools/**</exclude>
+                </excludes>
+              </filter>
+              <filter>
+                <artifact>io.netty:netty-transport-native-epoll:*:linux-aarch_64</artifact>
+                <excludes>
+                  <exclude>META-INF/maven/**</exclude>
+                </excludes>
+              </filter>
               <filter>
                 <artifact>*:*</artifact>
                 <excludes>
@@ -679,6 +698,12 @@
                   <!-- These would overwrite each other. META-INF/licenses has them by library. -->
                   <exclude>META-INF/LICENSE*</exclude>
                   <exclude>META-INF/NOTICE*</exclude>
+                  <exclude>META-INF/*-LICENSE</exclude>
+                  <exclude>LICENSE</exclude>
+                  <exclude>THIRD-PARTY</exclude>
+                  <!-- Each of these describes only the jar that it came in. -->
+                  <exclude>META-INF/io.netty.versions.properties</exclude>
+                  <exclude>META-INF/jandex.idx</exclude>
                   <exclude>module-info.class</exclude>
                   <exclude>META-INF/versions/*/module-info.class</exclude>
                 </excludes>

@@ -204,6 +204,23 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
+        <configuration>
+          <!-- This module collects its libraries' licences itself, except those that their jars lack. -->
+          <filters combine.children="append">
+            <filter>
+              <artifact>io.phial:phial-node</artifact>
+              <excludes>
+                <exclude>%regex[META-INF/licenses/(?!logback/|protobuf/).*]</exclude>
+              </excludes>
+            </filter>
+            <filter>
+              <artifact>io.phial:phial-cluster-demo</artifact>
+              <excludes>
+                <exclude>META-INF/licenses/**</exclude>
+              </excludes>
+            </filter>
+          </filters>
+        </configuration>
       </plugin>
       <!-- Records the commit for the claims page. Works without git; -Dphial.commit overrides it. -->
       <plugin>

@@ -47,6 +47,26 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
+        <configuration>
+          <outputFile>${project.build.directory}/${project.build.finalName}.jar</outputFile>
+          <!-- This module collects its libraries' licences itself, except those that their jars lack. -->
+          <filters combine.children="append">
+            <filter>
+              <artifact>io.phial:phial-node</artifact>
+              <excludes>
+                <exclude>%regex[META-INF/licenses/(?!logback/|protobuf/).*]</exclude>
+              </excludes>
+            </filter>
+          </filters>
+        </configuration>
+      </plugin>
+      <!-- Other modules get the plain jar. The runnable one would bring each library a second time. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <outputDirectory>${project.build.directory}/plain</outputDirectory>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -15,6 +15,8 @@
   <properties>
     <main.class>io.phial.node.cli.Main</main.class>
     <forkCount>4</forkCount>
+    <!-- The nodes of the tests log thousands of lines. They are in target/surefire-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- A locale with its own digits. -->
     <slow.jvm>-Duser.language=fa -Duser.country=IR</slow.jvm>
   </properties>
@@ -188,6 +190,17 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
+        <configuration>
+          <outputFile>${project.build.directory}/${project.build.finalName}.jar</outputFile>
+        </configuration>
+      </plugin>
+      <!-- Other modules get the plain jar. The runnable one would bring each library a second time. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <outputDirectory>${project.build.directory}/plain</outputDirectory>
+        </configuration>
       </plugin>
     </plugins>
   </build>
