@@ -1,4 +1,5 @@
-# /opt/phial/docs/reference/settings.md lists all settings. After a change: systemctl restart phial
+# /opt/phial/docs/reference/settings.md lists all settings.
+# Receivers, expectations and probes take effect at once. After any other change: systemctl restart phial
 node:
   data-dir: /var/lib/phial
   # Only this machine reaches the node. For others, put its address here and turn on `auth` below.

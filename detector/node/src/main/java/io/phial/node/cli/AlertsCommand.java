@@ -17,7 +17,7 @@ final class AlertsCommand extends QueryCommand {
       arity = "0..1",
       paramLabel = "test",
       description =
-          "Send a test message instead, and print each receiver's answer. Fails unless all accept it. Needs the admin right.")
+          "Send a test message instead, and print each receiver's answer. Fails unless all accept it. Needs the admin or expect right.")
   private @Nullable Action action;
 
   /** In lower case, as users type it. */
