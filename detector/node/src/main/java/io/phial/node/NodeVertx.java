@@ -41,7 +41,7 @@ final class NodeVertx {
                 + LOOPS_BESIDE_SHARDS
                 + healthLoops
                 + Ingresses.loops(config.protocols()))
-        .setPreferNativeTransport(config.get(Settings.NODE_NATIVE_TRANSPORT));
+        .setPreferNativeTransport(true);
   }
 
   static Vertx open(NodeConfig config) {
@@ -49,7 +49,7 @@ final class NodeVertx {
     // A node on loopback has few clients. It still warns when it has to refuse one.
     Level level = OriginPolicy.isLoopback(config.node().bind()) ? Level.INFO : Level.WARN;
     OpenFileBudget.of(opened).fitToProcess(config.clients().connectionsMax(), PROBE_FILES, level);
-    if (config.get(Settings.NODE_NATIVE_TRANSPORT) && !opened.isNativeTransportEnabled()) {
+    if (!opened.isNativeTransportEnabled()) {
       LOG.info(
           "native transport is unavailable, falling back to the JDK transport: {}",
           String.valueOf(Epoll.unavailabilityCause()));

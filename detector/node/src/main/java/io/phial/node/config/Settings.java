@@ -60,9 +60,6 @@ public final class Settings {
           .help(
               "Threads that judge clients, 0 for one per processor. More: more heartbeats "
                   + "per second. Fewer: less memory. One is enough for 100,000 clients.");
-  public static final Setting<Boolean> NODE_NATIVE_TRANSPORT =
-      option("node.native-transport", ValueTypes.truth(), "true")
-          .help("Use epoll where it loads. Turn it off where native code is forbidden.");
   public static final Setting<Duration> NODE_STOP_TIMEOUT =
       option("node.stop-timeout", ValueTypes.duration("1s", "60s"), "10s")
           .help(
