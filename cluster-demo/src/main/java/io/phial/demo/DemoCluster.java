@@ -286,11 +286,6 @@ public final class DemoCluster implements AutoCloseable {
     return programs().isPython;
   }
 
-  /** Changes the loss and jitter between UDP clients and one node. */
-  public void link(DemoNode node, Link link) {
-    relays.get(nodes.indexOf(node)).link(link);
-  }
-
   /** Sends SIGKILL. */
   public long kill(DemoNode node) {
     return ill(NODE, node.id(), node.process()).kill();

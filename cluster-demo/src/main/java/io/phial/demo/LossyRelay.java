@@ -55,17 +55,6 @@ public final class LossyRelay implements AutoCloseable {
     link = now;
   }
 
-  /** Gives all clients new ports, like a restarted NAT. Replies to the old ports are lost. */
-  public void rebind() {
-    network.loop.execute(
-        () -> {
-          for (Channel own : mappings.values()) {
-            var unused = own.close();
-          }
-          mappings.clear();
-        });
-  }
-
   @Override
   public void close() {
     network.close();

@@ -37,15 +37,13 @@ class LossyRelayTest {
   }
 
   @Test
-  void shouldGiveEveryClientAPortOfItsOwnUntilItRebinds() throws IOException {
+  void shouldGiveEveryClientAPortOfItsOwn() throws IOException {
     try (DatagramSocket other = Sockets.udp(0)) {
       int port = echo(client, 1);
       assertThat(echo(other, 2)).isNotIn(port, other.getLocalPort());
       assertThat(echo(client, 3)).isEqualTo(port).isNotEqualTo(client.getLocalPort());
-      relay.rebind();
       assertThat(relay.network.loop.submit(() -> {}).awaitUninterruptibly().isSuccess()).isTrue();
-      assertThat(echo(client, 4)).isNotEqualTo(port);
-      assertThat(relay.network.relayed).hasValue(8);
+      assertThat(relay.network.relayed).hasValue(6);
     }
   }
 

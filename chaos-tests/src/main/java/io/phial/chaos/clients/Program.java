@@ -80,17 +80,6 @@ public final class Program implements AutoCloseable {
     return lines.stream().filter(line -> line.startsWith(prefix)).reduce((older, newer) -> newer);
   }
 
-  /** Waits for a line such as {@code port 80}, and returns the number in the latest one. */
-  long number(String name) throws InterruptedException {
-    await(name, LIMIT, () -> latest(name).isPresent());
-    return Long.parseLong(latest(name).orElseThrow().substring(name.length() + 1));
-  }
-
-  /** Waits for a line that matches. Returns false on timeout. */
-  boolean prints(String regex) throws InterruptedException {
-    return Poll.until(LIMIT, () -> lines.stream().anyMatch(line -> line.matches(regex)));
-  }
-
   /** Returns the load generator's latest status, which is empty at first. */
   JsonObject status() {
     return new JsonObject(latest("{\"line\":\"status\"").orElse("{}"));

@@ -41,11 +41,6 @@ record Curves(List<Score> scores) {
         .min(Comparator.comparingDouble(Score::detectionMeanMs));
   }
 
-  /** Returns the time of {@link #soonest}, or infinity if no setting makes so few mistakes. */
-  double soonestMillis(double mistakeRate) {
-    return soonest(mistakeRate).map(Score::detectionMeanMs).orElse(Double.POSITIVE_INFINITY);
-  }
-
   /**
    * Returns finer thresholds just below the best one of a curve. When the loss rate is close to the
    * mistake rate, a change of 0.01 decides whether the detector waits for another beat.

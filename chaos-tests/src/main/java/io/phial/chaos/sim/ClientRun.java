@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Runs the real SDK against a real shard in virtual time. The network drops, delays, duplicates and
@@ -39,7 +38,6 @@ public final class ClientRun {
    * @param suspectShare of the healthy clients' time, 0 to 1
    * @param unnoticed how many killed clients are not DEAD
    * @param detectionMillis from each kill to its verdict
-   * @param gameBeats how many beats the clients with the profile {@code game} sent
    * @param intervalChanges how often the shard changed a client's interval
    * @param fingerprint of all verdicts and their times
    */
@@ -48,7 +46,6 @@ public final class ClientRun {
       double suspectShare,
       long unnoticed,
       LongSummaryStatistics detectionMillis,
-      long gameBeats,
       long intervalChanges,
       long fingerprint) {}
 
@@ -119,13 +116,11 @@ public final class ClientRun {
       killedNanos.put(all.get(9 * i).id, time.now());
     }
     time.run(30);
-    Stream<SimClient> games = all.stream().filter(client -> client.id.startsWith("game-"));
     return new Outcome(
         mistakes,
         suspectShare,
         killedNanos.size() - detectionMillis.getCount(),
         detectionMillis,
-        games.mapToLong(client -> client.sdk.status().beats()).sum(),
         ingress.shard.pacing().changes(),
         fingerprint);
   }
