@@ -213,7 +213,8 @@ final class SimAlerts implements AlertEvaluator.Port {
         process.gossip().members(),
         process.expectations.table.expected(),
         id -> false,
-        process.gossip().majority() ? seen : Coverage.MINORITY);
+        process.gossip().majority() ? seen : Coverage.MINORITY,
+        false);
   }
 
   @Override

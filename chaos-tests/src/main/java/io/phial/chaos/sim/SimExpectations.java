@@ -119,7 +119,7 @@ final class SimExpectations {
       }
       groups.add(
           new Survey.Group(
-              id, id + "/", Story.GROUP_MIN, members, wereMet.contains(id), isPartial));
+              id, id + "/", Story.GROUP_MIN, members, wereMet.contains(id), isPartial, null));
     }
     return new Counts(groups, isPartial);
   }

@@ -121,12 +121,7 @@ public record Survey(
       long live,
       boolean wasMet,
       boolean isPartial,
-      @Nullable Managed managed) {
-    /** Creates a group that no controller manages. */
-    public Group(String id, String scope, int min, long live, boolean wasMet, boolean isPartial) {
-      this(id, scope, min, live, wasMet, isPartial, null);
-    }
-  }
+      @Nullable Managed managed) {}
 
   /**
    * What a controller says about its group.
@@ -137,19 +132,6 @@ public record Survey(
    * @param replaceMillis how long it may take to replace members that have left in order
    */
   public record Managed(String controller, String fault, int failing, long replaceMillis) {}
-
-  /** Creates the survey of a cluster that does not look for dark machines. */
-  public Survey(
-      String self,
-      List<Answer> answers,
-      List<String> silent,
-      List<Group> groups,
-      List<PeerStatus> nodes,
-      Expected expected,
-      Predicate<String> isRemoved,
-      Coverage coverage) {
-    this(self, answers, silent, groups, nodes, expected, isRemoved, coverage, false);
-  }
 
   /** Returns the state of the cluster. */
   public AlertTable.Present present() {

@@ -16,18 +16,13 @@ import java.util.Set;
 public record Expected(
     Set<String> clients, Set<String> groups, Set<String> managed, long withinNanos) {
   /** No expectations. */
-  public static final Expected NOTHING = new Expected(Set.of(), Set.of(), 0);
+  public static final Expected NOTHING = new Expected(Set.of(), Set.of(), Set.of(), 0);
 
   /** Copies the sets. */
   public Expected {
     clients = Set.copyOf(clients);
     groups = Set.copyOf(groups);
     managed = Set.copyOf(managed);
-  }
-
-  /** Creates expectations that no controller manages. */
-  public Expected(Set<String> clients, Set<String> groups, long withinNanos) {
-    this(clients, groups, Set.of(), withinNanos);
   }
 
   /** Returns the groups whose prefix covers an id. They may be nested. */

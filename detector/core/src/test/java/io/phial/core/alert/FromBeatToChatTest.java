@@ -148,7 +148,8 @@ class FromBeatToChatTest {
         List.of(),
         health.expected(),
         id -> false,
-        coverage);
+        coverage,
+        false);
   }
 
   private int liveMembers(String group) {

@@ -32,7 +32,8 @@ class SurveyTest {
         List.of(),
         Expected.NOTHING,
         id -> false,
-        Survey.Coverage.WHOLE);
+        Survey.Coverage.WHOLE,
+        false);
   }
 
   @Test

@@ -62,13 +62,7 @@ public final class SavedHistory {
       Position before,
       int limit,
       String author,
-      String state) {
-    /** Finds rows in any state. */
-    public Search(
-        Map<String, Subjects> kinds, long fromMillis, Position before, int limit, String author) {
-      this(kinds, fromMillis, before, limit, author, "");
-    }
-  }
+      String state) {}
 
   /**
    * Rows, newest first.

@@ -1,10 +1,6 @@
 package io.phial.node.events;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import java.util.Locale;
 
 /**
  * The JSON line format of {@code --print-events} and the event stream. The keys are, in order: at,
@@ -12,7 +8,6 @@ import java.util.Locale;
  * partial.
  */
 public final class EventLine {
-  private static final JsonMapper MAPPER = new JsonMapper();
 
   private EventLine() {}
 
@@ -36,47 +31,6 @@ public final class EventLine {
       line.append(",\"partial\":").append(origin.partial());
     }
     return line.append('}').toString();
-  }
-
-  /**
-   * Decodes a line. A missing incarnation defaults to 0.
-   *
-   * @throws IllegalArgumentException if the line is malformed
-   */
-  public static VerdictEvent decode(String line) {
-    try {
-      JsonNode node = MAPPER.readTree(line);
-      return new VerdictEvent(
-          node.required("at").longValue(),
-          VerdictEvent.Kind.valueOf(text(node, "kind").toUpperCase(Locale.ROOT)),
-          text(node, "id"),
-          text(node, "from"),
-          text(node, "to"),
-          text(node, "reason"),
-          node.required("phi").doubleValue(),
-          node.path("incarnation").longValue(),
-          node.has("judge") ? origin(node) : null,
-          null);
-    } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException("not an event line: " + line, e);
-    }
-  }
-
-  private static EventOrigin origin(JsonNode node) {
-    return new EventOrigin(
-        text(node, "judge"),
-        node.required("life").longValue(),
-        node.required("number").longValue(),
-        node.required("epoch").longValue(),
-        node.required("partial").booleanValue());
-  }
-
-  private static String text(JsonNode node, String key) {
-    JsonNode value = node.required(key);
-    if (!value.isTextual()) {
-      throw new IllegalArgumentException(key + " must be a string, was " + value);
-    }
-    return value.textValue();
   }
 
   private static void text(StringBuilder line, String key, String value) {

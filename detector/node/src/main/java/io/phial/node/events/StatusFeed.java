@@ -47,7 +47,4 @@ public interface StatusFeed {
 
   /** As {@link #page}, for the DEAD clients only. */
   Future<Present> dead(String after, int limit);
-
-  /** Looks up one client. The result is empty if no responding node knows it. */
-  Future<Present> one(String id);
 }

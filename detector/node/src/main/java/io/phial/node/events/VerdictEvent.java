@@ -88,11 +88,6 @@ public record VerdictEvent(
         atEpochMillis, kind, id, from, to, reason, phi, incarnation, origin, why);
   }
 
-  VerdictEvent withReason(String text) {
-    return new VerdictEvent(
-        atEpochMillis, kind, id, from, to, text, phi, incarnation, origin, basis);
-  }
-
   /** Creates the event for a client's verdict change. */
   public static VerdictEvent of(VerdictChange change, long atEpochMillis, long incarnation) {
     return new VerdictEvent(

@@ -303,9 +303,9 @@ public final class Expectations {
     return new Expected(clients, Set.copyOf(groups.keySet()), managed, withinNanos);
   }
 
-  /** As {@link #expected}, without the single clients. */
+  /** As {@link #expected}, without the single clients and without which groups are managed. */
   public Expected expectedGroups() {
-    return new Expected(Set.of(), Set.copyOf(groups.keySet()), withinNanos);
+    return new Expected(Set.of(), Set.copyOf(groups.keySet()), Set.of(), withinNanos);
   }
 
   /**

@@ -411,11 +411,6 @@ public final class Memory {
         : disk.read(span).map(rows -> replica.page(span, rows, loop.nowNanos()));
   }
 
-  /** Returns the names of all rows that this node has had, the facts first. */
-  public List<Span> held() {
-    return replica.held();
-  }
-
   /** Returns the facts and the names of all rows, at one moment. */
   DiskState state() {
     return replica.state(loop.nowNanos());

@@ -9,7 +9,6 @@ import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves client status without keeping state. Changes come from this node's journal, and current
@@ -63,15 +62,6 @@ public final class ClusterStatusFeed implements StatusFeed {
                 new Present(
                     answer.clients().stream().map(ClusterStatusFeed::status).toList(),
                     !answer.partial()));
-  }
-
-  @Override
-  public Future<Present> one(String id) {
-    return queries.find(id).map(found -> new Present(statuses(found.row()), found.isWhole()));
-  }
-
-  private static List<Status> statuses(@Nullable ClientRow row) {
-    return row == null ? List.of() : List.of(status(row));
   }
 
   private static Status status(ClientRow row) {

@@ -110,9 +110,8 @@ class AlertEvaluatorTest {
               List.of(),
               Expected.NOTHING,
               any -> false,
-              silent.isEmpty() && !areSlotsMoving
-                  ? Survey.Coverage.WHOLE
-                  : Survey.Coverage.PARTIAL));
+              silent.isEmpty() && !areSlotsMoving ? Survey.Coverage.WHOLE : Survey.Coverage.PARTIAL,
+              false));
     }
 
     private Survey.Answer answer(Survey.Question question) {

@@ -67,7 +67,7 @@ class SavedHistoryTest {
     List<Page> pages = new ArrayList<>();
     var kinds = Map.of("client", subjects, "run", subjects);
     for (Position next = before; next != null; next = pages.get(pages.size() - 1).next()) {
-      pages.add(await(history.search(new Search(kinds, fromMillis, next, limit, ""))));
+      pages.add(await(history.search(new Search(kinds, fromMillis, next, limit, "", ""))));
     }
     return pages;
   }

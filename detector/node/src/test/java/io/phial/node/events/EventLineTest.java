@@ -1,7 +1,6 @@
 package io.phial.node.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -50,15 +49,7 @@ class EventLineTest {
 
     assertThat(line).doesNotContain("\n", "\r");
     assertThat(json.path("reason").textValue()).isEqualTo(reason);
-    assertThat(EventLine.decode(line)).isEqualTo(event);
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {"x", "{}", "[]", "{\"at\":1,\"kind\":\"thing\"}", "''"})
-  void shouldRefuseOtherLines(String line) {
-    assertThatThrownBy(() -> EventLine.decode(line)).isInstanceOf(IllegalArgumentException.class);
+    assertThat(json.path("id").textValue()).isEqualTo(id);
   }
 
   @Test

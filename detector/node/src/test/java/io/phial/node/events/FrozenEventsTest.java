@@ -14,13 +14,12 @@ class FrozenEventsTest {
   private static final EventOrigin ORIGIN = new EventOrigin("n1", 3, 4, 5, true);
 
   @Test
-  void shouldKeepEveryKindOfEventAndSkipUnknownFields() {
+  void shouldKeepEveryKindOfEvent() {
     for (VerdictEvent.Kind kind : VerdictEvent.Kind.values()) {
       var event =
           new VerdictEvent(1, kind, "a", "ALIVE", "DEAD", "silent", 8.5, 2).withOrigin(ORIGIN);
       String line = EventLine.encode(event);
       FROZEN.check(kind.word(), line);
-      assertThat(EventLine.decode(line.replace("}", ",\"later\":[{}]}"))).isEqualTo(event);
     }
   }
 

@@ -46,9 +46,4 @@ public final class FakeFeed implements StatusFeed {
   public Future<Present> dead(String after, int limit) {
     return Future.failedFuture("no protocol asks for this");
   }
-
-  @Override
-  public synchronized Future<Present> one(String id) {
-    return answer(Stream.ofNullable(present.get(id)));
-  }
 }

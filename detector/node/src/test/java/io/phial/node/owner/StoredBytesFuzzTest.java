@@ -11,9 +11,6 @@ import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.Json;
-import io.phial.node.events.EventLine;
-import io.phial.node.events.EventOrigin;
-import io.phial.node.events.VerdictEvent;
 import io.phial.node.store.SharedValueDecoder;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
@@ -43,8 +40,6 @@ class StoredBytesFuzzTest {
           7,
           -1,
           ClientRecord.NO_LOG);
-  private static final VerdictEvent EVENT =
-      new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "a", "ALIVE", "DEAD", "silent", 8.5, 3);
 
   @Property(tries = 10_000)
   void shouldReadRecordsOfClientsOrRefuseThem(@ForAll long seed) {
@@ -59,22 +54,6 @@ class StoredBytesFuzzTest {
     Fuzz.check(
         new Fuzz(seed).bytes(valid),
         SharedValueDecoder::decodeView,
-        IllegalArgumentException.class);
-  }
-
-  @Property(tries = 10_000)
-  void shouldReadEventsOrRefuseThem(@ForAll long seed) {
-    EventOrigin origin = new EventOrigin("n1", 7, 8, 9, false);
-    List<byte[]> valid =
-        List.of(
-            EventLine.encode(EVENT).getBytes(UTF_8),
-            EventLine.encode(EVENT.withOrigin(origin)).getBytes(UTF_8));
-    Fuzz.check(
-        new Fuzz(seed).bytes(valid),
-        bytes -> {
-          VerdictEvent event = EventLine.decode(new String(bytes, UTF_8));
-          EventLine.encode(event);
-        },
         IllegalArgumentException.class);
   }
 

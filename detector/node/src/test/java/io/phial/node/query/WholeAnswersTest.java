@@ -88,12 +88,12 @@ class WholeAnswersTest {
   }
 
   private void assertWhole(boolean isWhole, String... ids) {
-    Present one = answer(status.one(theirs));
+    var one = answer(queries.find(theirs));
+    assertThat(Stream.ofNullable(one.row()).map(row -> row.id())).containsExactly(ids);
+    assertThat(one.isWhole()).isEqualTo(isWhole);
     Present all = answer(status.page("", 10));
-    for (Present present : List.of(one, all)) {
-      assertThat(present.statuses()).extracting(Status::id).containsExactly(ids);
-      assertThat(present.isWhole()).isEqualTo(isWhole);
-    }
+    assertThat(all.statuses()).extracting(Status::id).containsExactly(ids);
+    assertThat(all.isWhole()).isEqualTo(isWhole);
     assertThat(answer(status.page("", 0)).isWhole()).isEqualTo(isWhole);
     for (Future<?> absent : List.of(queries.client("nobody", false), queries.trace("nobody"))) {
       assertThat(answer(absent)).isEqualTo(isWhole ? Optional.empty() : null);
