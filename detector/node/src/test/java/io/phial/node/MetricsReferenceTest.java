@@ -44,7 +44,7 @@ class MetricsReferenceTest {
         .as("the node's metrics and the keys of help.properties")
         .hasSameElementsAs(
             ResourceBundle.getBundle("io.phial.node.metrics.help", Locale.ROOT).keySet());
-    String header = "| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n";
+    String header = "|Metric|Type|Labels|Meaning|\n|---|---|---|---|\n";
     ReferencePage.check("metrics.md", "metrics", header + String.join("", rows.values()));
   }
 
@@ -62,7 +62,7 @@ class MetricsReferenceTest {
             .distinct()
             .sorted()
             .collect(joining(", "));
-    return "| " + String.join(" | ", "`" + name + "`", type, labels, help) + " |\n";
+    return "|" + String.join("|", "`" + name + "`", type, labels, help) + "|\n";
   }
 
   private static Stream<MatchResult> matches(String regex, String text) {

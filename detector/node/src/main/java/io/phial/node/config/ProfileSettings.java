@@ -33,88 +33,88 @@ final class ProfileSettings {
           "interval-min",
           ValueTypes.duration("10ms", "1d"),
           List.of("250ms", "500ms", "20s", "1m"),
-          "Shortest interval assigned to clients, never below 50ms. Longer: less load."
-              + " Shorter: faster detection.");
+          "Shortest interval that a node assigns to a client, never below 50ms. Longer: "
+              + "less load. Shorter: faster detection.");
   static final Key<Duration> INTERVAL_MAX =
       key(
           "interval-max",
           ValueTypes.duration("10ms", "1d"),
           List.of("2s", "10s", "5m", "1h"),
-          "Longest foreground interval. Longer: saves battery. Shorter: faster " + "detection.");
+          "Longest interval that a node assigns to a client in the foreground. Longer: "
+              + "saves battery. Shorter: faster detection.");
   static final Key<Duration> DETECTION_TARGET =
       key(
           "detection-target",
           ValueTypes.duration("100ms", "7d"),
           List.of("4s", "6s", "4m", "20m"),
-          "Target time from the last heartbeat to DEAD; sets the interval of clients that"
-              + " declare none. Longer: less load. Shorter: faster detection.");
+          "Desired time from the last beat to DEAD. The node derives from it the interval"
+              + " of clients that declare none.");
   static final Key<Double> SUSPECT_PHI =
       key(
           "suspect-phi",
           ValueTypes.decimal(1, 16),
           List.of("3", "4", "4", "4"),
-          "Threshold of SUSPECT. Higher: fewer false alarms. Lower: faster detection.");
+          "Replaces `clients.suspect-phi`.");
   static final Key<Double> DEAD_PHI =
       key(
           "dead-phi",
           ValueTypes.decimal(1, 1000),
           List.of("8", "8", "8", "8"),
-          "Threshold of DEAD. Higher: slow clients survive. Lower: faster detection.");
+          "Replaces `clients.dead-phi`.");
   static final Key<Double> MISSED_MIN =
       key(
           "missed-beats-min",
           ValueTypes.decimal(1, 1000),
           List.of("3", "4", "3", "3"),
-          "Fewest silent intervals before DEAD; fewer for intervals above 10m. More: tolerates pauses. Fewer: faster "
-              + "detection.");
+          "Replaces `clients.grace-intervals`.");
   static final Key<Double> MISSED_MAX =
       key(
           "missed-beats-max",
           ValueTypes.decimal(1, 1000),
           List.of("30", "30", "30", "100"),
-          "Most silent intervals that phi may allow, or 30s if that is longer. More: tolerates"
-              + " long runs of lost beats. Fewer: faster detection on a bad network.");
+          "A client is DEAD after this many silent intervals, or 30s if that is longer, "
+              + "even if its phi is still low.");
   static final Key<Duration> SILENCE_MIN =
       key(
           "silence-min",
           ValueTypes.duration("0s", "1d"),
           List.of("1s", "2s", "10s", "10s"),
-          "Shortest silence before DEAD. Longer: tolerates pauses. Shorter: faster "
-              + "detection.");
+          "Replaces `clients.grace-min`.");
   static final Key<Duration> SILENCE_MAX =
       key(
           "silence-max",
           ValueTypes.duration("0s", "62d"),
           List.of("0s", "0s", "0s", "0s"),
-          "Replaces `clients.silence-max` and `missed-beats-max`, also for jobs, unless 0s."
-              + " Longer: allows longer outages, but only for"
-              + " the profile's `ids`. Shorter: one heartbeat cannot hide a death for as long.");
+          "Unless 0s, replaces `clients.silence-max` and `missed-beats-max`, also for "
+              + "jobs. A value above `clients.silence-max` applies only to the profile's `ids`.");
   static final Key<Duration> BACKGROUND =
       key(
           "background-interval",
           ValueTypes.duration("0s", "1d"),
           List.of("30s", "0s", "4m", "0s"),
-          "Interval in the background, 0s for no change. Longer: saves battery. "
-              + "Shorter: faster detection.");
+          "Interval of an app in the background, 0s for no change. Longer: saves battery."
+              + " Shorter: faster detection.");
   static final Key<Integer> PAYLOAD_MAX =
       key(
           "payload-bytes-max",
           ValueTypes.integer(0, 4096),
           List.of("64", "256", "256", "256"),
-          "Longest payload. Higher: clients can report more. Lower: less memory.");
+          "Longest payload that a beat may carry.");
   static final Key<Integer> LOAD_PRIORITY =
       key(
           "load-priority",
           ValueTypes.integer(0, 7),
           List.of("2", "1", "0", "0"),
-          "Overload level above which its intervals grow. Higher: other profiles slow"
-              + " down first. Lower: this one does.");
+          "An overloaded node assigns longer intervals, first to the profiles with the "
+              + "lowest priority.");
   static final Key<List<String>> IDS =
       key(
           "ids",
           ValueTypes.prefixes(IDS_MAX),
           List.of("", "", "", ""),
-          "Clients get this profile, whichever they name, if their id has one of these prefixes, such as shop/web, pump- or ESP*. Others cannot name a custom profile that has prefixes.");
+          "Prefixes such as `shop/web`, `pump-` or `ESP*`. A client whose id matches gets"
+              + " this profile, even if it asks for another. If a custom profile has prefixes, "
+              + "no other client can use it.");
 
   private ProfileSettings() {}
 

@@ -33,7 +33,7 @@ public final class Setting<T> {
     return this;
   }
 
-  /** Returns the help in Markdown: one sentence of description, then the trade-off. */
+  /** Returns the help in Markdown: what the setting does, and how to choose its value. */
   public String help() {
     return help;
   }

@@ -38,11 +38,13 @@ public final class Settings {
       option("node.zone", ValueTypes.label(0, 64), "")
           .alias("--zone")
           .help(
-              "Failure domain. Set: observers and takeovers are spread over zones. Empty: "
-                  + "losing a rack may silence all observers of a node.");
+              "Rack or data centre of this node. Nodes in different zones then watch each "
+                  + "other and take over from each other.");
   public static final Setting<Integer> NODE_CAPACITY =
       option("node.capacity", ValueTypes.integer(1, 1000), "100")
-          .help("Weight relative to other nodes. Higher: more clients here. Lower: fewer.");
+          .help(
+              "This node's share of the clients, relative to other nodes. A node with 200 "
+                  + "gets twice as many as one with 100.");
   static final Setting<String> NODE_BIND =
       option("node.bind", ValueTypes.address(false), "127.0.0.1")
           .alias("--bind")
@@ -58,28 +60,30 @@ public final class Settings {
   static final Setting<Integer> NODE_EVENT_LOOPS =
       option("node.event-loops", ValueTypes.integer(0, 64), "0")
           .help(
-              "Threads that judge clients, 0 for one per processor. More: more heartbeats "
-                  + "per second. Fewer: less memory. One is enough for 100,000 clients.");
+              "Threads that judge clients, 0 for one per processor. More threads take more "
+                  + "beats and more memory. One is enough for 100,000 clients.");
   public static final Setting<Duration> NODE_STOP_TIMEOUT =
       option("node.stop-timeout", ValueTypes.duration("1s", "60s"), "10s")
           .help(
-              "Time limit of a graceful stop. Longer: more time to hand over. Shorter: "
-                  + "exits sooner. Keep it below the supervisor's grace period.");
+              "How long a stopping node may take to hand its clients over. Keep it below the "
+                  + "time after which systemd or Kubernetes kills the node.");
 
   public static final Setting<String> NODE_DATA_DIR =
       option("node.data-dir", ValueTypes.path(), "")
           .help(
-              "Directory for this node's database. Empty: `$STATE_DIRECTORY`, or else"
-                  + " `phial/CLUSTER/ID` in the user's state directory, such as `~/.local/state`."
-                  + " `none`: restarting all nodes at once forgets everything.");
+              "Directory for this node's database. Empty: `$STATE_DIRECTORY`, or else "
+                  + "`phial/CLUSTER/ID` in the user's state directory, such as `~/.local/state`. "
+                  + "With `none`, nothing is saved, and restarting all nodes at once loses "
+                  + "everything.");
   public static final Setting<Duration> HISTORY_RETENTION =
       option("history.retention", ValueTypes.duration("10m", "3650d"), "90d")
-          .help("How long the history keeps a row. Only the time in which nodes run counts.");
+          .help("How long the history keeps an entry. Only the time in which nodes run counts.");
   public static final Setting<Integer> HISTORY_MEGABYTES_MAX =
       option("history.megabytes-max", ValueTypes.integer(8, 1_000_000), "512")
           .help(
-              "Size of the database at which the oldest history goes early, verdicts first. A"
-                  + " million verdicts need about 350. Without a data directory, it is at most 16.");
+              "When the database reaches this size, the node deletes its oldest history, "
+                  + "verdicts first. A million verdicts need about 350 MB. Without a data "
+                  + "directory, the limit is at most 16.");
   public static final Setting<String> NODE_RECORD =
       option("node.record", ValueTypes.path(), "")
           .alias("--record")
@@ -94,21 +98,22 @@ public final class Settings {
   static final Setting<List<String>> JOIN =
       option("join", ValueTypes.hosts(HOSTS_MAX), "")
           .help(
-              "Seed nodes to contact; may include this one. A host name stands for all its"
-                  + " addresses. Add a gossip port only if it differs from this node's;"
-                  + " `hazelcast.port` must then differ by the same amount.");
+              "Nodes to contact at the start; may include this one. A host name stands for "
+                  + "all its addresses. Add a gossip port only if it differs from this node's; "
+                  + "`hazelcast.port` must then differ by the same amount.");
   static final Setting<ViewStoreKind> CLUSTER_VIEW =
       option("cluster.view", ValueTypes.choice(ViewStoreKind.class), "auto")
           .alias("--view")
           .help(
-              "Where shared state lives. `embedded` saves about 45 MiB, but no node takes "
-                  + "over another's clients. `auto` means `hazelcast` if `join` is set; set "
-                  + "`hazelcast` on a first node that has no `join`.");
+              "Whether this node shares its state through Hazelcast. `embedded` saves about "
+                  + "45 MiB, but no node takes over another's clients. `auto` means `hazelcast` if "
+                  + "`join` is set; set `hazelcast` on a first node that has no `join`.");
   public static final Setting<Duration> CLUSTER_CHECKPOINT =
       option("cluster.checkpoint", ValueTypes.duration("1s", "10m"), "10s")
           .help(
-              "How often client statistics are saved. Longer: less traffic. "
-                  + "Shorter: fresher data after a takeover or restart.");
+              "How often the node saves what it has learned about each client's beats. A "
+                  + "shorter time causes more traffic, and gives fresher data after a takeover or "
+                  + "restart.");
 
   static final Setting<Integer> GOSSIP_PORT =
       option("gossip.port", ValueTypes.integer(1, 65535), "7946")
@@ -138,12 +143,12 @@ public final class Settings {
           .help("TCP port of the event bus, for other nodes. 0 picks a free one.");
 
   public static final Setting<Integer> TCP_PORT =
-      option("tcp.port", ValueTypes.port(), "7070").help("Port for TCP heartbeats.");
+      option("tcp.port", ValueTypes.port(), "7070").help("Port for beats over TCP.");
   public static final Setting<Integer> TCP_TLS_PORT =
       option("tcp.tls-port", ValueTypes.port(), "off")
-          .help("Port for TCP heartbeats over TLS. Needs `tls.cert` and `tls.key`.");
+          .help("Port for beats over TLS. Needs `tls.cert` and `tls.key`.");
   public static final Setting<Integer> UDP_PORT =
-      option("udp.port", ValueTypes.port(), "7070").help("Port for UDP heartbeats.");
+      option("udp.port", ValueTypes.port(), "7070").help("Port for beats over UDP.");
 
   static final Setting<Integer> HTTP_PORT =
       option("http.port", ValueTypes.port(), "8080").help("Port of the HTTP API.");
@@ -153,19 +158,20 @@ public final class Settings {
   static final Setting<Duration> HTTP_QUERY_TIMEOUT =
       option("http.query-timeout", ValueTypes.duration("100ms", "30s"), "3s")
           .help(
-              "Time until a query fails with 503. Longer: complete answers while a node "
-                  + "hangs. Shorter: callers wait less.");
+              "Time until a query fails with 503. Raise it if complete answers matter more "
+                  + "than fast ones while a node hangs.");
   static final Setting<Duration> HTTP_EVENT_KEEP_ALIVE =
       option("http.event-keep-alive", ValueTypes.duration("100ms", "5m"), "15s")
           .help(
-              "Time between comments on a quiet event stream. Longer: less traffic. "
-                  + "Shorter: proxies keep it open and readers notice a broken one sooner.");
+              "How often a quiet event stream sends a comment line. Keep it below the idle "
+                  + "timeout of your proxies.");
 
   static final Setting<String> HTTP_PUBLIC_URL =
       option("http.public-url", ValueTypes.url(), "")
           .help(
-              "Where people and jobs reach the cluster, such as `https://example.com/phial`. Links and"
-                  + " ping URLs use it, and its pages may use the API. Empty: each node's own address.");
+              "Address at which people and jobs reach the cluster, such as "
+                  + "`https://example.com/phial`. Links and ping URLs start with it, and web pages "
+                  + "there may call the API. Empty: each node's own address.");
   static final Setting<List<String>> HTTP_CORS_ORIGINS =
       option("http.cors-origins", ValueTypes.origins(64), "")
           .help(
@@ -189,7 +195,9 @@ public final class Settings {
 
   static final Setting<String> BROKER_URL =
       option("mqtt.broker.url", ValueTypes.brokerUrl(), "")
-          .help("Your MQTT broker. Give all nodes the same broker settings. Empty: no connector.");
+          .help(
+              "The MQTT broker whose devices Phial watches. Give all nodes the same broker "
+                  + "settings.");
   static final Setting<String> BROKER_USERNAME =
       option("mqtt.broker.username", ValueTypes.credential(), "").help("User name at the broker.");
   static final Setting<Secret> BROKER_PASSWORD =
@@ -202,17 +210,20 @@ public final class Settings {
           .help("PEM file with the certificates to trust for `mqtts`. Empty: those of the JVM.");
   static final Setting<List<TopicPattern>> BROKER_TOPICS =
       option("mqtt.broker.topics", ValueTypes.topics(TopicPattern.Kind.BEATS), "")
-          .help("Topics whose messages are heartbeats. Example: `tele/{id}/# interval=5m`.");
+          .help("Topics whose messages count as beats. Example: `tele/{id}/# interval=5m`.");
   static final Setting<List<TopicPattern>> BROKER_WILL_TOPICS =
       option("mqtt.broker.will-topics", ValueTypes.topics(TopicPattern.Kind.WILLS), "")
-          .help("Topics of last wills. Example: `tele/{id}/LWT payload=Offline online=Online`.");
+          .help(
+              "Topics on which the broker announces that a device is offline. Example: "
+                  + "`tele/{id}/LWT payload=Offline online=Online`.");
   static final Setting<List<TopicPattern>> BROKER_IGNORE_TOPICS =
       option("mqtt.broker.ignore-topics", ValueTypes.topics(TopicPattern.Kind.IGNORED), "")
           .help("Topics to leave out, such as commands. Example: `zigbee2mqtt/.../set/#`.");
   static final Setting<String> BROKER_PREFIX =
       option("mqtt.broker.prefix", ValueTypes.tenantPrefix(), "")
           .help(
-              "Put before each id from the broker. Empty: `mqtt/` under access control, else none.");
+              "Prefix for the ids of the broker's devices. Empty: `mqtt/` if access control "
+                  + "is on, otherwise none.");
   static final Setting<List<String>> BROKER_PUBLISH =
       option("mqtt.broker.publish", ValueTypes.prefixes(64), "")
           .help(
@@ -234,9 +245,9 @@ public final class Settings {
   static final Setting<List<String>> AUTH_JWKS =
       option("auth.jwks", ValueTypes.keyLocations(8), "")
           .help(
-              "Public keys that verify tokens, as JWKS or PEM. They turn access control on."
-                  + " Files are reloaded every 5 s, URLs every minute. They may sign for any issuer, so"
-                  + " give a provider in `auth.issuers` instead.");
+              "Public keys that verify tokens, as JWKS or PEM. They turn access control on. "
+                  + "Files are reloaded every 5 s, URLs every minute. These keys are trusted for "
+                  + "any issuer, so use `auth.issuers` for an OpenID provider.");
   static final Setting<List<String>> AUTH_ISSUERS =
       option("auth.issuers", ValueTypes.issuers(16), "")
           .help(
@@ -251,14 +262,15 @@ public final class Settings {
   static final Setting<List<String>> AUTH_RIGHTS_CLAIMS =
       option("auth.rights-claims", ValueTypes.names(8), "roles,resource_access.phial.roles")
           .help(
-              "Claims whose entries give rights, such as `beat:shop/` or `phial:admin`. A dot leads"
-                  + " into a nested claim. Add `scope` only if your provider checks who may ask for"
-                  + " a scope.");
+              "Token claims that list rights, such as `beat:shop/` or `phial:admin`. A dot "
+                  + "leads into a nested claim. Add `scope` only if your provider checks who may "
+                  + "ask for a scope.");
   public static final Setting<String> AUTH_SIGN_IN_CLIENT =
       option("auth.sign-in-client", ValueTypes.credential(), "")
           .help(
-              "The page's client id at the first of `auth.issuers`. It adds a button that signs in there, and needs `http.public-url`."
-                  + " Allow that URL with `/signed-in` as its redirect URI.");
+              "OAuth client id of Phial's page at the first of `auth.issuers`. It adds a "
+                  + "sign-in button, and needs `http.public-url`. Register that URL plus "
+                  + "`/signed-in` as the redirect URI.");
   static final Setting<String> AUTH_SIGN_IN_SECRET_FILE =
       option("auth.sign-in-secret-file", ValueTypes.path(), "")
           .help("File with the secret of that client. Empty: it is a public client.");
@@ -283,12 +295,14 @@ public final class Settings {
   static final Setting<List<Expectation>> PROBE_TARGETS =
       option("probe.targets", ValueTypes.targets(TARGETS_MAX), "")
           .help(
-              "Services to probe because they send no heartbeats. Example: `www https://example.com/ interval=30s`."
-                  + " Give all nodes the same list. It is reloaded when its file changes.");
+              "Services that the nodes probe. Example: `www https://example.com/ "
+                  + "interval=30s`. Give all nodes the same list. It is reloaded when its file "
+                  + "changes.");
   public static final Setting<Boolean> PROBE_LINK_LOCAL =
       option("probe.link-local", ValueTypes.truth(), "false")
           .help(
-              "Let probes call link-local addresses and the metadata services of clouds. Whoever may add a probe can then test what these answer.");
+              "Let probes call link-local addresses and the metadata services of clouds. "
+                  + "Anyone who may add a probe can then learn what these answer.");
   public static final Setting<List<Expectation>> EXPECT_IDS =
       option("expect.ids", ValueTypes.expectations(), "")
           .help(
@@ -298,15 +312,16 @@ public final class Settings {
   public static final Setting<Duration> EXPECT_WITHIN =
       option("expect.within", ValueTypes.duration("1s", "31d"), "1m")
           .help(
-              "How long a node waits for an expected client that it does not know. The client is "
-                  + "then DEAD. A group has as long to reach its minimum before it raises an alert. "
-                  + "Longer: slow starts cause no event. Shorter: you hear sooner.");
+              "How long an expected client may take to appear before it is DEAD. A new group "
+                  + "has the same time to reach its minimum. Raise it if your services start "
+                  + "slowly.");
 
   static final Setting<String> MACHINES_ACCOUNT =
       option("machines.account", ValueTypes.serviceAccount(), "")
           .help(
-              "The Kubernetes service account whose pods speak for their machines. If it is set,"
-                  + " Phial takes the pods of a dark machine out of their Services.");
+              "Kubernetes service account of the agents that beat for machines. If it is set,"
+                  + " Phial takes the pods of a dark machine, one that has stopped answering, out "
+                  + "of their Services.");
   public static final Setting<Boolean> MACHINES_DRY_RUN =
       option("machines.dry-run", ValueTypes.truth(), "false")
           .help("Report dark machines, but change no pod.");
@@ -314,22 +329,22 @@ public final class Settings {
   public static final Setting<Duration> ALERTS_CLOSE_AFTER =
       option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")
           .help(
-              "How long the subject of an alert must be well before the alert closes. Longer: a "
-                  + "slow crash loop is one alert. Shorter: you hear of a recovery sooner.");
+              "How long a client, group or node must be healthy before its alert closes. A "
+                  + "longer time turns repeated crashes into one alert, but reports the recovery "
+                  + "later.");
   static final Setting<List<Receiver>> ALERTS_RECEIVERS =
       option("alerts.receivers", ValueTypes.receivers(), "")
           .alias("--alert-to")
           .help(
-              "Chats and Alertmanagers that hear of alerts; one URL is enough. Give all nodes the"
-                  + " same list. It is reloaded when its file changes. The flag takes only URLs without a secret.");
+              "Chats and Alertmanagers that get the alerts; a URL alone is enough. Give all "
+                  + "nodes the same list. It is reloaded when its file changes. The flag takes only"
+                  + " URLs without a secret.");
   static final Setting<String> ALERTS_RECEIVERS_FILE =
       option("alerts.receivers-file", ValueTypes.path(), "")
           .help("File to use instead of `alerts.receivers`, with one receiver per line.");
   static final Setting<Duration> ALERTS_REMIND =
       option("alerts.remind", ValueTypes.duration("0s", "31d"), "4h")
-          .help(
-              "Time until a chat is reminded of open alerts, 0s for never. Longer: fewer"
-                  + " messages. Shorter: an alert is not forgotten.");
+          .help("Time until a chat is reminded of open alerts, 0s for never.");
   static final Setting<List<Receiver>> ALERTS_WATCHDOG_URL =
       option("alerts.watchdog-url", ValueTypes.watchdog(), "")
           .help(
@@ -346,7 +361,8 @@ public final class Settings {
   static final Setting<String> OUTBOUND_NO_PROXY =
       option("outbound.no-proxy", ValueTypes.noProxy(), "")
           .help(
-              "What nodes call directly, besides loopback. Example: `corp.example,10.0.0.0/8`. Default: `NO_PROXY`.");
+              "Hosts that nodes call without the proxy, besides loopback. Example: "
+                  + "`corp.example,10.0.0.0/8`. Default: `NO_PROXY`.");
   static final Setting<String> OUTBOUND_CA_FILE =
       option("outbound.ca-file", ValueTypes.path(), "")
           .help(
@@ -355,18 +371,19 @@ public final class Settings {
   static final Setting<Duration> MEMBER_INTERVAL =
       option("member.interval", ValueTypes.duration("20ms", "60s"), "500ms")
           .help(
-              "Time between heartbeats of a node. Longer: less traffic. Shorter: a hang is "
-                  + "found sooner, in about three intervals.");
+              "Time between the beats that nodes send each other. A hung node is noticed "
+                  + "after about three intervals. A shorter interval causes more traffic.");
   static final Setting<Integer> MEMBER_OBSERVERS =
       option("member.observers", ValueTypes.integer(2, 16), "4")
           .help(
-              "How many nodes watch each node. More: more reliable verdicts. Fewer: less traffic.");
+              "How many nodes watch each node. More of them make fewer mistakes, and cause "
+                  + "more traffic.");
   static final Setting<Double> MEMBER_SUSPECT_PHI =
       option("member.suspect-phi", ValueTypes.decimal(0.5, 16), "2.5")
           .help(
-              "Phi at which an observer suspects a node. UNREACHABLE needs a combined phi "
-                  + "of twice this, at least 5. Higher: fewer false alarms. "
-                  + "Lower: faster detection.");
+              "Phi at which one node suspects another. A node is UNREACHABLE when the "
+                  + "combined phi of those that watch it reaches twice this, and at least 5. "
+                  + "Higher: fewer false alarms. Lower: faster detection.");
   static final Setting<Duration> MEMBER_STABILITY =
       option("member.stability", ValueTypes.duration("100ms", "1h"), "3s")
           .help(
@@ -376,31 +393,30 @@ public final class Settings {
   static final Setting<Integer> CLIENTS_MAX =
       option("clients.max", ValueTypes.integer(0, 50_000_000), "0")
           .help(
-              "Ordinary clients that may register on this node; 0 for 819 per MiB of heap above 64 MiB."
-                  + " One with long names counts as up to two."
-                  + " Takeovers may add half as many again. Higher: room for more. Lower: a flood"
-                  + " cannot exhaust the heap.");
+              "How many clients may register on this node; 0 allows 819 per MiB of heap above"
+                  + " 64 MiB. A client with long names counts as up to two. Takeovers may exceed "
+                  + "the limit by half. Too high a limit lets a flood exhaust the heap.");
   static final Setting<Integer> CLIENTS_CONNECTIONS_MAX =
       option("clients.connections-max", ValueTypes.integer(0, 1_000_000), "0")
           .help(
-              "Connection limit for each of TCP, WebSocket and MQTT; 0 derives it from the"
-                  + " heap. Higher: room for more, at 2 KB each or 30 KB with TLS. Lower: a flood"
-                  + " cannot exhaust the heap.");
+              "Connection limit for each of TCP, WebSocket and MQTT; 0 derives it from the "
+                  + "heap. A connection needs 2 KB, or 30 KB with TLS.");
   static final Setting<Double> CLIENTS_SUSPECT_PHI =
       option("clients.suspect-phi", ValueTypes.decimal(1, 16), "4")
           .help(
-              "Threshold of SUSPECT. At 4, up to one heartbeat in 1,000 caused a false alarm in our replays. "
-                  + "Higher: fewer false alarms. Lower: faster detection.");
+              "Phi at which a client is SUSPECT. At 4, up to one beat in 1,000 caused a false"
+                  + " alarm in our replays. Higher: fewer false alarms. Lower: faster detection.");
   static final Setting<Double> CLIENTS_DEAD_PHI =
       option("clients.dead-phi", ValueTypes.decimal(1, 1000), "8")
           .help(
-              "Threshold of DEAD, at least that of SUSPECT. Higher: slow clients survive. "
-                  + "Lower: faster detection.");
+              "Phi at which a client is DEAD, at least `clients.suspect-phi`. Higher: fewer "
+                  + "false alarms. Lower: faster detection.");
   static final Setting<Double> CLIENTS_GRACE_INTERVALS =
       option("clients.grace-intervals", ValueTypes.decimal(1, 1000), "4")
           .help(
-              "Fewest silent intervals before DEAD; fewer for intervals above 10m. More: tolerates pauses. Fewer: faster "
-                  + "detection.");
+              "A client must be silent for at least this many intervals before it is DEAD. "
+                  + "The number shrinks for intervals above 10m. More: tolerates pauses. Fewer: "
+                  + "faster detection.");
   static final Setting<Duration> CLIENTS_GRACE_MIN =
       option("clients.grace-min", ValueTypes.duration("0s", "1h"), "2s")
           .help(
@@ -409,14 +425,15 @@ public final class Settings {
   static final Setting<Duration> CLIENTS_SILENCE_MAX =
       option("clients.silence-max", ValueTypes.duration("10s", "62d"), "2d")
           .help(
-              "Longest silence before DEAD, and longest quiet time. Phi alone never waits beyond 30"
-                  + " intervals or 30s, whichever is longer, unless a profile allows more. Jobs follow their schedules, unless this is"
-                  + " below 2d. Shorter: one heartbeat cannot hide a death for as long.");
+              "Longest silence before DEAD, including a pause that a client announces. Unless"
+                  + " you set it below 2d, jobs still follow their schedules, and slower services "
+                  + "keep their timeout or may miss one beat.");
   static final Setting<Duration> CLIENTS_RECONNECT_GRACE =
       option("clients.reconnect-grace", ValueTypes.duration("0s", "1h"), "3s")
           .help(
-              "Time a named client has to reconnect. It is SUSPECT meanwhile. Longer: "
-                  + "tolerates restarts and roaming. Shorter: crashes are found sooner.");
+              "Time that a client has to reconnect after its connection breaks. It is SUSPECT"
+                  + " meanwhile. Longer: tolerates restarts and roaming. Shorter: crashes are found"
+                  + " sooner.");
   public static final Setting<Boolean> CLIENTS_REDIRECT =
       option("clients.redirect", ValueTypes.truth(), "true")
           .help(
@@ -425,20 +442,20 @@ public final class Settings {
   public static final Setting<Duration> CLIENTS_DEAD_RETENTION =
       option("clients.dead-retention", ValueTypes.duration("0s", "7d"), "10m")
           .help(
-              "How long a DEAD or LEFT client stays listed, unless it is expected or a DEAD job. "
-                  + "Longer: more history. Shorter: less memory.");
+              "How long a DEAD or LEFT client stays listed. Expected clients and DEAD jobs "
+                  + "stay longer. Each listed client takes memory.");
   public static final Setting<Integer> CLIENTS_REGISTRATIONS_MAX =
       option("clients.registrations-per-second-max", ValueTypes.integer(1, 1_000_000), "5000")
           .help(
               "UDP and HTTP registrations per second on this node. Higher: a fleet returns "
-                  + "sooner after an outage. Lower: a storm disturbs other clients less.");
+                  + "sooner after an outage. Lower: its return disturbs other clients less.");
   static final Setting<Secret> CLIENTS_SECRET =
       option("clients.secret", ValueTypes.hex(), "")
           .help(
-              "Key that authenticates UDP heartbeats, the same on all nodes. Empty: derived from"
-                  + " the cluster id in the gossip keys, or else random and kept in `node.data-dir`."
-                  + " It may be empty only on loopback, with `auth.open`, or on a single node that"
-                  + " has `node.data-dir` and no gossip keys.");
+              "Key that authenticates UDP beats, the same on all nodes. Empty: derived from "
+                  + "the cluster id in the gossip keys, or else random and kept in `node.data-dir`."
+                  + " It may be empty only on loopback, with `auth.open`, or on a single node that "
+                  + "has `node.data-dir` and no gossip keys.");
   static final Setting<String> CLIENTS_SECRET_FILE =
       option("clients.secret-file", ValueTypes.path(), "")
           .help(
@@ -448,8 +465,8 @@ public final class Settings {
   static final Setting<List<String>> PROFILES_CUSTOM =
       option("profiles.custom", ValueTypes.profiles(ProfileSettings.CUSTOM_MAX), "")
           .help(
-              "Names of your own profiles. Each starts with the defaults of `service`. Only"
-                  + " append, in the same order on all nodes.");
+              "Names of your own profiles. Each starts with the defaults of `service`. Add "
+                  + "new names at the end, in the same order on all nodes.");
 
   static {
     ProfileSettings.NAMES.forEach(name -> OPTIONS.addAll(ProfileSettings.of(name)));
@@ -470,8 +487,9 @@ public final class Settings {
   public static final Setting<Integer> EVENTS_CAPACITY =
       option("events.capacity", ValueTypes.integer(16, 1_000_000), "16384")
           .help(
-              "The latest events that a node keeps in memory for the stream and the webhooks. More: "
-                  + "readers can be away longer. Fewer: less memory (500 bytes per event).");
+              "How many recent events a node keeps in memory for the event stream and "
+                  + "webhooks, at 500 bytes each. With more, a reader can be away longer without "
+                  + "missing any.");
 
   static final Setting<List<Url>> WEBHOOKS_URLS =
       option("webhooks.urls", ValueTypes.urls(16), "")

@@ -12,10 +12,12 @@ import org.junit.jupiter.api.Test;
 class ConfigurationDocTest {
   @Test
   void shouldListEveryGeneralSetting() throws IOException {
-    StringBuilder table = header("Setting, flag, environment", "Default");
+    StringBuilder table = header("Setting", "Default");
     for (Setting<?> option : Settings.general()) {
-      String flags = option.isSecret() ? "no flag" : code(option.flags());
-      String names = "`%s`<br>%s<br>`%s`".formatted(option.name(), flags, option.environmentName());
+      // The last flag follows from the name, and the page gives that rule.
+      List<String> aliases = option.flags().subList(0, option.flags().size() - 1);
+      String note = option.isSecret() ? "no flag" : code(aliases);
+      String names = "`" + option.name() + "`" + (note.isEmpty() ? "" : "<br>" + note);
       String value =
           option.equals(Settings.NODE_ID) ? "the host name" : code(List.of(option.defaultText()));
       table.append(row(names, value, option.bound(), option.help()));
@@ -25,9 +27,9 @@ class ConfigurationDocTest {
 
   @Test
   void shouldListEverySettingOfAProfile() throws IOException {
-    StringBuilder table = header("Setting", "Defaults of " + code(ProfileSettings.NAMES));
+    StringBuilder table = header("Field", "Defaults of " + code(ProfileSettings.NAMES));
     for (ProfileSettings.Key<?> key : ProfileSettings.KEYS) {
-      String name = "`profiles.<name>." + key.name() + "`";
+      String name = "`" + key.name() + "`";
       table.append(row(name, code(key.defaults()), key.kind().bound(), key.help()));
     }
     ReferencePage.check("settings.md", "profiles", table.toString());
@@ -43,9 +45,12 @@ class ConfigurationDocTest {
   }
 
   private static String row(String name, String value, String bound, String help) {
-    return "| "
-        + String.join(" | ", name, value, bound.replace(ValueTypes.UNITS, ""), help)
-        + " |\n";
+    String brief =
+        bound
+            .replace(ValueTypes.UNITS, "")
+            .replace("a duration of ", "")
+            .replace("a path of at most 4096 characters", "a path");
+    return "|" + String.join("|", name, value, brief, help) + "|\n";
   }
 
   private static String code(List<String> texts) {
