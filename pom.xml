@@ -7,7 +7,7 @@
 
   <groupId>io.phial</groupId>
   <artifactId>phial-parent</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>Phial</name>
   <description>A distributed failure detector for processes, devices and nodes.</description>
@@ -54,12 +54,12 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-29T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
     <!-- A placeholder. The release workflow passes the address of the repository that it runs in. -->
     <repository.url>https://phial.example/phial</repository.url>
-    <!-- japicmp compares the libraries with this release. The first one can only be compared with itself. -->
-    <previous.version>0.1.0</previous.version>
+    <!-- japicmp compares the libraries with this release. The first one to be published can only be compared with itself. -->
+    <previous.version>0.2.0</previous.version>
 
     <!-- Main libraries. docs/decisions.md explains the choices. -->
     <vertx.version>5.2.3</vertx.version>
@@ -934,8 +934,6 @@
                   <exclude>io.phial.harness.NetLab</exclude>
                   <exclude>io.phial.harness.PortBlock</exclude>
                   <exclude>io.phial.harness.TimelinePage</exclude>
-                  <!-- Removed after 0.1.0; see the changelog. -->
-                  <exclude>io.phial.client.Phial#confirmBeat()</exclude>
                 </excludes>
               </parameter>
             </configuration>
