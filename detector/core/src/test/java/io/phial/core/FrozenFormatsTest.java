@@ -17,9 +17,11 @@ import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
+import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.NodeInfoCodec;
+import io.phial.phi.PhiModel;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.FailedCheck;
@@ -36,12 +38,14 @@ import io.phial.protocol.Tickets;
 import io.phial.testkit.Frozen;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The formats of 0.1.0 that GoldenFramesTest, MessageCodecTest and ViewCodecTest leave out. */
+/** The formats of 0.2.0 that GoldenFramesTest, MessageCodecTest and ViewCodecTest leave out. */
 class FrozenFormatsTest {
-  private static final Frozen FROZEN = Frozen.read("formats-0.1.0.txt");
+  private static final Frozen FROZEN = Frozen.read("formats-0.2.0.txt");
   private static final int SESSION = 0x12345678;
   private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
   private static final SessionKey KEY = SECRET.keyOf(SESSION);
@@ -83,6 +87,7 @@ class FrozenFormatsTest {
     FROZEN.bytes("ack-register", BeatCodec.ack(KEY, SESSION, 7, BeatCodec.REGISTER_AGAIN, 0));
     FROZEN.bytes("ack-elsewhere", BeatCodec.ack(KEY, SESSION, 7, BeatCodec.GO_ELSEWHERE, 0));
     FROZEN.bytes("ack-renew", BeatCodec.ack(KEY, SESSION, 7, BeatCodec.RENEW_KEY, 0));
+    FROZEN.bytes("ack-not-owner", BeatCodec.ack(KEY, SESSION, 7, BeatCodec.NOT_OWNER, 0));
 
     SessionKey own = SECRET.keyOfId("a");
     Welcome welcome = new Welcome(1, SESSION, own, 1_000, 400, SECRET.ticket("a", SESSION));
@@ -161,6 +166,31 @@ class FrozenFormatsTest {
     FROZEN.bytes("https-node-and-failed-check", Arrays.copyOf(buffer.array(), buffer.position()));
     assertThat(NodeInfoCodec.read(buffer.flip())).isEqualTo(node);
     assertThat(MessageCodec.read(buffer, "n1", 0, 0)).isEqualTo(message);
+  }
+
+  @Test
+  void shouldKeepWhatAMemberAnnounces() throws Exception {
+    Endpoint at = new Endpoint("10.0.0.1", 7946);
+    NodeInfo node =
+        new NodeInfo("n1", "", at, null, null, null, 0, 1, new FormatLevels(2, 2))
+            .with(new Announcement(3, false, Map.of("role", "api")));
+    ByteBuffer buffer = ByteBuffer.allocate(1_000);
+    NodeInfoCodec.write(node, buffer);
+    FROZEN.bytes("announcing-node", Arrays.copyOf(buffer.array(), buffer.position()));
+    assertThat(NodeInfoCodec.read(buffer.flip())).isEqualTo(node);
+  }
+
+  /**
+   * A record holds the words of this history as they are in memory, so their layout is a format.
+   */
+  @Test
+  void shouldKeepTheHistoryBehindPhi() {
+    long[] state = new long[PhiModel.WORDS];
+    byte[] bytes = HexFormat.of().parseHex(FROZEN.examples().get("phi-history"));
+    assertThat(PhiModel.restore(state, 0, bytes, 0)).isTrue();
+    FROZEN.check("phi-interval", PhiModel.intervalNanos(state, 0));
+    FROZEN.check("phi-loss-per-mille", Math.round(1_000 * PhiModel.lossRate(state, 0)));
+    FROZEN.bytes("phi-history", PhiModel.exported(state, 0));
   }
 
   /** These travel as their positions. A new constant goes last, and needs a format level. */

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 
 /** The questions and answers between nodes. To rename a record's component changes its JSON. */
 class FrozenBusTest {
-  private static final Frozen FROZEN = Frozen.read("bus-0.1.0.txt");
-  private static final Map<String, String> JSON = Frozen.read("json-0.1.0.txt").examples();
+  private static final Frozen FROZEN = Frozen.read("bus-0.2.0.txt");
+  private static final Map<String, String> JSON = Frozen.read("json-0.2.0.txt").examples();
 
   @Test
   void shouldKeepEveryFieldAndSkipUnknownOnes() throws Exception {

@@ -25,12 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Starts a node with the settings and keys of 0.1.0 and the data of 0.2.0, and talks to it as
- * clients of 0.1.0 do.
- */
+/** Starts a node with the settings, keys and data of 0.2.0, and talks to it as its clients do. */
 class FrozenNodeTest {
-  private static final Path FILES = Path.of("src/test/resources/frozen/node-0.1.0");
+  private static final Path FILES = Path.of("src/test/resources/frozen/node-0.2.0");
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -42,7 +39,7 @@ class FrozenNodeTest {
 
   @BeforeEach
   void start() throws Exception {
-    copy(FILES.resolveSibling("node-0.2.0/data"), data);
+    copy(FILES.resolve("data"), data);
     token = Files.readString(FILES.resolve("token")).strip();
     Map<String, String> flags =
         Map.of(
@@ -97,7 +94,8 @@ class FrozenNodeTest {
   @Test
   void shouldRefuseTheDirectoryOfTheFirstVersionAndLeaveItUntouched(@TempDir Path old)
       throws Exception {
-    copy(FILES.resolve("data"), old);
+    Path original = FILES.resolveSibling("node-0.1.0/data");
+    copy(original, old);
     // A node that crashed early has only a journal.
     for (String deleted : List.of("nothing", "*.snapshot")) {
       try (var files = Files.newDirectoryStream(old, deleted)) {
@@ -114,14 +112,14 @@ class FrozenNodeTest {
 
       assertThat(old.toFile().list()).containsExactlyInAnyOrder(names);
       for (String name : names) {
-        assertThat(old.resolve(name)).hasSameBinaryContentAs(FILES.resolve("data").resolve(name));
+        assertThat(old.resolve(name)).hasSameBinaryContentAs(original.resolve(name));
       }
     }
   }
 
   @Test
   void shouldUnderstandTheLines() throws Exception {
-    for (Map.Entry<String, String> example : Frozen.read("lines-0.1.0.txt").examples().entrySet()) {
+    for (Map.Entry<String, String> example : Frozen.read("lines-0.2.0.txt").examples().entrySet()) {
       String[] parts = example.getValue().replace(';', '\n').split(" > ", 3);
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.info().tcp().port())) {
         socket.setSoTimeout(NodeFixture.LIMIT_SECONDS * 1_000);
@@ -136,7 +134,7 @@ class FrozenNodeTest {
   @Test
   void shouldUnderstandMqttAndWebSocket() throws Exception {
     HexFormat hex = HexFormat.of();
-    for (var example : Frozen.read("packets-0.1.0.txt").examples().entrySet()) {
+    for (var example : Frozen.read("packets-0.2.0.txt").examples().entrySet()) {
       String[] parts =
           example
               .getValue()

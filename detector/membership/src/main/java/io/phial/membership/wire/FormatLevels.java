@@ -8,7 +8,7 @@ package io.phial.membership.wire;
  * @param highest {@code lowest} to 255
  */
 public record FormatLevels(int lowest, int highest) {
-  /** The levels of this version. Neighbouring releases after 0.1.0 must have one in common. */
+  /** The levels of this version. Neighbouring releases from 0.2.0 on must have one in common. */
   public static final FormatLevels SUPPORTED = new FormatLevels(2, 2);
 
   /** Whether the level is in this range. */

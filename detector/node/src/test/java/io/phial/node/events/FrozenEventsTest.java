@@ -8,9 +8,9 @@ import io.phial.testkit.Frozen;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Events as 0.1.0 sends and signs them. */
+/** Events as 0.2.0 sends and signs them. */
 class FrozenEventsTest {
-  private static final Frozen FROZEN = Frozen.read("events-0.1.0.txt");
+  private static final Frozen FROZEN = Frozen.read("events-0.2.0.txt");
   private static final EventOrigin ORIGIN = new EventOrigin("n1", 3, 4, 5, true);
 
   @Test
@@ -35,7 +35,7 @@ class FrozenEventsTest {
   void shouldTellAReaderWithAnOldCursorToListAgain() {
     EventJournal journal = new EventJournal(8);
     journal.load(List.of(), 1);
-    String cursor = FROZEN.examples().get("cursor");
+    String cursor = FROZEN.examples().get("cursor-of-0.1.0");
     assertThat(journal.isId(cursor)).isTrue();
     assertThat(journal.after(cursor).missed()).isEqualTo(EventJournal.Start.UNKNOWN);
   }

@@ -209,7 +209,7 @@ class WebhookTest {
     append(1);
     until(() -> !bodies.isEmpty());
     String body = bodies.get(0).replace(journal.idAtEnd(journal.end()), "CURSOR");
-    Frozen.read("events-0.1.0.txt").check("webhook-body", body);
+    Frozen.read("events-0.2.0.txt").check("webhook-body", body);
   }
 
   @Test

@@ -20,9 +20,9 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What a node must have in common with 0.1.0 to share its Hazelcast cluster. */
+/** What a node must have in common with 0.2.0 to share its Hazelcast cluster. */
 class FrozenStoreTest {
-  private static final Frozen FROZEN = Frozen.read("store-0.1.0.txt");
+  private static final Frozen FROZEN = Frozen.read("store-0.2.0.txt");
   private static final String KEYS =
       "cluster:00112233445566778899aabbccddeeff\n7:AAECAwQFBgcICQoLDA0ODw==";
 
@@ -94,11 +94,13 @@ class FrozenStoreTest {
     FROZEN.check("bus-answer-place", seal.bus().answerTo(question));
     assertThat(BusFrame.decode(seal.bus().open("place", question))).isEqualTo(frame);
 
-    FROZEN.bytes(
-        "proof",
-        seal.gate()
-            .greeting(
-                new InetSocketAddress(
-                    NetUtil.createInetAddressFromIpAddressString("10.0.0.1"), 5701)));
+    byte[] proof =
+        FROZEN.bytes(
+            "proof",
+            seal.gate()
+                .greeting(
+                    new InetSocketAddress(
+                        NetUtil.createInetAddressFromIpAddressString("10.0.0.1"), 5701)));
+    FROZEN.bytes("proof-answer", seal.gate().answer(proof));
   }
 }
