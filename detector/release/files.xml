@@ -50,7 +50,8 @@
                excludes="**/.env helm/phial/ci/** helm/examples/*/charts/** helm/examples/*/Chart.lock"/>
       <!-- The pages link to these. -->
       <fileset dir="${root}" includes="detector/node/src/main/**/api/*.yaml chaos-tests/scenarios/*
-                                       chaos-tests/junit/src/**/example/* chaos-tests/adapters/src/main/**"/>
+                                       chaos-tests/junit/src/**/example/* chaos-tests/adapters/src/main/**
+                                       cluster-demo/src/**/example/* detector/node/src/main/**/disk/*.sql"/>
       <fileset dir="." includes="systemd/*"/>
     </copy>
     <replaceregexp match="(ersion: &quot;?|phial:)\d+\.\d+\.\d+[\w.-]*" replace="\1${version}" flags="g" encoding="UTF-8">
