@@ -64,7 +64,7 @@ final class TokenCommand implements Callable<Integer> {
 
   @Option(
       names = "--admin",
-      description = "Allow draining a node, setting its log level and reading its settings.")
+      description = "Allow backups, revocations, and managing the nodes.")
   private boolean admin;
 
   @Option(
