@@ -17,7 +17,7 @@ public final class Mqtt {
   /** The CONNECT flag for a last will. */
   public static final int WILL = 4;
 
-  private static final int BODY_BYTES_MAX = 127;
+  private static final int BODY_BYTES_MAX = 16_383;
   private static final byte[] WILL_TOPIC = string("lost/a");
   private static final byte[] WILL_MESSAGE = string("gone");
 
@@ -32,9 +32,13 @@ public final class Mqtt {
   public static byte[] packet(int header, byte[]... parts) {
     byte[] body = joined(parts);
     if (body.length > BODY_BYTES_MAX) {
-      throw new IllegalArgumentException("body must be at most 127 bytes, was " + body.length);
+      throw new IllegalArgumentException("body must be at most 16383 bytes, was " + body.length);
     }
-    return joined(new byte[] {(byte) header, (byte) body.length}, body);
+    byte[] length =
+        body.length < 0x80
+            ? new byte[] {(byte) body.length}
+            : new byte[] {(byte) (0x80 | body.length), (byte) (body.length >> 7)};
+    return joined(new byte[] {(byte) header}, length, body);
   }
 
   /** A CONNECT with a keep alive of a minute; well-formed when the arguments are. */
@@ -50,9 +54,9 @@ public final class Mqtt {
     return new byte[version == V5 ? 1 : 0];
   }
 
-  /** Encodes a packet identifier below 256. */
+  /** Encodes a packet identifier or a length. */
   public static byte[] number(int id) {
-    return new byte[] {0, (byte) id};
+    return new byte[] {(byte) (id >> 8), (byte) id};
   }
 
   /** Encodes a length-prefixed string of at most {@value #BODY_BYTES_MAX} characters. */

@@ -58,7 +58,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private static final long WATCH_MILLIS = 100;
   private static final int LIST_MAX = 10_000;
   private static final int SNAPSHOT_ATTEMPTS = 10;
-  private static final int SESSION_REQUESTS_MAX = 1_000;
+  private static final int CONNECTIONS_PER_NODE = 8;
   private static final long SESSION_MILLIS = 3_000;
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -76,12 +76,8 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private final NetClient connections = vertx.createNetClient();
   private final HttpClient https =
       vertx.createHttpClient(
-          new HttpClientOptions()
-              .setSsl(true)
-              .setTrustAll(true)
-              .setVerifyHost(false)
-              .setKeepAlive(false),
-          new PoolOptions().setHttp1MaxSize(SESSION_REQUESTS_MAX));
+          new HttpClientOptions().setSsl(true).setTrustAll(true).setVerifyHost(false),
+          new PoolOptions().setHttp1MaxSize(CONNECTIONS_PER_NODE));
   private final String token;
   private final BlockingQueue<Chore> chores = new LinkedBlockingQueue<>();
   private final @Nullable Mosquitto broker;
@@ -122,6 +118,12 @@ final class ProcessBackend implements Backend, AutoCloseable {
   void playOnRunningNodes(Run.Plan plan, double lossShare)
       throws IOException, InterruptedException {
     hasEarlierEvents = plan.round() > 1;
+    if (!token.isEmpty()) {
+      // The first handshakes load many classes, which would make the clients stand still.
+      for (Member node : nodes.regular()) {
+        send(node, new RequestOptions().setURI("/livez")).otherwiseEmpty().await();
+      }
+    }
     if (lossShare > 0) {
       nodes.beginLoss(lossShare);
     }
@@ -215,18 +217,19 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   private Future<String> requestSession(int node, Hello hello) {
-    Member member = nodes.all().get(node);
     RequestOptions request =
         new RequestOptions()
             .setMethod(HttpMethod.POST)
-            .setHost(member.address())
-            .setPort(member.port() + Nodes.HTTPS)
             .setURI(SessionRequest.target(hello))
-            .putHeader("Authorization", "Bearer " + token)
             .setConnectTimeout(SESSION_MILLIS)
             .setIdleTimeout(SESSION_MILLIS);
+    return send(nodes.all().get(node), request);
+  }
+
+  private Future<String> send(Member node, RequestOptions request) {
+    request.setHost(node.address()).setPort(node.port() + Nodes.HTTPS);
     return https
-        .request(request)
+        .request(request.putHeader("Authorization", "Bearer " + token))
         .compose(opened -> opened.send().compose(HttpClientResponse::body))
         .map(Buffer::toString);
   }
