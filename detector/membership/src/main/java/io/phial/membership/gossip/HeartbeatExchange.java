@@ -22,7 +22,12 @@ final class HeartbeatExchange {
   /** Maximum number of cached short names. The cache is cleared when it is full. */
   private static final int LIVES_MAX = 1024;
 
-  private record Life(RosterEntry peer, Frame.Speaker speaker) {}
+  private record Life(RosterEntry peer, Frame.Speaker speaker) {
+    /** Whether its peer has restarted, or this node no longer keeps track of its beats. */
+    boolean isOver() {
+      return peer.watch == null || peer.birth != speaker.birth();
+    }
+  }
 
   private final GossipOptions options;
   private final Roster roster;
@@ -115,7 +120,7 @@ final class HeartbeatExchange {
   Frame.@Nullable Beat expand(Frame.ShortBeat beat, long nowNanos) {
     Life life = lives.get(beat.life());
     PeerObservation watch = life == null ? null : life.peer.watch;
-    if (life == null || watch == null || life.peer.birth != life.speaker.birth()) {
+    if (life == null || watch == null || life.isOver()) {
       lives.remove(beat.life());
       return null;
     }
@@ -142,10 +147,14 @@ final class HeartbeatExchange {
 
   /** Caches the short name of a full beat's sender. */
   void learn(RosterEntry peer, Frame.Speaker speaker) {
+    int name = Frame.ShortBeat.life(speaker);
+    if (!lives.containsKey(name)) {
+      lives.values().removeIf(Life::isOver);
+    }
     if (lives.size() >= LIVES_MAX) {
       lives.clear();
     }
-    lives.put(Frame.ShortBeat.life(speaker), new Life(peer, speaker));
+    lives.put(name, new Life(peer, speaker));
   }
 
   /** Occasionally echoes a beat from a peer that gets no beats from this node. */
