@@ -1,5 +1,6 @@
 package io.phial.node.disk;
 
+import io.phial.protocol.ClientIds;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -26,15 +27,20 @@ public final class HistoryPruner {
 
   private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-  /** The row that says what is still the case: a job's latest run, or that something is ALIVE. */
+  /**
+   * The row that says what is still the case: a job's latest run, or that something is ALIVE. An
+   * anonymous client does not count, because it gets no last verdict if its node crashes.
+   */
   private static final String IS_CURRENT =
       """
-      (h.state = 'ALIVE' OR h.kind = 'run' AND EXISTS (SELECT 1 FROM facts
-        WHERE kind = 'job' AND subject = h.subject AND state <> 'removed'))
+      (h.state = 'ALIVE' AND h.subject NOT GLOB '%s*'
+        OR h.kind = 'run' AND EXISTS (SELECT 1 FROM facts
+          WHERE kind = 'job' AND subject = h.subject AND state <> 'removed'))
       AND NOT EXISTS (SELECT 1 FROM history
         WHERE subject = h.subject AND kind = h.kind AND happened_at >= h.happened_at
         AND clock > h.clock)\
-      """;
+      """
+          .formatted(ClientIds.ANONYMOUS_PREFIX);
 
   /** A place in the order of age. */
   private record Place(long bornMillis, long rowid) {
@@ -151,11 +157,19 @@ public final class HistoryPruner {
         }
       }
     }
+    // An ALIVE that was kept goes with the verdict that ended it, or it would look current again.
     // A row from a node whose clock was far ahead must not make the future look pruned.
     String deletion =
         """
-        DELETE FROM history WHERE rowid IN (%s);
-        INSERT INTO pruned VALUES (%s, %s)
+        DELETE FROM history WHERE rowid IN (
+          SELECT kept.rowid FROM (
+            SELECT kind, subject, max(happened_at) AS happened_at, max(clock) AS clock
+            FROM history WHERE rowid IN (%1$s) GROUP BY kind, subject) cut
+          CROSS JOIN history kept ON kept.kind = cut.kind AND kept.subject = cut.subject
+            AND kept.happened_at <= cut.happened_at AND kept.clock < cut.clock
+            AND kept.state = 'ALIVE');
+        DELETE FROM history WHERE rowid IN (%1$s);
+        INSERT INTO pruned VALUES (%2$s, %3$s)
           ON CONFLICT DO UPDATE SET until_at = max(until_at, excluded.until_at);
         """
             .formatted(

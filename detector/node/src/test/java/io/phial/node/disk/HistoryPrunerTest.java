@@ -104,6 +104,29 @@ class HistoryPrunerTest {
   }
 
   @Test
+  void shouldNotKeepAClientAliveWhoseDeathWasPrunedOnTheSameDay() throws Exception {
+    var hourly = new HistoryPruner(Duration.ofHours(1), BYTES_MAX);
+    add(Lane.VERDICTS, "client", "up", "ALIVE");
+    for (String state : List.of("ALIVE", "DEAD")) {
+      add(Lane.VERDICTS, "client", "down", state);
+      write();
+      now += Duration.ofHours(2).toMillis();
+      while (await(disk.prune(hourly, now))) {}
+    }
+    assertThat(rows()).isEqualTo("up ALIVE");
+  }
+
+  @Test
+  void shouldNotKeepAClientAliveWhoseDeathWasDisplacedByAFlood() throws Exception {
+    for (String state : List.of("ALIVE", "DEAD")) {
+      add(Lane.VERDICTS, "client", "down", state);
+      addMany(Lane.VERDICTS, "client", "DEAD", 30_000);
+      prune();
+    }
+    assertThat(number("SELECT count(*) FROM history WHERE subject = 'down'")).isZero();
+  }
+
+  @Test
   void shouldLetAFloodOfVerdictsDisplaceNoRun() throws Exception {
     addMany(Lane.HISTORY, "run", "failed", 30_000);
     prune();
