@@ -1,0 +1,102 @@
+package io.phial.chaos.promises;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.phial.chaos.check.NodeFault;
+import io.phial.chaos.check.Result;
+import io.phial.chaos.check.Run;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
+import io.phial.chaos.sim.SimCheck;
+import io.phial.demo.JavaCommand;
+import io.phial.harness.Tool;
+import io.phial.node.config.LogLevel;
+import io.phial.node.logging.Logging;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the checker on simulated and on real nodes. docs/checker.md explains its rules. */
+@ClaimSuite
+@Tag("promises")
+final class PromiseClaims {
+  private static final int SEEDS = 200;
+  private static final int QUICK_SEEDS = 10;
+  private static final int HEAP_MEGABYTES = 256;
+  private static final Duration LIMIT = Duration.ofMinutes(20);
+
+  /** Long enough for exactly one fault. */
+  private static final String QUICK_DURATION = "15s";
+
+  /** Its first partition lasts 17 s. That of another seed may last 75 s. */
+  private static final long QUICK_PARTITION_SEED = 2;
+
+  @Test
+  void shouldHoldInTheSimulator(Claims claims) {
+    Logging.setLevel(LogLevel.ERROR);
+    int seeds = claims.isQuick() ? QUICK_SEEDS : SEEDS;
+    Findings all = Findings.NONE;
+    for (long seed = claims.seed(); seed < claims.seed() + seeds; seed++) {
+      var plan = new Run.Plan(seed, 90_000, 1_000, EnumSet.allOf(NodeFault.Kind.class));
+      Result result = new SimCheck(plan, 0).play();
+      Findings found = Findings.parse(result.summary());
+      if (!found.equals(Findings.NONE)) {
+        claims.note("seed " + seed + ":\n" + result.summary());
+      }
+      all = all.plus(found);
+    }
+    publish(claims, all, seeds + " simulated runs with all faults");
+  }
+
+  @Test
+  void shouldHoldWhileRealNodesFail(Claims claims) throws Exception {
+    if (claims.isQuick()) {
+      publish(claims, check(claims, claims.seed(), QUICK_DURATION, "kill-all"), "all nodes killed");
+    } else {
+      String faults = "kill,freeze,kill-all,one-by-one,empty-disk,old-disk,broker-down";
+      publish(
+          claims, check(claims, claims.seed(), "6m", faults), "real nodes, disks and broker fail");
+    }
+  }
+
+  @Test
+  void shouldHoldInARealPartition(Claims claims) throws Exception {
+    Findings found =
+        claims.isQuick()
+            ? check(claims, QUICK_PARTITION_SEED, QUICK_DURATION, "partition")
+            : check(claims, claims.seed(), "4m", "partition");
+    publish(claims, found, "real partitions");
+  }
+
+  /** The checker needs a process of its own, which it may move into another network. */
+  private static Findings check(Claims claims, long seed, String duration, String faults)
+      throws Exception {
+    var args = List.of("check", "--seed=" + seed, "--duration=" + duration, "--faults=" + faults);
+    String report =
+        Tool.attempt(LIMIT, JavaCommand.of("io.phial.chaos.Main", HEAP_MEGABYTES, args)).output();
+    claims.note(report);
+    Findings found = Findings.parse(report);
+    assertTrue(
+        !found.equals(Findings.NONE) || report.contains("\nfault at "), "no fault was injected");
+    return found;
+  }
+
+  /** A finding counts in any case, but a lack of findings only if everything was checked. */
+  private static void publish(Claims claims, Findings found, String where) {
+    List<String> texts =
+        List.of(
+            "one deadline: deaths told late or never",
+            "one memory: acknowledged changes lost or undone",
+            "other findings of the checker");
+    List<Long> counts = List.of(found.deadline(), found.memory(), found.other());
+    for (int i = 0; i < texts.size(); i++) {
+      if (counts.get(i) > 0 || found.gaps().isEmpty()) {
+        claims.none(texts.get(i) + " (" + where + ")", "", counts.get(i));
+      }
+    }
+    assumeTrue(found.gaps().isEmpty(), () -> found.gaps().get(0));
+  }
+}
