@@ -1,12 +1,10 @@
 package io.phial.chaos.clients;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.sun.net.httpserver.HttpServer;
 import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
@@ -16,8 +14,6 @@ import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.harness.Poll;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -34,7 +30,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -61,10 +56,8 @@ final class MemoryClaims {
 
   @Test
   void shouldHoldManyJobs(Claims claims) throws Exception {
-    List<String> alerts = new CopyOnWriteArrayList<>();
-    HttpServer receiver = receiver(alerts);
-    String url = "http://127.0.0.1:" + receiver.getAddress().getPort();
-    try (var cluster = new DemoCluster(spec(claims, "alerts.receivers=" + url))) {
+    try (var chat = new Chat();
+        var cluster = new DemoCluster(spec(claims, chat.setting()))) {
       cluster.start();
       List<DemoNode> nodes = cluster.nodes();
       IntFunction<String> declare = job -> "/v1/expectations/job-" + job + "?interval=24h&grace=1h";
@@ -88,7 +81,7 @@ final class MemoryClaims {
           "ms",
           (System.nanoTime() - startNanos) / 1_000_000);
       nodes.forEach(cluster::kill);
-      List<String> beforeKill = List.copyOf(alerts);
+      List<Chat.Message> beforeKill = chat.messages();
       for (DemoNode node : nodes) {
         node.process().end(LIMIT);
       }
@@ -102,13 +95,11 @@ final class MemoryClaims {
 
       // The silence of the receiver counts only if it would have heard of a failure.
       putAll(nodes, 1, job -> "/v1/clients/job-0/beat?exit=1");
-      assertTrue(Poll.until(LIMIT, () -> alerts.stream().anyMatch(it -> it.contains("job-0"))));
+      assertTrue(Poll.until(LIMIT, () -> !chat.about("job-0").isEmpty()));
       claims.none(
           "false alerts about 20,000 jobs after all nodes were killed",
           "alerts",
-          alerts.stream().filter(it -> it.contains("job-") && !it.contains("job-0")).toList());
-    } finally {
-      receiver.stop(0);
+          chat.about("job-").stream().filter(it -> !it.body().contains("job-0")).toList());
     }
   }
 
@@ -216,20 +207,6 @@ final class MemoryClaims {
     Stream<String> common = Stream.of("events.print=false", "node.data-dir={data}");
     return ImageJvm.cluster(claims.seed())
         .withSettings(Stream.concat(common, Stream.of(settings)).toList());
-  }
-
-  private static HttpServer receiver(List<String> bodies) throws IOException {
-    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    HttpServer server = HttpServer.create(address, 0);
-    server.createContext(
-        "/",
-        exchange -> {
-          bodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
-          exchange.sendResponseHeaders(204, -1);
-          exchange.close();
-        });
-    server.start();
-    return server;
   }
 
   private static long listed(DemoNode node, String verdict) throws InterruptedException {
