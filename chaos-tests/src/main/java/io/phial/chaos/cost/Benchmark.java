@@ -192,18 +192,22 @@ final class Benchmark {
     }
   }
 
+  /** Returns the share of a core that each server uses while nothing loads it. */
+  static List<Double> idleShares(List<ChildProcess> servers, Duration window) throws Exception {
+    Callable<Long> rest =
+        () -> {
+          Thread.sleep(window.toMillis());
+          return 0L;
+        };
+    return new Loaded(servers, rest).measure().shares;
+  }
+
   private static Idle idle(List<ChildProcess> servers) throws Exception {
-    Loaded resting =
-        new Loaded(
-            servers,
-            () -> {
-              Thread.sleep(WINDOW.toMillis());
-              return 0L;
-            });
     Thread.sleep(SETTLE.toMillis() * 2);
     DoubleStream.Builder shares = DoubleStream.builder();
     for (int i = 0; i < STEADY_WINDOWS; i++) {
-      shares.add(resting.measure().shares.stream().mapToDouble(it -> it).average().orElseThrow());
+      shares.add(
+          idleShares(servers, WINDOW).stream().mapToDouble(it -> it).average().orElseThrow());
     }
     return new Idle(liveBytes(servers), Claims.median(shares.build()));
   }
