@@ -2,6 +2,7 @@ package io.phial.chaos.qos;
 
 import static io.phial.chaos.qos.QosReport.format;
 import static io.phial.phi.SilenceLimits.CEILING_INTERVALS;
+import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.chaos.prove.ClaimSuite;
@@ -40,7 +41,7 @@ class RecordingClaims {
               .map(ending -> Path.of(directory, name + ending))
               .filter(Files::exists)
               .findFirst()
-              .orElseThrow(() -> new IllegalStateException(directory + " has no " + name + ".csv"));
+              .orElseGet(() -> abort("PHIAL_RECORDINGS has no " + name + ".csv"));
       return new RecordedTrace(file, TimeUnit.MILLISECONDS, 0);
     }
   }
