@@ -101,14 +101,11 @@ class BrokerClaims extends ClusterSuite {
     awaitConnectedNode();
     long takeover = now() - killed;
     claims.atMost(
-        "another node connects to the broker after the connected node is killed",
-        10_000,
-        "ms",
-        takeover);
+        "another node connects after the connected one is killed", 10_000, "ms", takeover);
     watchAfterFault(unseen, killed);
     restartBroker();
     none(
-        "healthy devices declared DEAD when the connected node is killed and the broker restarts",
+        "false DEADs when the connected node is killed and the broker restarts",
         "devices",
         falseDeaths());
     await("all devices have the right verdict", LIMIT, () -> wrongVerdicts().isEmpty());
@@ -145,8 +142,7 @@ class BrokerClaims extends ClusterSuite {
     long killed = now();
     victims.forEach(Device::kill);
     long millis = millisToDeath(victims, device -> killed);
-    claims.atMost(
-        "killed MQTT device with a last will declared DEAD on all nodes", 5_000, "ms", millis);
+    claims.atMost("time to DEAD for a killed device with a last will", 5_000, "ms", millis);
   }
 
   /** Waits until the devices that died unseen are DEAD. False verdicts would be due by then. */

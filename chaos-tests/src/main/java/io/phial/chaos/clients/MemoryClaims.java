@@ -68,7 +68,7 @@ final class MemoryClaims {
       assertTrue(
           Poll.until(LIMIT, () -> listed(nodes.get(0), "UNKNOWN") == JOBS), "not all are listed");
       claims.atMost(
-          "time of one change with 20,000 jobs, relative to that with 100",
+          "time of a change with 20,000 jobs, against 100",
           2,
           "times",
           medianChangeMillis(nodes.get(0)) / fewMillis);
@@ -76,7 +76,7 @@ final class MemoryClaims {
       long startNanos = System.nanoTime();
       putAll(nodes, REPORTS, job -> "/v1/clients/job-" + job + "/beat?exit=0");
       claims.atMost(
-          "time until 2,000 of 20,000 jobs have their results acknowledged",
+          "time to acknowledge results of 2,000 of 20,000 jobs",
           10_000,
           "ms",
           (System.nanoTime() - startNanos) / 1_000_000);
@@ -88,10 +88,10 @@ final class MemoryClaims {
       cluster.restart(nodes);
       Poll.until(LIMIT, () -> listed(nodes.get(0), "ALIVE") == REPORTS);
       claims.none(
-          "of those results, lost when all nodes are killed at once",
+          "of 2,000 results, lost when all nodes are killed",
           "runs",
           REPORTS - rows(nodes.get(0), "kind=run").size());
-      claims.none("false alerts while three nodes take 20,000 jobs", "alerts", beforeKill);
+      claims.none("false alerts while taking 20,000 jobs", "alerts", beforeKill);
 
       // The silence of the receiver counts only if it would have heard of a failure.
       putAll(nodes, 1, job -> "/v1/clients/job-0/beat?exit=1");
@@ -129,7 +129,7 @@ final class MemoryClaims {
       }
       claims.none("of 100,000 deaths at once, missing from a node's history", "verdicts", missing);
       claims.exactly(
-          "different histories among three nodes, of which one was away meanwhile",
+          "different histories after one node was away",
           1,
           "",
           histories.stream().distinct().count());
@@ -149,10 +149,10 @@ final class MemoryClaims {
       cluster.restart(node);
       long fromMillis = System.currentTimeMillis() - Duration.ofDays(90).toMillis();
       Map<String, String> questions = new LinkedHashMap<>();
-      questions.put("the runs of one job", "/v1/history?subject=job-");
-      questions.put("the history of a group of 100", "/v1/history?prefix=group-");
+      questions.put("one job's runs", "/v1/history?subject=job-");
+      questions.put("100 clients' history", "/v1/history?prefix=group-");
       questions.put(
-          "90 days' availability of a group of 100",
+          "100 clients' availability over 90 days",
           "/v1/availability?from=" + fromMillis + "&prefix=group-");
       for (Map.Entry<String, String> question : questions.entrySet()) {
         // Each asks about other rows, so that none is answered from SQLite's cache.
@@ -163,7 +163,7 @@ final class MemoryClaims {
           millis.add((System.nanoTime() - startNanos) / 1e6);
           assertEquals(100, answer.path("entries").size() + answer.path("clients").size());
         }
-        String claim = "time to read " + question.getKey() + " among 5,000,000 rows";
+        String claim = "reading " + question.getKey() + " among 5,000,000 rows";
         claims.atMost(claim, 200, "ms", Claims.median(millis.build()));
       }
     }

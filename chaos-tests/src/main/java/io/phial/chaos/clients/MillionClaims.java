@@ -70,12 +70,11 @@ class MillionClaims {
       double suspicions = last.getDouble("wrongSuspect") - first.getDouble("wrongSuspect");
       double beats = last.getDouble("beats") - first.getDouble("beats");
       claims.atMost(
-          "false SUSPECT verdicts per million beats in one minute with 1,000,000 UDP clients",
+          "false SUSPECTs per million beats, one node, 1,000,000 UDP clients",
           500,
           "verdicts",
           1e6 * suspicions / beats);
-      claims.atMost(
-          "live heap of a node with 1,000,000 UDP clients", 512, "MiB", liveMebibytes(node));
+      claims.atMost("live heap, one node, 1,000,000 UDP clients", 512, "MiB", liveMebibytes(node));
     }
   }
 
@@ -112,23 +111,14 @@ class MillionClaims {
       Poll.until(HALF, () -> first.api().count("DEAD").orElse(0) >= CRASHED);
       claims.note("at the end: " + load.status());
       Map<Boolean, Long> dead = deaths(first);
-      String where =
-          String.format(
-              Locale.ROOT,
-              " when one of three nodes with 1 GiB and %,d UDP clients is killed",
-              clients);
+      String where = String.format(Locale.ROOT, " (%,d UDP clients, one node killed)", clients);
       claims.none(
-          "of 1,000 crashes, not reported" + where,
+          "unreported of 1,000 crashes" + where,
           "clients",
           CRASHED - Objects.requireNonNull(dead.get(true)));
+      claims.none("false DEADs" + where, "clients", Objects.requireNonNull(dead.get(false)));
       claims.none(
-          "healthy clients declared DEAD" + where,
-          "clients",
-          Objects.requireNonNull(dead.get(false)));
-      claims.none(
-          "clients that had to register again" + where,
-          "clients",
-          load.count("registrations") - registrations);
+          "registrations lost" + where, "clients", load.count("registrations") - registrations);
       long mostKibibytes = 0;
       for (DemoNode node : cluster.nodes().subList(0, 2)) {
         claims.note(node + " has a live heap of " + Math.round(liveMebibytes(node)) + " MiB");
@@ -136,8 +126,7 @@ class MillionClaims {
         String peak = status.replaceFirst("(?s).*VmHWM:\\s*(\\d+).*", "$1");
         mostKibibytes = Math.max(mostKibibytes, Long.parseLong(peak));
       }
-      claims.atMost(
-          "most resident memory of a survivor" + where, 1_024, "MiB", mostKibibytes >> 10);
+      claims.atMost("peak resident memory" + where, 1_024, "MiB", mostKibibytes >> 10);
     }
   }
 

@@ -34,15 +34,12 @@ class RoughNetworkClaims {
     // The game profile accepts one false DEAD in a million beats.
     long game = mistakes.stream().filter(mistake -> mistake.startsWith("game-")).count();
     claims.none(
-        "simulated: healthy registered clients (except the game profile) declared DEAD with"
-            + LOSS
-            + ", reordering, duplicates, changing source ports, pauses and background mode",
+        "simulated: false DEADs at" + LOSS + ", with reordering and pauses, except game clients",
         "clients",
         mistakes.size() - game);
 
     assertEquals(0, all.stream().mapToLong(Outcome::unnoticed).sum(), "crashed clients not DEAD");
     long millis = all.stream().mapToLong(one -> one.detectionMillis().getMax()).max().orElseThrow();
-    claims.atMost(
-        "simulated: longest time to declare a crashed client DEAD at" + LOSS, 10_000, "ms", millis);
+    claims.atMost("simulated: longest time to DEAD at" + LOSS, 10_000, "ms", millis);
   }
 }

@@ -45,7 +45,7 @@ final class StormClaims {
       tcp.awaitRegistered();
       killNode(claims, cluster, 100_000);
       claims.none(
-          "clients lost or declared DEAD when one of three nodes with the chart's defaults is killed (94,000 UDP and 6,000 TCP clients)",
+          "lost or DEAD (94,000 UDP and 6,000 TCP clients, chart's defaults, one node killed)",
           "clients",
           lostOrDead(claims, cluster, 100_000));
     }
@@ -73,7 +73,7 @@ final class StormClaims {
       storm(
           claims,
           cluster,
-          "50,000 UDP and 15,000 TCP clients with access control",
+          "50,000 UDP and 15,000 TCP clients with tokens",
           30_000,
           List.of(udp, tcp));
     }
@@ -158,14 +158,10 @@ final class StormClaims {
           "return of all clients", LIMIT, () -> program.count("registrations") >= registrations);
       fleets.get(i).awaitRegistered();
     }
-    String storm = " in a reconnect storm of " + who + ", one of three nodes killed";
+    String storm = " (" + who + ", one node killed)";
     claims.atMost(
-        "time until all are registered again" + storm,
-        millisMax,
-        "ms",
-        System.currentTimeMillis() - killed);
-    claims.none(
-        "clients lost or declared DEAD" + storm, "clients", lostOrDead(claims, cluster, clients));
+        "time until all reconnect" + storm, millisMax, "ms", System.currentTimeMillis() - killed);
+    claims.none("lost or DEAD" + storm, "clients", lostOrDead(claims, cluster, clients));
   }
 
   private static long killNode(Claims claims, DemoCluster cluster, int clients) throws Exception {

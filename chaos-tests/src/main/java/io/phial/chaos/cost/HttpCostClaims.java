@@ -16,7 +16,7 @@ final class HttpCostClaims {
   @ParameterizedTest
   @CsvSource({
     "HTTP, 1, 2, one node",
-    "HTTP_TOKEN, 1, 2.5, one node that checks a token",
+    "HTTP_TOKEN, 1, 2.5, one node with tokens",
     "HTTP, 3, 4, three nodes together",
     "HTTP, 5, 4, five nodes together"
   })
@@ -25,9 +25,7 @@ final class HttpCostClaims {
     Cost cost = Benchmark.measure(protocol, nodes, Benchmark.CONNECTIONS);
     claims.note(cost.toString());
     claims.atMost(
-        "processor time per HTTP beat under full load on "
-            + where
-            + ", relative to an empty answer of Vert.x",
+        "processor time per HTTP beat against bare Vert.x, " + where,
         bound,
         "times",
         cost.timesBare());

@@ -35,13 +35,12 @@ final class IdleClaims {
           Benchmark.idleShares(cluster.nodes().stream().map(DemoNode::process).toList(), window);
       double bytes = (double) (loopbackBytes() - before) / shares.size();
       claims.atMost(
-          "share of a core for each of three idle nodes, without the JIT compiler",
+          "an idle node's share of a core, without JIT compilation",
           3,
           "%",
           100 * Collections.max(shares));
       // Hazelcast alone sends 1.4 kB/s with frequent heartbeats; see docs/comparison.md.
-      claims.atMost(
-          "traffic of each of three idle nodes", 2_500, "B/s", bytes / window.toSeconds());
+      claims.atMost("an idle node's traffic", 2_500, "B/s", bytes / window.toSeconds());
     }
   }
 

@@ -16,8 +16,7 @@ final class SpreadClaims {
   @Test
   void shouldShareTheProcessorTime(Claims claims) throws Exception {
     double single = busiestMicros(claims, 1);
-    String text =
-        "processor time above idle of the busiest of %s nodes for the same UDP load, relative to a single node";
+    String text = "processor time above idle, busiest of %s nodes against a single one";
     claims.atMost(text.replace("%s", "three"), 45, "%", 100 * busiestMicros(claims, 3) / single);
     claims.atMost(text.replace("%s", "five"), 30, "%", 100 * busiestMicros(claims, 5) / single);
   }
@@ -32,7 +31,7 @@ final class SpreadClaims {
   @CsvSource({"3, three", "5, five"})
   void shouldNeedLittleHeapForAClient(int nodes, String word, Claims claims) throws Exception {
     claims.atMost(
-        "live heap that each of 100,000 HTTP clients adds to " + word + " nodes together",
+        "live heap per HTTP client, " + word + " nodes together",
         600,
         "bytes",
         Benchmark.bytesPerClient(nodes, 100_000));
@@ -44,9 +43,6 @@ final class SpreadClaims {
     double three = Benchmark.measure(Protocol.HTTP, 3, 1).beatsPerSecond();
     claims.note("beats per second: " + Math.round(single) + " and " + Math.round(three));
     claims.atLeast(
-        "beats of a sequential HTTP caller at one of three nodes, relative to a single node",
-        25,
-        "%",
-        100 * three / single);
+        "rate of a sequential HTTP caller, three nodes against one", 25, "%", 100 * three / single);
   }
 }

@@ -46,14 +46,11 @@ final class LibraryClaims {
     Result hundred = run(100, Files.createDirectory(logs.resolve("hundred")));
     hundred.wrong.stream().limit(10).forEach(claims::note);
     claims.atMost(
-        "100 members of the library agree after the last join has returned",
-        10_000,
-        "ms",
-        hundred.agreedMillis);
+        "100 library members agree after the last join", 10_000, "ms", hundred.agreedMillis);
     claims.atMost(
         "a hung member of 100 is UNREACHABLE everywhere", 2_000, "ms", hundred.hangMillis);
     claims.atMost(
-        "traffic of each of 100 members, relative to each of five",
+        "traffic per member, 100 members against five",
         1.5,
         "times",
         hundred.bytesPerSecond / five.bytesPerSecond);

@@ -40,7 +40,7 @@ class OutageClaims {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 200;
 
-  private static final String WHEN = " after all nodes are killed and restarted";
+  private static final String WHEN = " after all nodes are killed";
   private static final int JOBS = 20;
   private static final int GRACE_SECONDS = 3;
 
@@ -100,12 +100,9 @@ class OutageClaims {
     } while (!after.entrySet().containsAll(expected.entrySet())
         && System.nanoTime() - startNanos < LIMIT.toNanos() / 4);
     expected.entrySet().removeAll(after.entrySet());
-    claims.none(
-        "clients forgotten or with the wrong verdict" + WHEN,
-        "clients",
-        List.copyOf(expected.keySet()));
+    claims.none("clients forgotten or misjudged" + WHEN, "clients", List.copyOf(expected.keySet()));
     awaitDeaths(claims, deadlines);
-    claims.none("DEAD verdicts for healthy clients" + WHEN, "verdicts", falseDead(position, quick));
+    claims.none("false DEADs" + WHEN, "verdicts", falseDead(position, quick));
   }
 
   private void awaitDeaths(Claims claims, Map<String, Long> deadlines) throws Exception {
@@ -118,7 +115,7 @@ class OutageClaims {
       assertTrue(death.get().event().atMillis() >= job.getValue(), "too early: " + death.get());
       latest = Math.max(latest, death.get().readMillis() - job.getValue());
     }
-    claims.atMost("delay of DEAD for a job that misses its deadline" + WHEN, 1_000, "ms", latest);
+    claims.atMost("delay of DEAD for an overdue job" + WHEN, 1_000, "ms", latest);
   }
 
   private static String expectedAfterRestart(String id, BenchClients quick) {

@@ -57,12 +57,9 @@ class PartitionClaims {
       NEAR.crashVictims(near);
       FAR.crashVictims(far);
       wrong += remaining(() -> undetected("n1", NEAR) + undetected(FAR_NODE, FAR));
+      claims.none("clients misjudged on their own side of a partition", "clients", wrong);
       claims.none(
-          "healthy or crashed clients without the correct verdict on their own side of a 2:1 partition",
-          "clients",
-          wrong);
-      claims.none(
-          "DEAD verdicts not marked partial for clients on the other side of a 2:1 partition",
+          "DEADs across a partition not marked partial",
           "verdicts",
           unmarkedDeaths("n1", NEAR, FAR) + unmarkedDeaths(FAR_NODE, FAR, NEAR));
       heal(claims);
@@ -91,15 +88,14 @@ class PartitionClaims {
     awaitAlive(FAR_NODE, NEAR.survivors() + FAR.survivors());
     double seconds = (System.nanoTime() - healedNanos) / 1e9;
 
-    claims.atMost(
-        "time until all healthy clients are ALIVE after a 2:1 partition heals", 60, "s", seconds);
+    claims.atMost("time until all healthy clients are ALIVE after a partition", 60, "s", seconds);
     cluster.awaitSettled();
     Thread.sleep(5_000); // waits for late verdicts
 
     List<Sighting> dead =
         cluster.verdicts().find(s -> isHealthy(s) && s.event().to().equals("DEAD"));
     claims.none(
-        "DEAD verdicts for healthy clients on their own side of a 2:1 partition, or on any side after it",
+        "false DEADs on a client's own side of a partition, or afterwards",
         "verdicts",
         dead.stream()
             .filter(s -> isOwnSide(s.event()) || hadNoticedHealing(s, healedMillis))

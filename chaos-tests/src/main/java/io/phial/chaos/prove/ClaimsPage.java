@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** {@code docs/claims.md}, which always comes from one run. */
 final class ClaimsPage {
@@ -17,17 +18,17 @@ final class ClaimsPage {
 """
 # Claims
 
-For readers who want to check Phial's claims against measurements.
-
-Do not edit this page. One run of this command wrote all of it:
+For readers who want to check Phial's claims against measurements. Do not edit this page; one run wrote it:
 
     java -jar chaos-tests/target/phial-chaos.jar prove %s --docs docs/claims.md
+
+To repeat one section, give its name instead of `--docs`. The [recordings](qos.md) need `PHIAL_RECORDINGS`.
 
 The jar was built from %s.
 Machine: JDK %s, %s %s, %s cores for all nodes and clients together.
 
-%s. A claim that is measured several times holds if its worst number meets the bound.
-To repeat one section, give its name instead of `--docs`.
+%s. Of several measurements, the worst counts.
+Clusters have three nodes unless stated.
 """
                 .formatted(
                     options,
@@ -38,10 +39,10 @@ To repeat one section, give its name instead of `--docs`.
                     Runtime.getRuntime().availableProcessors(),
                     Result.summary(results.stream().map(Result::outcome).toList())));
     for (String area : results.stream().map(Result::area).distinct().toList()) {
-      page.append("\n## " + area + "\n\n" + row(Result.HEADER) + "|---|---|---|---|---|\n");
+      page.append("\n## " + area + "\n\n|claim|bound|measured|holds|\n|---|---|---|---|\n");
       results.stream()
           .filter(result -> result.area().equals(area))
-          .forEach(result -> page.append(row(result.cells())));
+          .forEach(result -> page.append(row(result)));
     }
     return page.toString();
   }
@@ -63,9 +64,11 @@ To repeat one section, give its name instead of `--docs`.
             described.replace("-dirty", ""), described.endsWith("-dirty") ? "with" : "without");
   }
 
-  private static String row(List<String> cells) {
-    return cells.stream()
+  private static String row(Result result) {
+    List<String> cells = result.cells();
+    String bound = cells.get(1).replace("<= ", "≤").replace(">= ", "≥").replace("= ", "");
+    return Stream.of(result.text(), bound, cells.get(3), result.outcome())
         .map(cell -> cell.replace("|", "\\|"))
-        .collect(Collectors.joining(" | ", "| ", " |\n"));
+        .collect(Collectors.joining("|", "|", "|\n"));
   }
 }

@@ -27,15 +27,15 @@ class GeneratedNetworkClaims {
         format(
             "%s: SUSPECT %.1f wrong in 10,000, after %.1f s; DEAD %d wrong, after %.1f s",
             kind.label(), rate, suspect.silenceSeconds(), dead.mistakes(), dead.silenceSeconds()));
-    String text = "false SUSPECT verdicts in 10,000 beats, on each of 16 generated networks";
+    String text = "false SUSPECTs per 10,000 beats on 16 generated networks";
     claims.atMost(text, 20, "verdicts", rate);
   }
 
   @Test
   void heavyLoss(Claims claims) {
     Replay dead = Replay.dead(TraceKind.LOSS30.generate(claims.seed(), BEATS), CEILING_INTERVALS);
-    String where = " at 30 % loss, one beat a second and no resends";
-    claims.none("false DEAD verdicts in a million beats" + where, "verdicts", dead.mistakes());
+    String where = " at 30 % loss (1 s interval, no resends)";
+    claims.none("false DEADs per million beats" + where, "verdicts", dead.mistakes());
     claims.atMost("mean time to DEAD" + where, 22, "s", dead.silenceSeconds());
   }
 }

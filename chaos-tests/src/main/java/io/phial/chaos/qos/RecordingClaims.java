@@ -71,11 +71,11 @@ class RecordingClaims {
       suspectTimes *= suspect.silenceSeconds() / recording.oldSuspectSeconds();
       deadTimes *= dead.silenceSeconds() / recording.oldDeadSeconds();
     }
-    String where = " on five recordings of real networks";
-    String time = ", relative to version 0.1.0 (geometric mean)";
+    String where = " on five real recordings";
+    String time = ", against 0.1.0 (geometric mean)";
     double root = 1.0 / RECORDINGS.size();
-    claims.atMost("false SUSPECT verdicts" + where, OLD_SUSPICIONS * 1.5, "verdicts", suspicions);
-    claims.atMost("false DEAD verdicts" + where, OLD_DEATHS, "verdicts", deaths);
+    claims.atMost("false SUSPECTs" + where, OLD_SUSPICIONS * 1.5, "verdicts", suspicions);
+    claims.atMost("false DEADs" + where, OLD_DEATHS, "verdicts", deaths);
     claims.atMost("time to SUSPECT" + where + time, 1.2, "times", Math.pow(suspectTimes, root));
     claims.atMost("time to DEAD" + where + time, 1.2, "times", Math.pow(deadTimes, root));
   }
@@ -96,11 +96,10 @@ class RecordingClaims {
         pekkoSeconds += pekko.silenceSeconds();
       }
     }
-    String where = " Pekko's detector on four recordings, at the defaults of both";
+    String where = " Pekko's on four recordings, both at defaults";
+    claims.atMost("PhiAccrualDetector's mistakes beyond" + where, 0, "mistakes", moreMistakes);
     claims.atMost(
-        "mistakes of PhiAccrualDetector beyond those of" + where, 0, "mistakes", moreMistakes);
-    claims.atMost(
-        "mean detection time of PhiAccrualDetector relative to" + where,
+        "PhiAccrualDetector's detection time against" + where,
         1,
         "times",
         ownSeconds / pekkoSeconds);

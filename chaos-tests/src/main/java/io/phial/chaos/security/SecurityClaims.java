@@ -88,17 +88,17 @@ class SecurityClaims {
     List<String> hidden = silenced.stream().filter(id -> !isNowDead(lab, id)).toList();
     claims.none("deaths of others that an attack hid", "clients", hidden);
     claims.none(
-        "attacks that read foreign ids, passed a ceiling, came from a foreign page or entered a port between nodes",
+        "attacks that passed rights, limits, origin checks or the nodes' keys",
         "attacks",
         matching(found, "breach"));
     assertEquals(List.of(), matching(found, "control"), "attacks that fail even with the rights");
     String beat = "/v1/clients/bank/new-NODE/beat?interval=10m";
     claims.none(
-        "nodes that refuse another tenant's new client after an attack with 100,000 invented ids",
+        "nodes that refuse other tenants after 100,000 invented ids",
         "nodes",
         lab.failures(lab.keys.read("bank.token"), "PUT", beat));
     claims.none(
-        "false DEAD or LEFT verdicts and lost registrations of others under attack, with no token and with a shop/ token",
+        "other clients falsely DEAD, LEFT or unregistered under attack",
         "events",
         falseVerdicts(claims, lab, begun) + registeredAgain(claims, lab, registrations));
   }
@@ -177,14 +177,14 @@ class SecurityClaims {
     lab.awaitMetric("phial_gossip_keys", 1);
     Poll.until(Duration.ofMinutes(1), () -> lab.oldKeys("works").isEmpty());
     claims.none(
-        "old signing keys, certificates, client secrets and gossip keys that work after their rotation",
+        "keys, certificates and secrets that work after their rotation",
         "keys",
         lab.oldKeys("works"));
     // Every client beats once more, so one that was locked out loses its registration.
     Thread.sleep(11_000);
     long lost = connections(lab) - connections + Math.max(0, registered - lab.sum("registered"));
     claims.none(
-        "false DEAD or LEFT verdicts and lost registrations during the rotation of all keys under 5,000 clients of five protocols",
+        "of 5,000 clients, falsely DEAD, LEFT or unregistered while all keys rotate",
         "events",
         falseVerdicts(claims, lab, begun) + lost);
   }

@@ -99,25 +99,20 @@ class SimClaims {
   private static void measure(Claims claims, int nodes, String size) {
     SimCluster cluster = SimCluster.stable(claims.seed(), nodes);
     claims.atMost(
-        "simulated: gossip traffic per node in a cluster of "
-            + size
-            + ", including headers and encryption",
+        "simulated: gossip traffic for each of " + size + " nodes",
         640,
         "B/s",
         cluster.bytesPerSecond(20));
     Detection hang = cluster.hang(cluster.any(), 9);
     assertEquals(0, hang.unaware().size(), "nodes that missed the hang");
     claims.atMost(
-        "simulated: hung node in a cluster of " + size + " declared DEAD by all survivors",
-        6_000,
-        "ms",
-        hang.deadMillis());
+        "simulated: hung node of " + size + " is DEAD everywhere", 6_000, "ms", hang.deadMillis());
   }
 
   @Test
   void lastingFaults(Claims claims) {
     claims.none(
-        "simulated: faults that get a healthy node declared DEAD in 10 minutes (30 % loss everywhere, 60 or 80 % at one node, flapping links, CPU starvation, pauses)",
+        "simulated: faults that make a healthy node DEAD (loss, flapping links, starvation, pauses)",
         "faults",
         LASTING_FAULTS.parallelStream()
             .filter(fault -> fault.falseDeaths(claims.seed(), 600) > 0)

@@ -67,17 +67,13 @@ class ViewClaims extends ClusterSuite {
                 .toList()
                 .containsAll(killed));
     // The same 15 intervals as for a killed UDP client in a healthy cluster.
-    claims.atMost(
-        "20 killed UDP clients (2 s interval) declared DEAD while Hazelcast hangs on all nodes",
-        30_000,
-        "ms",
-        now() - at);
+    claims.atMost("time to DEAD (2 s interval) while Hazelcast hangs", 30_000, "ms", now() - at);
     heal();
     Poll.until(LIMIT, () -> loggedDeaths(lastId).containsAll(killed));
     Thread.sleep(5_000); // waits for duplicates
     List<String> logged = loggedDeaths(lastId);
     none(
-        "verdicts issued while Hazelcast hangs that the event stream loses or duplicates",
+        "events lost or doubled while Hazelcast hangs",
         "verdicts",
         killed.stream().filter(id -> Collections.frequency(logged, id) != 1).toList());
   }
@@ -91,7 +87,7 @@ class ViewClaims extends ClusterSuite {
     awaitNoSlots(node);
     awaitAllAlive();
     claims.atMost(
-        "time from SIGKILL of a node until all 1,000 clients (2 s interval) are ALIVE on the other two",
+        "takeover of a killed node (1,000 clients, 2 s interval)",
         2,
         "intervals",
         (double) (now() - at) / INTERVAL.toMillis());
@@ -100,7 +96,7 @@ class ViewClaims extends ClusterSuite {
   @Override
   protected void afterTests() {
     none(
-        "DEAD verdicts for healthy nodes or clients while Hazelcast hangs and a node dies",
+        "false DEADs while Hazelcast hangs and a node dies",
         "verdicts",
         verdictsSince(0, this::isFalseDead));
   }

@@ -173,9 +173,9 @@ class WatcherClaims extends ClusterSuite {
         }
       }
     }
-    String when = ", at 20 verdicts per second while two nodes are killed in turn";
-    none("starts and deaths of clients that a watcher missed" + when, "verdicts", missed);
-    none("starts and deaths of clients that a watcher reported twice" + when, "verdicts", doubled);
+    String when = " while two nodes are killed in turn";
+    none("starts and deaths that a watcher missed" + when, "verdicts", missed);
+    none("starts and deaths that a watcher reported twice" + when, "verdicts", doubled);
   }
 
   private long nodesThatPrinted(String id, Verdict verdict) {

@@ -86,7 +86,7 @@ class ProveCommandTest {
         .content()
         .contains("5 claims: 2 hold, 2 failed, 1 could not be measured", "The jar was built from")
         .contains(
-            "## sample", "| not a number | = 0 | NaN | NaN | NO |", "| a \\| b | >= 1 | 1.235 |")
+            "## sample", "|not a number|0|NaN|NO|", "|a \\| b|≥1|1.235|yes|", "|≤2 ms|1 ms|yes|")
         .doesNotContain("stale");
   }
 
