@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.phial.harness.Event;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.platform.engine.TestExecutionResult;
@@ -12,6 +13,7 @@ import org.junit.platform.engine.reporting.ReportEntry;
 import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
+import org.opentest4j.TestAbortedException;
 
 /** Passes what {@link Claims} publishes to a report, and prints the progress. Thread-safe. */
 final class ClaimListener implements TestExecutionListener {
@@ -71,11 +73,15 @@ final class ClaimListener implements TestExecutionListener {
   @Override
   public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
     Throwable cause = result.getThrowable().orElse(null);
-    if (cause == null || cause instanceof Claims.MissedBound) {
+    if (cause instanceof Claims.MissedBound) {
+      // JUnit puts a failure before a failed assumption, which still needs its row.
+      cause = Arrays.stream(cause.getSuppressed()).findFirst().orElse(null);
+    }
+    if (cause == null) {
       return;
     }
     say("  " + cause);
-    if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
+    if (cause instanceof TestAbortedException) {
       report.addProblem(area(test), name(test), Result.NOT_MEASURED, "" + cause.getMessage());
     } else {
       report.addError(area(test), name(test), cause);

@@ -38,7 +38,10 @@ class ProveCommandTest {
     }
 
     @Test
-    void skipped() {
+    void skipped(Claims claims) {
+      if (claims.seed() == 0) {
+        claims.none("found before the end", "", 1);
+      }
       Assumptions.abort("no engine");
     }
   }
@@ -65,6 +68,12 @@ class ProveCommandTest {
     assertThat(out.toString())
         .contains("\"not a number\",\"ok\":false,\"bound\":\"= 0\",\"measured\":null")
         .contains("NO: IllegalStateException: no cluster");
+  }
+
+  @Test
+  void shouldSayWhatWasNotMeasuredAfterAMissedBound() {
+    assertThat(prove("--only skipped --seed 0")).isOne();
+    assertThat(out.toString()).contains("found before the end", "not measured: no engine");
   }
 
   @Test
