@@ -54,7 +54,7 @@ final class PromiseClaims {
   @Test
   void shouldHoldWhileRealNodesFail(Claims claims) throws Exception {
     if (claims.isQuick()) {
-      publish(claims, check(claims, claims.seed(), QUICK_DURATION, "kill-all"), "all nodes killed");
+      publish(claims, check(claims, claims.seed(), QUICK_DURATION, "empty-disk"), "a disk is lost");
     } else {
       String faults = "kill,freeze,kill-all,one-by-one,empty-disk,old-disk,broker-down";
       publish(
