@@ -130,8 +130,10 @@ final class Curves {
         <text x="60" y="%5$d">0</text><text x="620" y="%5$d" text-anchor="end">%6$.0f minutes</text>
         """,
             height, COLORS.get(0), COLORS.get(1), COLORS.get(2), height - 20, minutes));
+    int bottom = 30;
     for (Gauge gauge : Gauge.values()) {
-      drawPanel(out, gauge, 30 + PANEL_PIXELS * (gauge.compareTo(Gauge.HEAP) + 1), minutes);
+      bottom += PANEL_PIXELS;
+      drawPanel(out, gauge, bottom, minutes);
     }
     return out.append("</svg>\n").toString();
   }

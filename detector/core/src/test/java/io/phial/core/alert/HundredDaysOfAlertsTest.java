@@ -280,7 +280,8 @@ class HundredDaysOfAlertsTest {
             List.of(),
             health.expected(),
             id -> false,
-            isCutOff ? Coverage.MINORITY : Coverage.WHOLE);
+            isCutOff ? Coverage.MINORITY : Coverage.WHOLE,
+            false);
     table.step(survey.present(), nowMillis);
     chat.cutOff(isCutOff);
     List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis);

@@ -62,9 +62,7 @@ final class TokenCommand implements Callable<Integer> {
       description = "Allow adding probes within --expect. A probe makes a node call any address.")
   private boolean probe;
 
-  @Option(
-      names = "--admin",
-      description = "Allow backups, revocations, and managing the nodes.")
+  @Option(names = "--admin", description = "Allow backups, revocations, and managing the nodes.")
   private boolean admin;
 
   @Option(
