@@ -151,7 +151,7 @@ final class Soak implements AutoCloseable {
               "\n", result.details(), result.summary(), result.messages(), result.traces()));
       receivers.use(new History(false));
       // The clients stop next, which is no news.
-      call("PUT", "/v1/mutes/*?for=1h", List.of(""));
+      call("PUT", "/v1/mutes/ID?for=1h", List.of("*"));
     }
   }
 
@@ -162,7 +162,7 @@ final class Soak implements AutoCloseable {
           "clients or alerts stay after all was forgotten: " + nodes.get(node, "/v1/alerts"));
     }
     Thread.sleep(LAST_MESSAGE_MILLIS);
-    call("DELETE", "/v1/mutes/", ids(nodes.ask(node, "/v1/mutes").path("mutes")));
+    call("DELETE", "/v1/mutes/ID", ids(nodes.ask(node, "/v1/mutes").path("mutes")));
   }
 
   /** Returns whether nothing was left. */
@@ -175,7 +175,9 @@ final class Soak implements AutoCloseable {
           ids.add(client.path("id").asText());
         }
       }
-      call("DELETE", "/v1/expectations/", ids);
+      call("DELETE", "/v1/expectations/ID", ids);
+      // A service that has announced a long silence is ALIVE, so only a goodbye ends it.
+      call("DELETE", "/v1/clients/ID/beat", ids);
       Thread.sleep(1_000);
       return ids.isEmpty() && nodes.ask(node, "/v1/alerts").path("alerts").isEmpty();
     } catch (IOException e) {
@@ -198,7 +200,7 @@ final class Soak implements AutoCloseable {
                   nodes.send(
                       nodes.all().get(0),
                       method,
-                      path + URLEncoder.encode(id, StandardCharsets.UTF_8)))
+                      path.replace("ID", URLEncoder.encode(id, StandardCharsets.UTF_8))))
           .map(answer -> answer.orTimeout(15, TimeUnit.SECONDS).exceptionally(failure -> null))
           .toList()
           .forEach(CompletableFuture::join);
