@@ -121,7 +121,7 @@ class ExpectationsTest {
     untilUnmet(node, "shop/web");
     assertThat(json(node, ALL).at("/expectations/0").toString())
         .isEqualTo(
-            "{'id':'shop/web','min':2,'live':1,'met':false,'source':'settings'}"
+            "{'id':'shop/web','min':2,'live':1,'met':false,'source':'settings','kind':'group'}"
                 .replace('\'', '"'));
     assertThat(NodeFixture.get(node, "/metrics").body())
         .contains("phial_group_spare_members{group=\"shop/web\"} -1");
@@ -299,6 +299,6 @@ class ExpectationsTest {
         () ->
             json(running.get(0), "/v1/summary")
                 .toString()
-                .contains("expect.ids differs between this node and n1"));
+                .contains("expect.ids or probe.targets differs between this node and n1"));
   }
 }

@@ -263,7 +263,7 @@ class PingUrlsTest {
     String weak = " secret-file=" + Files.writeString(directory.resolve("weak"), "hunter2");
     Map.of(
             "a cron=0 3 * * *",
-            "cron has no quotes",
+            "a value with spaces has no quotes",
             "a every=1h",
             "an option is unknown",
             "a cron='0 3 * *'",
