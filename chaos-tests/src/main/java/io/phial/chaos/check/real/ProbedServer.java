@@ -75,13 +75,17 @@ final class ProbedServer implements AutoCloseable {
   }
 
   /** Returns what is wrong at the end of a round. */
-  List<String> check() throws IOException, InterruptedException {
+  List<String> check() throws InterruptedException {
     List<String> wrong = new ArrayList<>(falseVerdicts);
     for (Member node : nodes.regular()) {
       for (String id : ids) {
-        String verdict = nodes.ask(node, "/v1/clients/" + id).path("verdict").asText();
-        if (verdict.equals("DEAD") != id.startsWith(FAILING)) {
-          wrong.add("the probe " + id + " is " + verdict + " on " + node);
+        try {
+          String verdict = nodes.ask(node, "/v1/clients/" + id).path("verdict").asText();
+          if (verdict.equals("DEAD") != id.startsWith(FAILING)) {
+            wrong.add("the probe " + id + " is " + verdict + " on " + node);
+          }
+        } catch (IOException e) {
+          wrong.add("cannot ask about a probe: " + e.getMessage());
         }
       }
     }

@@ -175,11 +175,19 @@ final class Soak implements AutoCloseable {
           ids.add(client.path("id").asText());
         }
       }
+      // A node may have lost the client of an alert.
+      JsonNode alerts = nodes.ask(node, "/v1/alerts").path("alerts");
+      for (JsonNode alert : alerts) {
+        if (alert.path("kind").asText().matches("CLIENT|MANY")) {
+          String subject = alert.path("subject").asText();
+          ids.add(subject.isEmpty() ? "*" : subject);
+        }
+      }
       call("DELETE", "/v1/expectations/ID", ids);
       // A service that has announced a long silence is ALIVE, so only a goodbye ends it.
       call("DELETE", "/v1/clients/ID/beat", ids);
       Thread.sleep(1_000);
-      return ids.isEmpty() && nodes.ask(node, "/v1/alerts").path("alerts").isEmpty();
+      return ids.isEmpty() && alerts.isEmpty();
     } catch (IOException e) {
       return false;
     }
