@@ -166,6 +166,7 @@ public final class History {
   private final List<Absence> absences = new ArrayList<>();
   private final Map<Reader, List<Notice>> notices = new EnumMap<>(Reader.class);
   private final List<List<Notice>> alertLists = new ArrayList<>();
+  private final Set<String> earlierAlerts = new HashSet<>();
   private final Set<String> groups = new LinkedHashSet<>();
   private final Map<String, List<Operator.Attempt>> attempts = new LinkedHashMap<>();
   private final List<Api.Kept> kept = new ArrayList<>();
@@ -237,7 +238,14 @@ public final class History {
 
   /** Adds what a receiver has got. */
   public synchronized void add(Notice notice) {
-    Objects.requireNonNull(notices.get(notice.reader())).add(notice);
+    if (!earlierAlerts.contains(notice.key())) {
+      Objects.requireNonNull(notices.get(notice.reader())).add(notice);
+    }
+  }
+
+  /** Leaves out the alerts with these keys, which an earlier run on the same nodes has opened. */
+  public synchronized void inherit(Set<String> alertKeys) {
+    earlierAlerts.addAll(alertKeys);
   }
 
   synchronized void add(Absence absence) {
@@ -251,7 +259,11 @@ public final class History {
 
   /** Adds the alerts that one node lists at the end, without those that the operator has muted. */
   public synchronized void addAlertList(List<Notice> open) {
-    alertLists.add(open.stream().filter(it -> !it.subject().startsWith(Operator.PREFIX)).toList());
+    alertLists.add(
+        open.stream()
+            .filter(it -> !it.subject().startsWith(Operator.PREFIX))
+            .filter(it -> !earlierAlerts.contains(it.key()))
+            .toList());
   }
 
   /** Returns the groups that were given a minimum so far. */

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -37,8 +38,10 @@ final class Soak implements AutoCloseable {
   private static final long STORIES_MILLIS = 120_000;
   private static final long GAP_MILLIS = 500;
 
-  /** Some problems stay for ten minutes. */
-  private static final Duration CALM_LIMIT = Duration.ofMinutes(12);
+  private static final Duration CALM_LIMIT = Duration.ofMinutes(5);
+
+  /** This problem stays for ten minutes, and the next round does not wait for its end. */
+  private static final String LASTING = ":STATEMENT_LOST";
 
   /** A chat's messages are 30 s apart, and none may reach the next round. */
   private static final long LAST_MESSAGE_MILLIS = 35_000;
@@ -59,6 +62,7 @@ final class Soak implements AutoCloseable {
   private final Nodes nodes;
   private final ProbedServer probed;
   private final Curves curves = new Curves();
+  private final Set<String> openAlerts = new HashSet<>();
   private volatile Consumer<String> output = line -> {};
 
   Soak(Cluster cluster, Path directory, PrintWriter out) throws IOException {
@@ -125,6 +129,7 @@ final class Soak implements AutoCloseable {
     String name = "round " + plan.round();
     out.println("\n" + name);
     History history = new History(false);
+    history.inherit(openAlerts);
     probed.begin(plan.suffix(), STORIES_MILLIS / 2);
     try (ProcessBackend backend = new ProcessBackend(nodes, broker, history, out)) {
       output =
@@ -177,7 +182,9 @@ final class Soak implements AutoCloseable {
       }
       // A node may have lost the client of an alert.
       JsonNode alerts = nodes.ask(node, "/v1/alerts").path("alerts");
+      openAlerts.clear();
       for (JsonNode alert : alerts) {
+        openAlerts.add(alert.path("key").asText());
         if (alert.path("kind").asText().matches("CLIENT|MANY")) {
           String subject = alert.path("subject").asText();
           ids.add(subject.isEmpty() ? "*" : subject);
@@ -187,7 +194,7 @@ final class Soak implements AutoCloseable {
       // A service that has announced a long silence is ALIVE, so only a goodbye ends it.
       call("DELETE", "/v1/clients/ID/beat", ids);
       Thread.sleep(1_000);
-      return ids.isEmpty() && alerts.isEmpty();
+      return ids.isEmpty() && openAlerts.stream().allMatch(key -> key.endsWith(LASTING));
     } catch (IOException e) {
       return false;
     }
