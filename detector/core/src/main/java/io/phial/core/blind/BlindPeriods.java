@@ -194,6 +194,14 @@ public final class BlindPeriods {
     return isNodeAway || nodeAwayNanos - nanos > 0;
   }
 
+  /**
+   * Returns whether a report that was applied at this instant may have waited for a takeover from a
+   * node that is still away. Its sender may have given up meanwhile, and moved to that node.
+   */
+  public boolean mayHaveWaitedForTakeover(long nanos) {
+    return isNodeAway && causesAfter(nanos - MOVE_NANOS).containsKey(BlindCause.TAKEOVER);
+  }
+
   /** Sets whether clients may be missing, because their records have not been read yet. */
   public void loading(boolean value, long nowNanos) {
     continueStates(nowNanos);

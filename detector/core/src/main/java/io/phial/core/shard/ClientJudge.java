@@ -349,7 +349,12 @@ final class ClientJudge {
     }
     return verdict(row) == Verdict.DEAD
         ? marks.outOfSight.get(row)
-        : deadlines.blindTime(row).mayBeCutOff();
+        : deadlines.blindTime(row).mayBeCutOff() || isUnheardSinceTakeover(row);
+  }
+
+  private boolean isUnheardSinceTakeover(int row) {
+    return clients.is(row, RowFlags.UNHEARD)
+        || blind.mayHaveWaitedForTakeover(clients.lastReportNanos(row));
   }
 
   private boolean isReported(int row) {
@@ -362,7 +367,7 @@ final class ClientJudge {
     }
     return isJob(row)
         ? ClientReasonText.mayBeElsewhere()
-        : ClientReasonText.outOfSight(clients.is(row, RowFlags.UNHEARD));
+        : ClientReasonText.outOfSight(isUnheardSinceTakeover(row));
   }
 
   private String blindReason(int row) {

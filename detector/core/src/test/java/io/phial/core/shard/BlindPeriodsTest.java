@@ -313,6 +313,21 @@ class BlindPeriodsTest {
     assertThat(f.last().reason()).contains("no beat received since");
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, true", "2, false"})
+  void shouldNotTakeAReportThatWaitedForATakeoverAsProofOfReach(int seconds, boolean isPartial) {
+    int row = timeout(10);
+    f.shard.blind().nodeAway(true);
+    f.shard.blind().onNodeLost(f.now);
+    f.shard.blind().loading(true, f.now);
+    f.pass(4 * SECOND);
+    f.shard.blind().loading(false, f.now);
+    f.pass(seconds * SECOND);
+    f.shard.onBeat(row, -1, f.now);
+    assertDeadIn(row, 10);
+    assertThat(f.shard.isOutOfSight(row)).isEqualTo(isPartial);
+  }
+
   @Test
   void shouldWaitForAClientThatMayHaveMovedToASilentNode() {
     int row = f.register(ShardFixture.tcp("a", false, 10 * SECOND));
