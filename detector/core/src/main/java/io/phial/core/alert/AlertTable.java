@@ -235,6 +235,12 @@ public final class AlertTable {
       return openedAtMillis == 0;
     }
 
+    /** Returns whether the subject of a closed alert fails again, perhaps in a fold. */
+    boolean repeats(Alert closed) {
+      return closed.key().equals(key)
+          || (closed.kind() == Kind.CLIENT && clients.contains(closed.subject()));
+    }
+
     /** Returns whether this alert about a dark machine already tells of another one. */
     boolean explains(Entry other, long nowMillis) {
       if (other.kind == Kind.MACHINE || other.isWitnessed) {
@@ -709,7 +715,9 @@ public final class AlertTable {
               && (entry.isFound || entry.kind != Kind.GROUP);
       // A receiver is about to hear that it is resolved. The step after the first has its reason.
       boolean isRelapse =
-          isDue && !entry.hasNews && closed.stream().anyMatch(r -> r.alert.key().equals(entry.key));
+          isDue
+              && (!entry.hasNews || entry.dueAtMillis < nowMillis)
+              && closed.stream().anyMatch(row -> entry.repeats(row.alert));
       entry.hasNews = false;
       // Blind time has waited for most of the promised minute already.
       if (isRelapse || (isDue && entry.kind == Kind.BLIND)) {

@@ -117,6 +117,18 @@ class AlertTableTest {
   }
 
   @Test
+  void shouldOpenAFoldAtOnceIfAReceiverMayStillHearThatOneOfItsClientsIsBack() {
+    fail("web/0");
+    listed.put("web/0", Health.WELL);
+    pass(STEADY_SECONDS + 1);
+    set(Health.DEAD, "web/", 0, AlertTable.FOLD_MIN);
+    pass(1);
+    listed.put("web/another", Health.DEAD);
+    pass(1);
+    assertThat(keys()).containsExactly("many:web/");
+  }
+
+  @Test
   void shouldMakeOneAlertOfACrashLoopOfAnHour() {
     for (int i = 0; i < 15; i++) {
       fail("pump");
