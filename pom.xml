@@ -622,6 +622,8 @@
               <id>default-test</id>
               <configuration>
                 <excludesFile>${slow.tests}</excludesFile>
+                <!-- Tests provoke warnings. What they print is in target/surefire-reports. -->
+                <redirectTestOutputToFile>true</redirectTestOutputToFile>
               </configuration>
             </execution>
           </executions>
@@ -770,25 +772,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.cyclonedx</groupId>
-        <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>2.9.3</version>
-        <executions>
-          <execution>
-            <phase>package</phase>
-            <goals>
-              <goal>makeBom</goal>
-            </goals>
-            <configuration>
-              <outputFormat>json</outputFormat>
-              <outputName>${project.build.finalName}.cdx</outputName>
-              <includeProvidedScope>false</includeProvidedScope>
-              <skipNotDeployed>false</skipNotDeployed>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <version>3.0.0</version>
@@ -821,6 +804,25 @@
       </modules>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <outputFormat>json</outputFormat>
+                  <outputName>${project.build.finalName}.cdx</outputName>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <skipNotDeployed>false</skipNotDeployed>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
             <version>3.4.0</version>

@@ -111,7 +111,8 @@ class OverHttpTest {
         .isEqualTo("4 ");
     assertThat(shown("d")).contains("DEAD", "the last words");
 
-    assertThat(phial(node, "run", "d", "--send-output", "--", "echo", "private")).isEqualTo("0 ");
+    assertThat(phial(node, "run", "d", "--send-output", "--", "sh", "-c", "echo private >&2"))
+        .isEqualTo("0 ");
     assertThat(shown("d")).contains("ALIVE", "-02-29").doesNotContain("private");
   }
 
