@@ -227,11 +227,6 @@ public final class DemoCluster implements AutoCloseable {
     return name;
   }
 
-  /** Returns the keys that encrypt gossip. */
-  public KeyRing gossipKeys() {
-    return gossipKeys;
-  }
-
   /** Returns all nodes, including killed ones. */
   public List<DemoNode> nodes() {
     return nodes;

@@ -5,7 +5,6 @@ import java.net.BindException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -76,13 +75,6 @@ public final class Main implements Callable<Integer> {
   @Option(names = "--node-java-home", paramLabel = "DIR", description = "Java for the nodes.")
   private Path javaHome = JavaCommand.HOME;
 
-  @Option(
-      names = "--node-jvm-args",
-      paramLabel = "ARGS",
-      description = "Space-separated JVM options for the nodes.",
-      split = " ")
-  private @Nullable List<String> jvmArgs;
-
   private Main() {}
 
   /** Runs the command line; the exit code is 0, 1 for a failure, 2 for bad usage. */
@@ -137,8 +129,7 @@ public final class Main implements Callable<Integer> {
   }
 
   private ClusterSpec spec() {
-    List<String> options = new ArrayList<>(script ? List.of() : QUICK_START);
-    options.addAll(jvmArgs == null ? List.of() : jvmArgs);
+    List<String> options = script ? List.of() : QUICK_START;
     try {
       require(clients >= 0 && clients <= CLIENTS_MAX, "--clients", "0 to " + CLIENTS_MAX, clients);
       require(!script || nodes >= Tour.NODES_MIN, "--nodes", "3 or more for --script", nodes);

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -23,16 +22,13 @@ final class WatchCommand extends QueryCommand {
       paramLabel = "PREFIX",
       description =
           "Print only the clients with these ids or in these groups, such as shop/web (default: all clients and nodes).")
-  private List<String> prefixes = new ArrayList<>();
+  private List<String> prefixes = List.of();
 
   @Option(
       names = "--count",
       paramLabel = "N",
       description = "Stop after N changes; 0 for no limit (default: ${DEFAULT-VALUE}).")
   private long count;
-
-  @Option(names = "--prefix", paramLabel = "PREFIX", description = "The same as PREFIX.")
-  private List<String> morePrefixes = List.of();
 
   private long printed;
   private boolean hasConnected;
@@ -44,7 +40,6 @@ final class WatchCommand extends QueryCommand {
   @Override
   public Integer call() throws IOException, InterruptedException {
     require(count >= 0, "--count must be 0 or more, was " + count);
-    prefixes.addAll(morePrefixes);
     while (!isDone()) {
       try {
         read();

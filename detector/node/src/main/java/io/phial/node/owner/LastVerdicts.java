@@ -38,7 +38,7 @@ public final class LastVerdicts {
 
   LastVerdicts(long bytesMax, MeterRegistry meters) {
     this.bytesMax = bytesMax;
-    this.forgotten = meters.counter("phial.histories.forgotten");
+    this.forgotten = meters.counter("phial.last.verdicts.forgotten");
   }
 
   /** Returns a client's last verdict, or null. */

@@ -547,7 +547,7 @@ class QueryCommandsTest {
 
   @Test
   void shouldKeepItsPrefixesWhenAWatchReconnects() {
-    assertThat(phial.run("watch", api(), "a/1", "--prefix", "b", "--count=2")).isZero();
+    assertThat(phial.run("watch", api(), "a/1", "b", "--count=2")).isZero();
     assertThat(asked).hasSize(2).containsOnly("/v1/events?prefix=a%2F1&prefix=b");
   }
 

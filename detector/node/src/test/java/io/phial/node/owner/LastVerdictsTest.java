@@ -133,6 +133,6 @@ class LastVerdictsTest {
     table.sweep(id -> false);
     table.put("c", past(4, Verdict.SUSPECT));
     assertThat(table.of("c")).isNotNull();
-    assertThat(first.count("phial.histories.forgotten")).isEqualTo(2);
+    assertThat(first.count("phial.last.verdicts.forgotten")).isEqualTo(2);
   }
 }
