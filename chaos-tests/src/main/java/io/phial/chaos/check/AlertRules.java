@@ -274,8 +274,7 @@ final class AlertRules {
       return mayBeBlind(fromMillis, untilMillis) && hasHappened(notice.subject(), untilMillis);
     }
     boolean isLostNode = notice.key().startsWith("node:");
-    // This problem says that it happened in the last ten minutes.
-    boolean isPast = notice.key().endsWith(":STATEMENT_LOST");
+    boolean isPast = notice.isAboutThePast();
     return history.isLossy()
         || history.outages(isPast ? fromMillis - 600_000 : fromMillis, untilMillis).stream()
             .anyMatch(outage -> !isLostNode || maySeemLost(notice.subject(), outage));

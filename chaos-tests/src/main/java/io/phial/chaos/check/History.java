@@ -166,10 +166,10 @@ public final class History {
   private final List<Absence> absences = new ArrayList<>();
   private final Map<Reader, List<Notice>> notices = new EnumMap<>(Reader.class);
   private final List<List<Notice>> alertLists = new ArrayList<>();
-  private final Set<String> earlierAlerts = new HashSet<>();
   private final Set<String> groups = new LinkedHashSet<>();
   private final Map<String, List<Operator.Attempt>> attempts = new LinkedHashMap<>();
   private final List<Api.Kept> kept = new ArrayList<>();
+  private boolean hasEarlierFaults;
   private long overMillis;
 
   /**
@@ -238,14 +238,18 @@ public final class History {
 
   /** Adds what a receiver has got. */
   public synchronized void add(Notice notice) {
-    if (!earlierAlerts.contains(notice.key())) {
+    if (!isInherited(notice)) {
       Objects.requireNonNull(notices.get(notice.reader())).add(notice);
     }
   }
 
-  /** Leaves out the alerts with these keys, which an earlier run on the same nodes has opened. */
-  public synchronized void inherit(Set<String> alertKeys) {
-    earlierAlerts.addAll(alertKeys);
+  /** Records that an earlier run on the same nodes had faults, which a problem may still name. */
+  public synchronized void followFaults() {
+    hasEarlierFaults = true;
+  }
+
+  private boolean isInherited(Notice notice) {
+    return hasEarlierFaults && notice.isAboutThePast();
   }
 
   synchronized void add(Absence absence) {
@@ -262,7 +266,7 @@ public final class History {
     alertLists.add(
         open.stream()
             .filter(it -> !it.subject().startsWith(Operator.PREFIX))
-            .filter(it -> !earlierAlerts.contains(it.key()))
+            .filter(it -> !isInherited(it))
             .toList());
   }
 

@@ -94,4 +94,9 @@ public record Notice(
     String why = news == News.CLOSED || reason.isEmpty() ? "" : ": " + reason;
     return news + " " + kind + " " + (subject.isEmpty() ? "*" : subject) + why;
   }
+
+  /** Returns whether it is a problem that stays for ten minutes after its cause. */
+  public boolean isAboutThePast() {
+    return kind == Alert.Kind.PHIAL && reason.startsWith("in the last 10 minutes");
+  }
 }

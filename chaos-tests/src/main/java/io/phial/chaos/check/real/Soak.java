@@ -5,6 +5,7 @@ import io.phial.chaos.check.BrokerFault;
 import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.NodeFault.Kind;
+import io.phial.chaos.check.Notice;
 import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
 import io.phial.harness.Cluster;
@@ -19,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -40,9 +40,6 @@ final class Soak implements AutoCloseable {
 
   private static final Duration CALM_LIMIT = Duration.ofMinutes(5);
 
-  /** This problem stays for ten minutes, and the next round does not wait for its end. */
-  private static final String LASTING = ":STATEMENT_LOST";
-
   /** A chat's messages are 30 s apart, and none may reach the next round. */
   private static final long LAST_MESSAGE_MILLIS = 35_000;
 
@@ -62,7 +59,6 @@ final class Soak implements AutoCloseable {
   private final Nodes nodes;
   private final ProbedServer probed;
   private final Curves curves = new Curves();
-  private final Set<String> openAlerts = new HashSet<>();
   private volatile Consumer<String> output = line -> {};
 
   Soak(Cluster cluster, Path directory, PrintWriter out) throws IOException {
@@ -129,7 +125,9 @@ final class Soak implements AutoCloseable {
     String name = "round " + plan.round();
     out.println("\n" + name);
     History history = new History(false);
-    history.inherit(openAlerts);
+    if (plan.round() > 1) {
+      history.followFaults();
+    }
     probed.begin(plan.suffix(), STORIES_MILLIS / 2);
     try (ProcessBackend backend = new ProcessBackend(nodes, broker, history, out)) {
       output =
@@ -181,10 +179,8 @@ final class Soak implements AutoCloseable {
         }
       }
       // A node may have lost the client of an alert.
-      JsonNode alerts = nodes.ask(node, "/v1/alerts").path("alerts");
-      openAlerts.clear();
-      for (JsonNode alert : alerts) {
-        openAlerts.add(alert.path("key").asText());
+      JsonNode answer = nodes.ask(node, "/v1/alerts");
+      for (JsonNode alert : answer.path("alerts")) {
         if (alert.path("kind").asText().matches("CLIENT|MANY")) {
           String subject = alert.path("subject").asText();
           ids.add(subject.isEmpty() ? "*" : subject);
@@ -194,7 +190,9 @@ final class Soak implements AutoCloseable {
       // A service that has announced a long silence is ALIVE, so only a goodbye ends it.
       call("DELETE", "/v1/clients/ID/beat", ids);
       Thread.sleep(1_000);
-      return ids.isEmpty() && openAlerts.stream().allMatch(key -> key.endsWith(LASTING));
+      // The next round does not wait ten minutes for such a problem to end.
+      return ids.isEmpty()
+          && ReceiverServer.listed(answer, 0).stream().allMatch(Notice::isAboutThePast);
     } catch (IOException e) {
       return false;
     }
