@@ -2,6 +2,7 @@ package io.phial.core.health;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
+import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.ClientSnapshot;
@@ -84,7 +85,8 @@ public final class ClientHealth {
     } else if (isLooping) {
       return Health.RESTARTING;
     }
-    return verdict == Verdict.ALIVE ? Health.WELL : Health.UNCERTAIN;
+    boolean isWell = verdict == Verdict.ALIVE && !shard.isPastDeadline(row, nowNanos);
+    return isWell ? Health.WELL : Health.UNCERTAIN;
   }
 
   private Health ofDead(int row, String id, boolean isLooping, long nowNanos) {
@@ -220,6 +222,15 @@ public final class ClientHealth {
         && change.to() == Verdict.SUSPECT
         && change.evidence() == Evidence.CONNECTION_CLOSED) {
       crashLoops.onConnectionLost(id, change.atNanos(), nowNanos);
+    }
+  }
+
+  /** Notes a client from a record. The alerts may not have seen the failure of its last run. */
+  public void onRestored(ClientRecord record, long nowNanos) {
+    String id = record.spec().id();
+    PastVerdict last = record.last();
+    if (record.spec().isJob() && last != null && hasReportedFailure(id)) {
+      failedRuns.add(id, last.reason(), record.log(), nowNanos);
     }
   }
 

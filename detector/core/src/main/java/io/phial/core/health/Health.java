@@ -5,11 +5,11 @@ package io.phial.core.health;
  * crash loop. Groups, alerts and the API all read it.
  */
 public enum Health {
-  /** It is ALIVE. */
+  /** It is ALIVE, and its deadline has not passed. */
   WELL(Level.WELL, true),
   /** It has said goodbye, and nobody expects it. */
   LEFT(Level.WELL, false),
-  /** It is SUSPECT, or UNKNOWN after it has answered. */
+  /** It is SUSPECT, UNKNOWN after it has answered, or ALIVE only because of a blind period. */
   UNCERTAIN(Level.UNSURE, true),
   /** It has never answered, and still has time. */
   STARTING(Level.UNSURE, false),

@@ -97,6 +97,14 @@ final class ClientReader {
         ClientRecord.NO_LOG);
   }
 
+  /** Implements {@link Shard#isPastDeadline}. */
+  boolean isPastDeadline(int row, long nowNanos) {
+    records.check(row);
+    Job job = clients.jobs().of(row);
+    return (job == null || job.hasDeadline())
+        && nowNanos - judge.deadlines().deadlineNanos(row, Verdict.DEAD) > 0;
+  }
+
   /** Implements {@link Shard#isOverdue}. */
   boolean isOverdue(int row, long nowNanos) {
     records.check(row);

@@ -568,6 +568,11 @@ public final class Shard {
     return reader.record(row, home, nowNanos, nowEpochMillis);
   }
 
+  /** Returns whether a client would be DEAD by now if this node had never been blind. */
+  public boolean isPastDeadline(int row, long nowNanos) {
+    return reader.isPastDeadline(row, nowNanos);
+  }
+
   /** Returns whether a service has missed a beat, so that a new owner must know its silence. */
   public boolean isOverdue(int row, long nowNanos) {
     return reader.isOverdue(row, nowNanos);

@@ -14,6 +14,7 @@ import io.phial.core.alert.Survey.Coverage;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.health.Expected;
 import io.phial.core.health.Health;
+import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
@@ -288,6 +289,32 @@ class FromBeatToChatTest {
     assertThat(last().reason()).endsWith("1 of 2 members are live; 5 failing");
     assertThat(last().members()).map(Alert.Member::id).containsExactly("web/e", "web/d", "web/c");
     assertThat(last().members().get(0).reason()).contains("disk e is full");
+  }
+
+  @Test
+  void shouldTellOfAFailedRunThatOnlyItsRecordShows() {
+    runJob("backup", 3_600);
+    int row = shard.rowOf("backup");
+    var failure = new PastVerdict(nowMillis(), Verdict.DEAD, Evidence.REPORTED, "run failed");
+    lastVerdicts.put("backup", failure);
+    health.onRestored(
+        shard.record(row, "n2", nowNanos, nowMillis()).with(Verdict.DEAD, failure, 0), nowNanos);
+    pass(15);
+
+    assertThat(news()).containsExactly("OPENED client:backup");
+    assertThat(last().reason()).isEqualTo("run failed");
+  }
+
+  @Test
+  void shouldNotCallAJobWellThatOnlyABlindPeriodKeepsAlive() {
+    runJob("backup", 10);
+    shard.blind().catchingUp(true, nowNanos);
+    pass(14);
+    assertThat(healthOf("backup")).isEqualTo(Health.WELL);
+    pass(2);
+
+    assertThat(shard.verdict(shard.rowOf("backup"))).isEqualTo(Verdict.ALIVE);
+    assertThat(healthOf("backup")).isEqualTo(Health.UNCERTAIN);
   }
 
   @Test

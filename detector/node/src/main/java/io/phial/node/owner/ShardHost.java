@@ -284,6 +284,7 @@ final class ShardHost implements Owner.Actions {
     String id = record.spec().id();
     if (!wasListed) {
       lastVerdicts.put(id, record.last());
+      loop.health().onRestored(record, System.nanoTime());
     }
     if (!wasListed && !record.spec().isJob()) {
       outputs.onTakenOver(record);
