@@ -548,7 +548,7 @@ final class ClientJudge {
       case ALIVE ->
           numbers.quietNanos() > 0
               ? ClientReasonText.quiet(numbers)
-              : ClientReasonText.alive(numbers) + blindReason(row);
+              : probes.explain(row, ClientReasonText.alive(numbers)) + blindReason(row);
       case LEFT -> ClientReasonText.goodbye();
       case SUSPECT ->
           probes.explain(row, sinceSuspected(row, numbers))

@@ -72,6 +72,15 @@ class ProbeFailuresTest {
     assertThat(limited.verdict(limited.rowOf("db"))).isEqualTo(Verdict.DEAD);
   }
 
+  @Test
+  void shouldShowTheFirstFailureOfAClientThatIsStillAlive() {
+    shard.register(DB, now);
+    pass(SECOND / 2);
+    fail();
+    assertThat(snapshot().verdict()).isEqualTo(Verdict.ALIVE);
+    assertThat(snapshot().reason()).startsWith("db:1: refused; last beat");
+  }
+
   private void fail() {
     shard.onProbeFailed(DB, new FailedCheck(FailedCheck.State.PROBED, 0, "db:1: refused"), now);
     pass(SECOND);
