@@ -52,6 +52,14 @@ final class AlertsCommand extends QueryCommand {
     return alert.has("mutedUntil") ? "muted" : alert.has("closesAt") ? "recovering" : open;
   }
 
+  private static String closing(Fields alert) {
+    if (!alert.has("closesAt")) {
+      return "";
+    }
+    long millis = alert.time("closesAt").toEpochMilli() - System.currentTimeMillis();
+    return "; closes in " + DurationText.rounded(Math.max(0, millis) * Nanos.MILLI);
+  }
+
   private static String members(Fields alert) {
     return alert.objects("members").stream()
         .map(member -> "; " + member.text("id") + ": " + member.text("reason"))
@@ -70,7 +78,8 @@ final class AlertsCommand extends QueryCommand {
           status(alert),
           alert.text("reason")
               + members(alert)
-              + (lastLine.isEmpty() ? "" : " (" + lastLine + ")"));
+              + (lastLine.isEmpty() ? "" : " (" + lastLine + ")")
+              + closing(alert));
     }
     return (answer.list("alerts").isEmpty() ? "No alert is open.\n" : table.render(terminal))
         + (answer.is("partial") ? "The list may be out of date.\n" : "");

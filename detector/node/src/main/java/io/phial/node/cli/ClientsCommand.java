@@ -134,7 +134,9 @@ final class ClientsCommand extends QueryCommand {
   }
 
   static String protocol(Fields client) {
-    return client.text(client.has("protocol") ? "protocol" : "transport").toUpperCase(Locale.ROOT);
+    // A client that is only expected has used no transport yet.
+    String transport = client.number("beats") > 0 ? client.text("transport") : "";
+    return (client.has("protocol") ? client.text("protocol") : transport).toUpperCase(Locale.ROOT);
   }
 
   private static String details(Fields client, Terminal terminal) {

@@ -23,7 +23,8 @@ final class CredentialOptions {
   @Option(
       names = "--ca-file",
       paramLabel = "FILE",
-      description = "PEM certificates to trust for TLS (default: PHIAL_CA_FILE, or Java's own).")
+      description =
+          "PEM certificates to trust when calling a node (default: PHIAL_CA_FILE, or Java's own).")
   private String caFile;
 
   private @Nullable Credentials credentials;

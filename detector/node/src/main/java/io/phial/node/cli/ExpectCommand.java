@@ -169,7 +169,8 @@ final class ExpectCommand extends QueryCommand {
     }
     String pingUrl =
         answer.has("pingPath")
-            ? "Its ping URL is a secret, and is shown only now:\n"
+            ? "Call its ping URL after each run that succeeds. Append /fail to report a failure.\n"
+                + "The URL is a secret, and is shown only now:\n"
                 + Terminal.escape(
                     answer.has("pingUrl")
                         ? answer.text("pingUrl")

@@ -73,7 +73,10 @@ final class HistoryCommand extends QueryCommand {
   @Option(
       names = "--min",
       paramLabel = "N",
-      description = {"With --availability: the members that a group needs.", "Default: 1"})
+      description = {
+        "With --availability: the members that a group needs.",
+        "Default: its expected minimum, or 1"
+      })
   private @Nullable Integer min;
 
   @Override
@@ -89,14 +92,22 @@ final class HistoryCommand extends QueryCommand {
             + parameter("from", millis("--from", from))
             + parameter("to", millis("--to", to));
     if (isAvailability) {
-      Fields answer = api.list("/v1/availability?min=" + (min == null ? 1 : min) + query, "gaps");
-      output.print(answer, terminal -> availability(answer, terminal) + warning(answer));
+      int needed = min == null ? expectedMin() : min;
+      Fields answer = api.list("/v1/availability?min=" + needed + query, "gaps");
+      output.print(answer, terminal -> availability(answer, needed, terminal) + warning(answer));
     } else {
       String each = kinds.stream().map(it -> parameter("kind", it)).collect(Collectors.joining());
       Fields answer = pages(query + each + parameter("author", author));
       output.print(answer, terminal -> entries(answer, terminal) + warning(answer));
     }
     return Main.OK;
+  }
+
+  private int expectedMin() throws IOException {
+    return ExpectCommand.read(api).objects("expectations").stream()
+        .filter(row -> row.text("id").equals(prefix.replaceFirst("/$", "")))
+        .mapToInt(row -> (int) row.number("min"))
+        .reduce(1, Math::max);
   }
 
   private @Nullable Long millis(String option, @Nullable String text) {
@@ -155,7 +166,10 @@ final class HistoryCommand extends QueryCommand {
           time(entry, "at"),
           entry.text("kind"),
           entry.text("subject"),
-          entry.text("state"),
+          // An alert is listed at the start of its failure, which is before it opened.
+          entry.text("kind").equals("alert") && entry.text("state").equals("open")
+              ? "began"
+              : entry.text("state"),
           // How long a node had run would read as the length of its absence.
           entry.number("since") < entry.number("at")
                   && entry.has("since")
@@ -187,13 +201,13 @@ final class HistoryCommand extends QueryCommand {
         .collect(Collectors.joining(": "));
   }
 
-  private String availability(Fields answer, Terminal terminal) {
+  private String availability(Fields answer, int needed, Terminal terminal) {
     TextTable table =
         new TextTable("ID", "UP", "DOWN", "LEFT", "UNKNOWN", "OUTAGES", "AVAILABILITY");
     List<Fields> clients = answer.objects("clients");
     clients.forEach(client -> table.row(cells(client.text("id"), client)));
-    if (clients.size() != 1 || min != null) {
-      table.row(cells("(group of " + answer.text("clientCount") + ")", answer));
+    if (clients.size() != 1 || needed > 1) {
+      table.row(cells("(at least " + needed + " of " + answer.text("clientCount") + ")", answer));
     }
     TextTable gaps = new TextTable("UNKNOWN SINCE", "DURATION", "REASON");
     for (Fields gap : answer.objects("gaps")) {

@@ -71,8 +71,8 @@ public final class OpenFileBudget implements Shareable {
       if (clientsMax() < connectionsMax) {
         LOG.atLevel(level)
             .log(
-                "{} open files leave room for {} client connections, but clients.connections-max"
-                    + " allows {}: lower it or {}",
+                "{} open files leave room for {} client connections, although the heap and the"
+                    + " settings allow {}; if you need more, {}",
                 limit,
                 clientsMax(),
                 connectionsMax,
