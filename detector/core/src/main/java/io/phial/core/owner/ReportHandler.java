@@ -385,6 +385,14 @@ final class ReportHandler {
         && Precedence.mayPredateBeat(delivery, silenceNanos, nowNanos);
   }
 
+  /**
+   * An announced silence that is over cannot explain a death, so it ends none that may be newer.
+   */
+  private boolean isSpentSilence(Delivery delivery, int millis, int row, long nowNanos) {
+    return nowNanos - delivery.readNanos() >= millis * MILLI
+        && isOutdated(delivery, Weight.BEAT, row, nowNanos);
+  }
+
   private static int sequence(Delivery delivery) {
     return delivery.report().from() instanceof Sender.Datagram from ? from.sequence() : -1;
   }
@@ -478,7 +486,8 @@ final class ReportHandler {
     if (isFromReplaced(delivery, row)) {
       return Status.REPLACED;
     }
-    if (isOutdated(delivery, Weight.STATEMENT, row, nowNanos)) {
+    if (isOutdated(delivery, Weight.STATEMENT, row, nowNanos)
+        || isSpentSilence(delivery, quiet.millis(), row, nowNanos)) {
       return Status.OUTDATED;
     }
     int sequence = sequence(delivery);
@@ -794,7 +803,8 @@ final class ReportHandler {
     ClientSpec spec = beat.spec();
     boolean isListed = listedRow != Shard.NONE && isListedAs(listedRow, spec);
     boolean changesMore = !isListed || beat.quietMillis() > 0 || holder(listedRow) != null;
-    if (isOutdated(delivery, changesMore ? Weight.STATEMENT : Weight.BEAT, listedRow, nowNanos)) {
+    if (isOutdated(delivery, changesMore ? Weight.STATEMENT : Weight.BEAT, listedRow, nowNanos)
+        || (isListed && isSpentSilence(delivery, beat.quietMillis(), listedRow, nowNanos))) {
       return Status.OUTDATED;
     }
     // The address alone proves nothing, because one client's requests may pass several proxies.

@@ -16,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.report.Caller;
+import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
@@ -354,6 +355,17 @@ class StatementsTest {
     f.n2.request(http(udp(1)), 14 * SECOND);
     f.kill(f.n1);
     f.n3.request(http(udp(1)), 14 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldNotReviveTheDeadWithACopyOfASilenceThatIsOver() {
+    f.n3.request(http(udp(1), 3_000));
+    f.pass(15_000);
+    f.kill(f.n1);
+    var copy = new Message.Delivery("n3", 0, http(udp(1), 3_000), f.now - 15 * SECOND, 0);
+    f.n2.owner.onDelivery(copy, f.now);
+    f.pass(10);
     assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
   }
 
