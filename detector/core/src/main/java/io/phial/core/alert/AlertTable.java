@@ -436,8 +436,17 @@ public final class AlertTable {
       }
     }
     List<Entry> machines = entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
+    // A warning would only repeat what the alert of its group says.
+    Set<String> named = new HashSet<>();
+    for (Entry group : entries.values()) {
+      if (group.kind == Kind.GROUP && group.isFailing && !group.isHidden()) {
+        group.members.forEach(member -> named.add(member.id()));
+      }
+    }
     for (Entry entry : List.copyOf(entries.values())) {
-      entry.isExplained = machines.stream().anyMatch(one -> one.explains(entry, nowMillis));
+      entry.isExplained =
+          machines.stream().anyMatch(one -> one.explains(entry, nowMillis))
+              || (entry.isHidden() && entry.isWarning && named.contains(entry.subject));
       entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
       weigh(entry, present, nowMillis);
       describe(entry, present.clients, nowMillis);

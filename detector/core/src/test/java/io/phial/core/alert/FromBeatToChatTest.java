@@ -330,6 +330,21 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldWarnOfAMemberOnlyWhenTheAlertOfItsGroupNoLongerNamesIt() {
+    start("web/a", "web/hangs");
+    minimums.put("web", 2);
+    pass(5);
+    beating.remove("web/hangs");
+    hanging.add("web/hangs");
+    pass(120);
+    assertThat(news()).containsExactly("OPENED group:web");
+
+    start("web/b");
+    pass(15);
+    assertThat(news()).containsExactly("OPENED group:web", "OPENED client:web/hangs");
+  }
+
+  @Test
   void shouldWarnOfAMemberThatHangsButNotOfOneThatIsGone() {
     start("web/a", "web/hangs", "web/deleted");
     minimums.put("web", 1);
