@@ -88,7 +88,7 @@ public final class AccessProblems {
     }
     if (problem.contains(FORBIDDEN)) {
       return problem
-          + "; pass a token with that right ('phial token' takes --beat, --read, --expect and --admin)";
+          + "; pass a token with that right ('phial token' takes --beat, --read, --expect, --probe and --admin)";
     }
     if (problem.contains(NO_TLS)) {
       return problem + "; use the node's TLS port, or leave out tls:// or https://";

@@ -401,7 +401,9 @@ final class ClientJudge {
         clients.is(row, RowFlags.CLOSED)
             && clients.absence(row).closedNanos - clock.nowNanos() <= 0;
     String reason;
-    if (isClosed) {
+    if (isClosed && clients.isViaBroker(row)) {
+      reason = ClientReasonText.offline(numbers);
+    } else if (isClosed) {
       reason =
           to == Verdict.DEAD ? ClientReasonText.notBack(numbers) : ClientReasonText.closed(numbers);
     } else {

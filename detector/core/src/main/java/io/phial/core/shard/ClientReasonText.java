@@ -125,6 +125,12 @@ final class ClientReasonText {
         + tail(n);
   }
 
+  static String offline(Numbers n) {
+    return "connection closed: its broker reports it offline, and its last message is "
+        + DurationText.rounded(n.silenceNanos)
+        + " old";
+  }
+
   static String brokerAway() {
     return "the MQTT broker is away, so the client cannot be heard";
   }

@@ -166,10 +166,7 @@ final class HistoryCommand extends QueryCommand {
           time(entry, "at"),
           entry.text("kind"),
           entry.text("subject"),
-          // An alert is listed at the start of its failure, which is before it opened.
-          entry.text("kind").equals("alert") && entry.text("state").equals("open")
-              ? "began"
-              : entry.text("state"),
+          isNewAlert(entry) ? "began" : entry.text("state"),
           // How long a node had run would read as the length of its absence.
           entry.number("since") < entry.number("at")
                   && entry.has("since")
@@ -191,7 +188,14 @@ final class HistoryCommand extends QueryCommand {
     } else if (answer.number("keptSince") > 0) {
       older = "The history is complete only since " + time(answer, "keptSince") + ".\n";
     }
+    if (entries.stream().anyMatch(HistoryCommand::isNewAlert)) {
+      older = "An alert is listed when its failure began. It opened later.\n" + older;
+    }
     return (entries.isEmpty() ? "Nothing was found.\n" : table.render(terminal)) + logs + older;
+  }
+
+  private static boolean isNewAlert(Fields entry) {
+    return entry.text("kind").equals("alert") && entry.text("state").equals("open");
   }
 
   private static String reason(Fields entry) {
