@@ -4,6 +4,7 @@ import io.phial.common.LruMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -143,6 +144,7 @@ public final class EventJournal {
       position = oldest;
       shown.forEach(one -> keep(new Kept(one, one.clock, completeClock, false)));
       loaded = true;
+      early.removeAll(new HashSet<>(past));
       addAll(List.copyOf(early), nowClock);
       early.clear();
     }

@@ -75,6 +75,7 @@ public final class EventService {
   private volatile boolean isCheckDue;
 
   // Only the memory's loop uses these.
+  private boolean hasAskedDisk;
   private int wholeTicks;
   private long checkedEpoch;
   private long wholeSinceClock;
@@ -114,6 +115,7 @@ public final class EventService {
       return;
     }
     long completeClock = memory.completeClock();
+    hasAskedDisk = true;
     var read = memory.whenSaved().transform(saved -> memory.latestVerdicts(journal.capacity()));
     memory
         .loop()
@@ -131,7 +133,8 @@ public final class EventService {
   }
 
   private void onRows(List<Row> rows) {
-    long ageMillisMax = journal.isLoaded() ? NEWS_MILLIS_MAX : 0;
+    // The disk's answer may lack the rows that come after the question.
+    long ageMillisMax = hasAskedDisk ? NEWS_MILLIS_MAX : 0;
     // Each node tells its readers what it sees of the other nodes itself.
     List<Row> news =
         rows.stream()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
 import io.phial.core.placement.View;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
@@ -12,6 +13,7 @@ import io.phial.node.events.EventJournal.Start;
 import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.store.RecordingStore;
+import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -166,6 +168,27 @@ class EventServiceTest {
     pass(5);
     assertThat(n3.read()).containsExactly("a DEAD", "b DEAD", "a ALIVE");
     assertThat(n3.journal.read(EventJournal.FIRST, 9).items()).as("none is news").isEmpty();
+  }
+
+  @Test
+  void shouldKeepThePastThatArrivesWhileItReadsItsDisk() {
+    n1.say("a", "DEAD");
+    pass(1);
+    n3.process.kill();
+    n1.say("a", "ALIVE");
+    pass(5);
+    Promise<Void> read = Promise.promise();
+    n3.process.disk.readEnds = read.future();
+    n1.process.isOnBus = false;
+    n2.process.isOnBus = false;
+    n3 = new Node("n3");
+    memories.pass(3_100);
+    Row missed = memories.await(n1.process.memory.latestVerdicts(1)).get(0);
+    n3.process.memory.onRows(memories.await(n1.process.memory.onFetch(Span.of(missed))));
+    assertThat(n3.journal.isLoaded()).isFalse();
+    read.complete();
+    pass(30);
+    assertThat(n3.read()).containsExactly("a DEAD", "a ALIVE");
   }
 
   @Test

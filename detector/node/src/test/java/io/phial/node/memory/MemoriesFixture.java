@@ -196,6 +196,9 @@ public final class MemoriesFixture {
     /** While true, a write never ends. */
     public boolean hangs;
 
+    /** Verdicts are read at once, but are returned only when this is complete. */
+    public Future<Void> readEnds = Future.succeededFuture();
+
     private final Map<List<String>, Row> facts = new HashMap<>();
     private final Map<Span, Row> history = new HashMap<>();
     private final List<Span> held = new ArrayList<>();
@@ -255,7 +258,7 @@ public final class MemoriesFixture {
 
     @Override
     public Future<List<Row>> latestVerdicts(int countMax) {
-      return Future.succeededFuture(
+      return readEnds.map(
           history.values().stream()
               .filter(row -> row.lane() == Lane.VERDICTS)
               .sorted(Comparator.comparingLong(row -> -row.bornMillis()))
