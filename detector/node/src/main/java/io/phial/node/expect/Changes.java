@@ -1,19 +1,28 @@
 package io.phial.node.expect;
 
+import io.phial.common.Nanos;
 import io.phial.core.memory.Row;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.NotKeptException;
+import io.phial.node.memory.Peers;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Runs operators' changes: it reads the other nodes, writes facts, and waits for the disks. */
 public final class Changes {
   private static final int WAITING_MAX = 256;
   private static final int WAITING_PER_RIGHT_MAX = 8;
+
+  /**
+   * No change begins later than this, because the API answers 503 after 3 s by default. Its caller
+   * may then make a newer change at another node, which the old one must not replace.
+   */
+  private static final long BEGIN_NANOS_MAX = 2_500 * Nanos.MILLI;
 
   /** A caller whose right does not cover all ids may fill one of this many shares of a table. */
   private static final int SHARES = 10;
@@ -58,12 +67,21 @@ public final class Changes {
     if (!enter(author.granted)) {
       return Future.failedFuture(new NotKeptException("too many changes are waiting"));
     }
+    long endNanos = memory.loop().nowNanos() + BEGIN_NANOS_MAX;
     Future<?> read = memory.readMajority();
     List<Row> rows = new ArrayList<>();
-    return (quorum == Memory.Quorum.MAJORITY ? read : read.otherwiseEmpty())
-        .compose(current -> memory.loop().call(() -> Future.succeededFuture(edit.apply(rows))))
+    return (quorum == Memory.Quorum.MAJORITY
+            ? read
+            : memory.loop().within(Peers.TIMEOUT_MILLIS, read).otherwiseEmpty())
+        .compose(current -> memory.loop().call(() -> begin(() -> edit.apply(rows), endNanos)))
         .compose(result -> memory.keep(rows, quorum).map(result))
         .andThen(done -> leave(author.granted));
+  }
+
+  private <T> Future<T> begin(Supplier<T> edit, long endNanos) {
+    return memory.loop().nowNanos() - endNanos > 0
+        ? Future.failedFuture(new NotKeptException("the nodes answered too slowly"))
+        : Future.succeededFuture(edit.get());
   }
 
   /** One tenant cannot take all places. */

@@ -1,0 +1,30 @@
+package io.phial.node.expect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.phial.node.config.Expectation;
+import io.phial.node.expect.Changes.Author;
+import io.phial.node.memory.MemoriesFixture;
+import io.vertx.core.Future;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ChangesTest {
+  @Test
+  void shouldNotBeginAChangeWhoseCallerHasBeenToldToTryAgain() {
+    MemoriesFixture memories = new MemoriesFixture();
+    MemoriesFixture.Node node = memories.node("n1");
+    Expectations table = new Expectations(node.memory, List.of(), 1);
+    node.start();
+
+    Future<?> change =
+        table.put(new Expectation("db", 0), false, new Author("ada", List.of("*")), any -> true);
+    node.isFrozen = true;
+    memories.pass(3_000);
+    node.isFrozen = false;
+
+    assertThatThrownBy(() -> memories.await(change)).hasMessageContaining("too slowly");
+    assertThat(table.all()).isEmpty();
+  }
+}
