@@ -277,6 +277,10 @@ class OpenApiPropertyTest {
 
   /** Sends a request, checks the response against the document and returns its status. */
   private static int send(Call call) throws Exception {
+    return send(call, NodeFixture.LIMIT_SECONDS);
+  }
+
+  private static int send(Call call, long retries) throws Exception {
     Operation operation = contract.operation(call.operationId());
     var response = HTTP.send(request(operation, call), HttpResponse.BodyHandlers.ofInputStream());
     try (InputStream body = response.body()) {
@@ -289,6 +293,13 @@ class OpenApiPropertyTest {
             documented.getContent().get(type).getSchema(),
             Buffer.buffer(body.readAllBytes()).toJsonObject());
       }
+    }
+    // On a busy machine, the node asks its callers to come back.
+    if (response.statusCode() == 503
+        && response.headers().firstValue("retry-after").isPresent()
+        && retries > 0) {
+      Thread.sleep(1_000);
+      return send(call, retries - 1);
     }
     return response.statusCode();
   }
