@@ -355,6 +355,8 @@ class RevocationTest {
     String request(String line) throws IOException {
       try (Socket socket = connect("http")) {
         return request(socket, line);
+      } catch (SSLException | SocketException refusedInHandshake) {
+        return CLOSED;
       }
     }
 
