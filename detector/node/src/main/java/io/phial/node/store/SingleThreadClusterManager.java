@@ -5,7 +5,12 @@ import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.LifecycleEvent;
 import io.vertx.core.Completable;
 import io.vertx.spi.cluster.hazelcast.HazelcastClusterManager;
+import io.vertx.spi.cluster.hazelcast.impl.SubsMapHelper;
+import io.vertx.spi.cluster.hazelcast.impl.Throttling;
+import java.lang.reflect.Field;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The vertx-hazelcast cluster manager, with event handling moved off Hazelcast's threads.
@@ -23,18 +28,45 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
     this.serial = serial;
   }
 
-  /** Turns leaving into a no-op, because Hazelcast has stopped and every call would fail. */
+  /** Makes leaving skip Hazelcast, which has stopped, so that every call would fail. */
   void abandon() {
     abandoned = true;
   }
 
   @Override
   public void leave(Completable<Void> promise) {
-    if (abandoned) {
-      promise.succeed();
-    } else {
+    if (!abandoned) {
       super.leave(promise);
+      return;
     }
+    try {
+      endThreads();
+      promise.succeed();
+    } catch (ReflectiveOperationException e) {
+      promise.fail(e);
+    }
+  }
+
+  /** The original cannot end these without Hazelcast, so each rejoin would leak them. */
+  private void endThreads() throws ReflectiveOperationException {
+    Object subscriptions = field(HazelcastClusterManager.class, "subsMapHelper", this);
+    Object throttling = field(SubsMapHelper.class, "throttling", subscriptions);
+    end(field(Throttling.class, "executorService", throttling));
+    end(field(HazelcastClusterManager.class, "eventExecutor", this));
+    end(field(HazelcastClusterManager.class, "lockReleaseExec", this));
+  }
+
+  private static void end(@Nullable Object executor) {
+    if (executor instanceof ExecutorService threads) {
+      threads.shutdownNow();
+    }
+  }
+
+  private static @Nullable Object field(Class<?> type, String name, @Nullable Object owner)
+      throws ReflectiveOperationException {
+    Field field = type.getDeclaredField(name);
+    field.setAccessible(true);
+    return owner == null ? null : field.get(owner);
   }
 
   // Unlike the overridden methods, these are not synchronized. They would block on a handler

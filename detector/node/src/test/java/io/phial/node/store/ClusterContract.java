@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -262,6 +263,21 @@ abstract class ClusterContract<C extends ClusterStore> {
     cluster.putRecords(List.of(record("after", "n1", 1)));
     assertThat(await(ClusterFixture.read(cluster, "after"))).isNotEqualTo(Optional.empty());
     assertThat(await(ask(SELF, "echo", Buffer.buffer("again"))).toString()).isEqualTo("again");
+  }
+
+  @Test
+  void shouldLeaveNoThreadBehindWhenItRejoins() throws Exception {
+    Set<Thread> earlier = Thread.getAllStackTraces().keySet();
+    await(cluster.rejoin().otherwiseEmpty());
+    until("usable", 60, cluster::isUsable);
+    List<Thread> started =
+        Thread.getAllStackTraces().keySet().stream()
+            .filter(thread -> thread.getName().contains("hazelcast") && !earlier.contains(thread))
+            .toList();
+
+    await(cluster.rejoin().otherwiseEmpty());
+    until("usable", 60, cluster::isUsable);
+    until("the end of " + started, 60, () -> started.stream().noneMatch(Thread::isAlive));
   }
 
   private Future<Buffer> ask(String nodeId, String operation, Buffer body) {
