@@ -571,7 +571,9 @@ public final class AlertTable {
       String group = Tenants.groupOf(single.subject);
       if (together.getOrDefault(group, 0) >= FOLD_MIN) {
         remove(single);
-        watch(place(Kind.MANY, group).joinedFrom(single.machine), single.subject, nowMillis);
+        Entry fold = place(Kind.MANY, group).joinedFrom(single.machine);
+        fold.dueAtMillis = Math.min(fold.dueAtMillis, single.dueAtMillis);
+        watch(fold, single.subject, nowMillis);
       }
     }
     for (Tally.Count count : failing) {

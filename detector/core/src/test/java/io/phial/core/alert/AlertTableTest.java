@@ -129,6 +129,15 @@ class AlertTableTest {
   }
 
   @Test
+  void shouldNotWaitAnewWhenHiddenAlertsFold() {
+    for (int second = 0; second * 1_000 <= AlertTable.GATHER_MILLIS_MAX; second++) {
+      listed.put("web/" + second, Health.DEAD);
+      pass(1);
+    }
+    assertThat(keys()).containsExactly("many:web/");
+  }
+
+  @Test
   void shouldMakeOneAlertOfACrashLoopOfAnHour() {
     for (int i = 0; i < 15; i++) {
       fail("pump");
