@@ -25,6 +25,7 @@ final class ProbedServer implements AutoCloseable {
   private final List<String> ids = new ArrayList<>();
   private final Queue<String> falseVerdicts = new ConcurrentLinkedQueue<>();
   private volatile long failsAtNanos;
+  private volatile String suffix = "";
 
   ProbedServer(String host, Nodes nodes) throws IOException {
     this.nodes = nodes;
@@ -47,6 +48,7 @@ final class ProbedServer implements AutoCloseable {
   /** Adds new probes. */
   void begin(String suffix, long failsAfterMillis) throws IOException {
     failsAtNanos = System.nanoTime() + failsAfterMillis * 1_000_000;
+    this.suffix = suffix;
     ids.clear();
     falseVerdicts.clear();
     InetSocketAddress own = server.getAddress();
@@ -66,9 +68,11 @@ final class ProbedServer implements AutoCloseable {
 
   /** Takes a line that a node has printed. Thread-safe. */
   void onOutput(String line) {
+    // A node that joins prints the events that it has missed, also those of earlier rounds.
+    boolean isOfThisRound = line.contains(suffix + "\"");
     boolean isWell =
         line.contains("\"id\":\"" + STEADY)
-            || (line.contains("\"id\":\"" + FAILING) && !hasFailed());
+            || (line.contains("\"id\":\"" + FAILING) && isOfThisRound && !hasFailed());
     if (isWell && line.contains("\"to\":\"DEAD\"")) {
       falseVerdicts.add("a probe that answers was DEAD: " + line);
     }
