@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -277,10 +278,19 @@ class OpenApiPropertyTest {
 
   /** Sends a request, checks the response against the document and returns its status. */
   private static int send(Call call) throws Exception {
-    return send(call, NodeFixture.LIMIT_SECONDS);
+    AtomicInteger status = new AtomicInteger();
+    NodeFixture.until(
+        "an answer to " + call,
+        () -> {
+          HttpResponse<?> response = sendOnce(call);
+          status.set(response.statusCode());
+          // On a busy machine, the node asks its callers to come back.
+          return status.get() != 503 || response.headers().firstValue("retry-after").isEmpty();
+        });
+    return status.get();
   }
 
-  private static int send(Call call, long retries) throws Exception {
+  private static HttpResponse<?> sendOnce(Call call) throws Exception {
     Operation operation = contract.operation(call.operationId());
     var response = HTTP.send(request(operation, call), HttpResponse.BodyHandlers.ofInputStream());
     try (InputStream body = response.body()) {
@@ -294,14 +304,7 @@ class OpenApiPropertyTest {
             Buffer.buffer(body.readAllBytes()).toJsonObject());
       }
     }
-    // On a busy machine, the node asks its callers to come back.
-    if (response.statusCode() == 503
-        && response.headers().firstValue("retry-after").isPresent()
-        && retries > 0) {
-      Thread.sleep(1_000);
-      return send(call, retries - 1);
-    }
-    return response.statusCode();
+    return response;
   }
 
   private static HttpRequest request(Operation operation, Call call) {
