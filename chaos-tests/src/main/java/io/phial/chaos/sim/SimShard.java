@@ -186,7 +186,7 @@ final class SimShard implements Owner.Actions {
     }
     if (!wasListed) {
       lastVerdicts.compute(id, (same, before) -> record.last());
-      health.onRestored(record, process.routing.horizonNanos());
+      health.onRestored(record, process.memory.loop().nowNanos());
     }
     if (!wasListed && !record.spec().isJob()) {
       process.disk.put(record);
