@@ -385,9 +385,7 @@ final class ReportHandler {
         && Precedence.mayPredateBeat(delivery, silenceNanos, nowNanos);
   }
 
-  /**
-   * An announced silence that is over cannot explain a death, so it ends none that may be newer.
-   */
+  /** Whether an announced silence is already over, and is old news as a plain beat too. */
   private boolean isSpentSilence(Delivery delivery, int millis, int row, long nowNanos) {
     return nowNanos - delivery.readNanos() >= millis * MILLI
         && isOutdated(delivery, Weight.BEAT, row, nowNanos);

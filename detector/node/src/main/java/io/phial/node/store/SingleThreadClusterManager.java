@@ -28,7 +28,7 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
     this.serial = serial;
   }
 
-  /** Makes leaving skip Hazelcast, which has stopped, so that every call would fail. */
+  /** Notes that Hazelcast has stopped. Leaving then makes no call to it, as each would fail. */
   void abandon() {
     abandoned = true;
   }
