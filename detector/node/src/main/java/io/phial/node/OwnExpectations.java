@@ -26,9 +26,15 @@ import java.util.function.Predicate;
  * <p>A removal from the settings leaves no trace, and may happen while all nodes are down. A
  * removed probe just falls silent. So the owner writes a fact for each of these when it first sees
  * it, and a fact without its expectation is one to retire.
+ *
+ * <p>A node that was away may probe what the others have already retired, and so list that client
+ * again. So each node that has lately probed an id writes the fact anew when the expectation goes.
  */
 final class OwnExpectations {
   private static final String KIND = "declared";
+
+  /** How long a node still answers for a probe that has moved away. Its facts may be that late. */
+  private static final long PROBED_NANOS = Memory.CATCH_UP_NANOS_MAX;
 
   private final Memory memory;
   private final Expectations table;
@@ -37,6 +43,7 @@ final class OwnExpectations {
   private final Function<Map<String, ProbeTarget>, Future<?>> prober;
   private final Function<String, Future<?>> retireAlerts;
   private final Set<String> retiring = new HashSet<>();
+  private final Map<String, Long> lastProbedNanos = new HashMap<>();
   private List<Expectation> watched = List.of();
   private Map<String, ProbeTarget> probes = Map.of();
   private Future<?> probesFollow = Future.succeededFuture();
@@ -73,7 +80,7 @@ final class OwnExpectations {
       if (reports.isOwner(one.id())) {
         Row fact = memory.present(KIND, one.id());
         if (fact == null || !fact.text().state().equals(one.kind().word())) {
-          memory.declare(new Row.Text(KIND, one.id(), one.kind().word(), "{}"));
+          declare(one.id(), one.kind());
         }
         if (one.probe() != null) {
           own.put(one.id(), one.probe());
@@ -84,9 +91,26 @@ final class OwnExpectations {
       probes = own;
       probesFollow = prober.apply(own);
     }
+    long nowNanos = memory.loop().nowNanos();
+    own.keySet().forEach(id -> lastProbedNanos.put(id, nowNanos));
     if (!table.mayBeOutdated()) {
+      declareEndedProbes(nowNanos);
       memory.facts(KIND).stream().filter(fact -> !fact.isRemoval()).forEach(this::retireIfOver);
     }
+  }
+
+  private void declareEndedProbes(long nowNanos) {
+    for (String id : List.copyOf(lastProbedNanos.keySet())) {
+      if (!table.all().containsKey(id)) {
+        lastProbedNanos.remove(id);
+        declare(id, Expectation.Kind.PROBE);
+      }
+    }
+    lastProbedNanos.values().removeIf(nanos -> nowNanos - nanos > PROBED_NANOS);
+  }
+
+  private void declare(String id, Expectation.Kind kind) {
+    memory.declare(new Row.Text(KIND, id, kind.word(), "{}"));
   }
 
   private boolean needsFact(Expectation one) {
