@@ -195,6 +195,9 @@ public final class AlertTable {
     boolean mayFold;
     long joinedAtMillis;
 
+    /** When the open alert of its group last named its subject, or 0. */
+    long namedAtMillis;
+
     // These are about the current step.
     boolean isFound;
     boolean isFailing;
@@ -259,6 +262,16 @@ public final class AlertTable {
               ? Objects.equals(machine, other.machine)
               : hit.contains(other.subject))
           && (isHidden() || nowMillis - openedAtMillis < EXPLAINED_MILLIS_MAX);
+    }
+
+    /**
+     * Returns whether this warning would only repeat the alert of its group. It becomes news if the
+     * member goes on failing without being named. A count can be a moment ahead of a member's
+     * health.
+     */
+    boolean isToldByGroup(long nowMillis) {
+      boolean goesOn = isFailing && nowMillis - namedAtMillis > QUIET_MILLIS;
+      return isHidden() && isWarning && namedAtMillis != 0 && !goesOn;
     }
 
     void endsAs(Ending other) {
@@ -436,7 +449,6 @@ public final class AlertTable {
       }
     }
     List<Entry> machines = entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
-    // A warning would only repeat what the alert of its group says.
     Set<String> named = new HashSet<>();
     for (Entry group : entries.values()) {
       if (group.kind == Kind.GROUP && group.isFailing && !group.isHidden()) {
@@ -444,9 +456,10 @@ public final class AlertTable {
       }
     }
     for (Entry entry : List.copyOf(entries.values())) {
+      entry.namedAtMillis = named.contains(entry.subject) ? nowMillis : entry.namedAtMillis;
       entry.isExplained =
           machines.stream().anyMatch(one -> one.explains(entry, nowMillis))
-              || (entry.isHidden() && entry.isWarning && named.contains(entry.subject));
+              || entry.isToldByGroup(nowMillis);
       entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
       weigh(entry, present, nowMillis);
       describe(entry, present.clients, nowMillis);

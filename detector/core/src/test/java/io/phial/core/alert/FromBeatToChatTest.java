@@ -345,6 +345,22 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldNotWarnOfAMemberWhoseReturnMendsItsGroup() {
+    start("web/a", "web/hangs");
+    minimums.put("web", 2);
+    pass(5);
+    beating.remove("web/hangs");
+    hanging.add("web/hangs");
+    pass(120);
+
+    hanging.clear();
+    start("web/hangs");
+    pass(2 * STEADY_SECONDS);
+
+    assertThat(news()).containsExactly("OPENED group:web", "CLOSED group:web");
+  }
+
+  @Test
   void shouldWarnOfAMemberThatHangsButNotOfOneThatIsGone() {
     start("web/a", "web/hangs", "web/deleted");
     minimums.put("web", 1);
