@@ -171,7 +171,7 @@ final class ClientReasonText {
     return article(n)
         + " interval: "
         + n.beatsMissed
-        + (n.beatsMissed == 1 ? " beat missed, loss " : " beats missed, loss ")
+        + (n.beatsMissed == 1 ? " beat missed, earlier loss " : " beats missed, earlier loss ")
         + number(n.lossRate * 100)
         + " %, phi "
         + number(n.phi);

@@ -207,7 +207,7 @@ public final class IntervalAdjuster {
     }
     if (!terms.chosen()) {
       int limit = terms.natLimitSeconds();
-      return "declared by the client"
+      return "as declared"
           + (limit == 0 ? "" : ", NAT timeout " + DurationText.exact(Duration.ofSeconds(limit)));
     }
     boolean follows = terms.follows();

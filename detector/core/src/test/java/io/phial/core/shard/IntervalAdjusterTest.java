@@ -209,7 +209,7 @@ class IntervalAdjusterTest {
   void shouldTellTheLimitOfWhoKeepsWhatItDeclares() {
     register(new IntervalPreferences(false, false, 0, false, 240));
     assertThat(f.shard.snapshot(row, f.now).intervalReason())
-        .isEqualTo("declared by the client, NAT timeout 4m");
+        .isEqualTo("as declared, NAT timeout 4m");
   }
 
   @Property(tries = 500)

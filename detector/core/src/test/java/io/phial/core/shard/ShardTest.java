@@ -56,7 +56,7 @@ class ShardTest {
     assertThat(f.changes.get(2).phi()).isGreaterThanOrEqualTo(8);
     assertThat(f.changes.get(2).reason())
         .matches(
-            "silent for \\d+(\\.\\d\\d?)?s at a 1s interval: \\d+ beats missed, loss 0\\.0 %, phi"
+            "silent for \\d+(\\.\\d\\d?)?s at a 1s interval: \\d+ beats missed, earlier loss 0\\.0 %, phi"
                 + " \\d+\\.\\d");
   }
 
@@ -480,7 +480,8 @@ class ShardTest {
     f.pass(SECOND / 2);
     ClientSnapshot snapshot = f.shard.snapshot(row, f.now);
     assertThat(snapshot.reason())
-        .isEqualTo("last beat 500ms ago at a 1s interval: 0 beats missed, loss 0.0 %, phi 0.0");
+        .isEqualTo(
+            "last beat 500ms ago at a 1s interval: 0 beats missed, earlier loss 0.0 %, phi 0.0");
     assertThat(snapshot.suspectInNanos()).isPositive().isLessThan(snapshot.deadInNanos());
     assertThat(snapshot.deadInNanos()).isGreaterThanOrEqualTo(3_500 * MILLI);
     f.shard.onGoodbye(row, f.now);

@@ -48,7 +48,7 @@ final class FakeQueries implements NodeQueries {
                 0,
                 List.of(),
                 "beat 0.25 s ago",
-                "declared by the client",
+                "as declared",
                 0),
             "n1",
             42,
