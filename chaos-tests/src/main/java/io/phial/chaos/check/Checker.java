@@ -513,7 +513,14 @@ public final class Checker {
     if (act.action() == Action.FORGET && lastBefore(act.beginMillis()) == null) {
       return; // there was nobody to retire yet
     }
-    if (act.outcome() == Outcome.UNANSWERED && !isNearFault(act) && !history.isLossy()) {
+    // If the first answer came too late, all later ones say that there is nobody to retire.
+    boolean hasRetired =
+        act.action() == Action.FORGET
+            && !between(act.beginMillis(), act.endMillis() + 1, e -> e.is(LEFT)).isEmpty();
+    if (act.outcome() == Outcome.UNANSWERED
+        && !hasRetired
+        && !isNearFault(act)
+        && !history.isLossy()) {
       find(Rule.STATEMENTS, "without any fault: " + act);
     }
     if (!mustHold(act)) {

@@ -318,6 +318,8 @@ class CheckerTest {
     assertThat(expected().event(14, "DEAD").check("not listed").findings()).isNotEmpty();
     expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).event(50, "LEFT").breaks();
     expected().event(14, "DEAD").says(50, FORGET, 0, ACKNOWLEDGED).breaks(STATEMENTS);
+    expected().event(14, "DEAD").says(50, FORGET, 0, UNANSWERED).event(50, "LEFT").breaks();
+    expected().event(14, "DEAD").says(50, FORGET, 0, UNANSWERED).breaks(STATEMENTS);
   }
 
   @Test
