@@ -114,7 +114,7 @@ final class ClientsCommand extends QueryCommand {
       table.row(
           client.text("id"),
           client.text("verdict"),
-          client.phi(),
+          client.text("verdict").equals("LEFT") ? "" : client.phi(),
           protocol(client),
           client.duration("intervalMs"),
           client.duration("silenceMs"),

@@ -189,7 +189,7 @@ final class HistoryCommand extends QueryCommand {
       older = "The history is complete only since " + time(answer, "keptSince") + ".\n";
     }
     if (entries.stream().anyMatch(HistoryCommand::isNewAlert)) {
-      older = "An alert is listed when its failure began. It opened later.\n" + older;
+      older = "The time of an alert is the start of its failure.\n" + older;
     }
     return (entries.isEmpty() ? "Nothing was found.\n" : table.render(terminal)) + logs + older;
   }
