@@ -354,7 +354,7 @@ final class ClientJudge {
 
   private boolean isUnheardSinceTakeover(int row) {
     return clients.is(row, RowFlags.UNHEARD)
-        || blind.mayHaveWaitedForTakeover(clients.lastReportNanos(row));
+        || blind.mayHaveWaitedForTakeover(clients.lastHeardNanos(row));
   }
 
   private boolean isReported(int row) {

@@ -146,6 +146,12 @@ final class ClientTable {
     return job == null ? lastArrivalNanos(row) : job.lastNanos;
   }
 
+  /** As {@link #lastArrivalNanos}, but an announced silence counts from its announcement. */
+  long lastHeardNanos(int row) {
+    Absence absence = absenceIfAny(row);
+    return absence != null && absence.isQuiet ? absence.announcedNanos : lastArrivalNanos(row);
+  }
+
   /** Returns the interval by which a client is judged; 0 for a job without a schedule. */
   long intervalNanos(int row) {
     Job job = jobs.of(row);

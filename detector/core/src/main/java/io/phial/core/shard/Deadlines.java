@@ -180,12 +180,8 @@ final class Deadlines {
     };
   }
 
-  /** An announced silence has its last arrival in the future, but the client is silent too. */
   private boolean isSilentSince(int row, long nanos) {
-    Absence absence = clients.absenceIfAny(row);
-    long heardNanos =
-        absence != null && absence.isQuiet ? absence.announcedNanos : clients.lastArrivalNanos(row);
-    return clients.is(row, RowFlags.UNHEARD) || heardNanos - nanos <= 0;
+    return clients.is(row, RowFlags.UNHEARD) || clients.lastHeardNanos(row) - nanos <= 0;
   }
 
   /** Whether a client from a record is unheard, or has been heard too briefly to have settled. */

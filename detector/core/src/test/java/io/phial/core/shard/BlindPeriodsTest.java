@@ -329,6 +329,18 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldNotTakeTheEndOfAnAnnouncedSilenceAsProofOfReach() {
+    int row = timeout(10);
+    f.shard.onQuiet(row, -1, f.now + 20 * SECOND, f.now);
+    f.shard.blind().nodeAway(true);
+    f.shard.blind().loading(true, f.now);
+    f.pass(4 * SECOND);
+    f.shard.blind().loading(false, f.now);
+    assertDeadIn(row, 26);
+    assertThat(f.shard.isOutOfSight(row)).isTrue();
+  }
+
+  @Test
   void shouldWaitForAClientThatMayHaveMovedToASilentNode() {
     int row = f.register(ShardFixture.tcp("a", false, 10 * SECOND));
     f.shard.blind().nodeAway(true);
