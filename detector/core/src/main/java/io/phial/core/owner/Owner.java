@@ -792,7 +792,10 @@ public final class Owner {
           if (isPlanned && (shard.isOverdue(row, nowNanos) || shard.isDeadAndChecked(row))) {
             save(row, 0, nowNanos);
           }
-          reports.takeJobReports(shard.id(row));
+          if (!reports.takeJobReports(shard.id(row)).isEmpty()) {
+            // These runs are lost. If the slot comes back, their repeats are news.
+            precedence.forget(shard.id(row));
+          }
           shard.drop(row);
         });
     setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);

@@ -76,6 +76,12 @@ final class Precedence {
     return endedNanos.containsKey(new Run(id, incarnation));
   }
 
+  /** Forgets all statements and runs of a client. */
+  void forget(String id) {
+    entries.remove(id);
+    endedNanos.keySet().removeIf(run -> run.id.equals(id));
+  }
+
   private void put(String id, Entry entry) {
     entries.remove(id);
     entries.put(id, entry);

@@ -161,6 +161,27 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldNotTakeARunForARepeatIfItsFirstCopyWasLostWithItsSlot() {
+    report(ClusterFixture.job(ClusterFixture.udp(7)), SUCCESS);
+    ClientSpec run = ClusterFixture.job(ClusterFixture.udp(8));
+    f.n1.isFrozen = true;
+    f.pass(3_000);
+    f.n1.isFrozen = false;
+    f.pass(10);
+    f.n1.send(new Report.Run(run, Caller.UNKNOWN, FAILURE, 3, new byte[0]));
+    f.pass(100);
+    f.adopt(f.next("n2", "n3"));
+    f.adopt(f.next("n1"));
+    f.pass(5_000);
+    assertThat(f.runs).hasSize(1);
+
+    report(run, FAILURE);
+
+    assertThat(f.runs).hasSize(2);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldNotTakeAChangeOfTheScheduleForARun() {
     expectFor(18, Map.of(ID, new Schedule("", "", 20 * SECOND, 4 * SECOND, 0)));
     expectFor(4, Map.of(ID, new Schedule("", "", 20 * SECOND, 5 * SECOND, 0)));
