@@ -2,6 +2,7 @@ package io.phial.chaos.bench;
 
 import io.phial.client.DrivenClient;
 import io.phial.client.access.AccessProblems;
+import io.phial.protocol.RegistrationMessage.Refused;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -73,15 +74,18 @@ final class SessionFetcher implements AutoCloseable {
     http.setConnectTimeout(TIMEOUT_MILLIS);
     http.setReadTimeout(TIMEOUT_MILLIS);
     int status = http.getResponseCode();
+    String reason = "HTTP " + status;
     try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
       String body = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
       if (status == 200) {
         return (client, nowNanos) -> client.onSessionResponse(body, nowNanos);
+      } else if (body.contains(Refused.NOT_REACHED)) {
+        reason += ": " + Refused.NOT_REACHED; // The client backs off less after this one.
       }
     }
     String seconds = Objects.requireNonNullElse(http.getHeaderField("Retry-After"), "");
     int retrySeconds = seconds.matches("[0-9]{1,4}") ? Integer.parseInt(seconds) : 1;
-    return refusal("HTTP " + status, retrySeconds);
+    return refusal(reason, retrySeconds);
   }
 
   // Every failure counts as a refusal, so that the report shows its reason.

@@ -21,6 +21,7 @@ final class Backoff {
 
   private final RandomGenerator random;
   private long boundNanos = NANOS_MIN;
+  private boolean mayBeListed;
 
   Backoff(RandomGenerator random) {
     this.random = random;
@@ -33,13 +34,23 @@ final class Backoff {
    * @param askedNanos the delay that a node asked for, or 0
    */
   long nextNanos(long askedNanos, long intervalNanos) {
-    long capNanos = askedNanos > 0 ? NANOS_MAX : Math.max(CAP_NANOS_MIN, intervalNanos);
+    long capNanos =
+        askedNanos > 0 && !mayBeListed ? NANOS_MAX : Math.max(CAP_NANOS_MIN, intervalNanos);
     long pauseNanos = askedNanos + random.nextLong(Math.min(boundNanos, capNanos)) + 1;
     boundNanos = Math.min(NANOS_MAX, 2 * boundNanos);
     return pauseNanos;
   }
 
+  /**
+   * Notes an attempt whose result the client has not learnt. If it succeeded, the client's deadline
+   * is running, so refusals no longer lengthen the delays until the next {@link #reset}.
+   */
+  void onUnknownResult() {
+    mayBeListed = true;
+  }
+
   void reset() {
+    mayBeListed = false;
     boundNanos = NANOS_MIN;
   }
 

@@ -52,7 +52,10 @@ final class SessionRequestSchedule {
     backoff.reset();
   }
 
-  void onFailure(long askedNanos, long intervalNanos, long nowNanos) {
+  void onFailure(boolean isResultUnknown, long askedNanos, long intervalNanos, long nowNanos) {
+    if (isResultUnknown) {
+      backoff.onUnknownResult();
+    }
     state = State.BACKING_OFF;
     dueNanos = nowNanos + backoff.nextNanos(askedNanos, intervalNanos);
   }

@@ -188,7 +188,8 @@ final class UdpRegistration {
       return;
     }
     long retryNanos = Math.min(askedNanos, BeaterOptions.RETRY_AFTER_NANOS_MAX);
-    requests.onFailure(retryNanos, schedule.intervalNanos(), nowNanos);
+    boolean isUnknown = reason.contains(Refused.NOT_REACHED);
+    requests.onFailure(isUnknown, retryNanos, schedule.intervalNanos(), nowNanos);
     if (retryNanos > 0) {
       tally.refused(tally.node(), reason, retryNanos);
     } else {
@@ -223,6 +224,9 @@ final class UdpRegistration {
     }
     if (!pausing) {
       attempts++;
+      if (proven) {
+        backoff.onUnknownResult();
+      }
       tally.unreachable(node, attempts, out.isKnown(node) ? "no answer" : "unknown host");
       // Stay with a node that sent a challenge, because it is alive. Behind a NAT, its cookie may
       // not match the address that other nodes see.
@@ -272,6 +276,9 @@ final class UdpRegistration {
       }
     } else if (answer instanceof Refused refused && !pausing) {
       proven = false;
+      if (refused.reason().equals(Refused.NOT_REACHED)) {
+        backoff.onUnknownResult();
+      }
       long retryNanos =
           Math.min(refused.retryAfterMillis() * 1_000_000L, BeaterOptions.RETRY_AFTER_NANOS_MAX);
       String reason = isTokenRequired(refused) ? "unauthorized: token required" : refused.reason();

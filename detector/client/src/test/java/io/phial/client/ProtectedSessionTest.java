@@ -77,6 +77,18 @@ class ProtectedSessionTest implements DrivenClient.Network {
   }
 
   @Test
+  void shouldAskAgainSoonIfTheOwnerMayHaveListedIt() {
+    for (int i = 0; i < 30; i++) {
+      long before = now;
+      String reason = i == 0 ? "owner not reached" : "busy";
+      beater.onSessionFailure("no session from a:1: " + reason + ", try again", SECOND, now);
+      wake();
+      assertThat(now - before).isBetween(SECOND, 3 * SECOND);
+    }
+    assertThat(requests).hasSize(31);
+  }
+
+  @Test
   void shouldSendTheTicketUntilAnAckAndOnceOnRequest() {
     grant(KEY, 9);
     wake();

@@ -154,6 +154,47 @@ class UdpBeaterTest {
     nextHello(1);
   }
 
+  /** The owner may have listed the client, which cannot beat until it has a session. */
+  @Test
+  void shouldPauseBrieflyAfterANodeHasGivenUpOnTheOwner() {
+    refuse(RegistrationMessage.Refused.NOT_REACHED);
+
+    assertThat(longestPauseWhileBusy()).isLessThanOrEqualTo(2_500 * MILLI);
+  }
+
+  @Test
+  void shouldPauseBrieflyAfterAWelcomeMayHaveBeenLost() {
+    receive(0, new RegistrationMessage.Challenge(nextHello(0).nonce(), 99).encode());
+    for (int i = 0; i < 4; i++) {
+      passTime();
+    }
+
+    assertThat(longestPauseWhileBusy()).isLessThanOrEqualTo(2_500 * MILLI);
+  }
+
+  @Test
+  void shouldPauseLongIfItWasOnlyEverRefused() {
+    assertThat(longestPauseWhileBusy()).isGreaterThan(15 * SECOND);
+  }
+
+  private long longestPauseWhileBusy() {
+    long longest = 0;
+    for (int i = 0; i < 30; i++) {
+      longest = Math.max(longest, refuse("busy"));
+    }
+    return longest;
+  }
+
+  /** Refuses the last hello, and returns the pause before the next one. */
+  private long refuse(String reason) {
+    Sent last = outbox.sent.getLast();
+    long nonce = RegistrationMessage.decode(last.data, last.data.length).nonce();
+    receive(last.node, new RegistrationMessage.Refused(nonce, 500, reason).encode());
+    long before = now;
+    passTime();
+    return now - before;
+  }
+
   @Test
   void shouldBeatOnScheduleFromARandomPhase() {
     register();

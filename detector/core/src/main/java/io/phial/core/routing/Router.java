@@ -19,6 +19,7 @@ import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
+import io.phial.protocol.RegistrationMessage;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -47,7 +48,7 @@ public final class Router {
 
   /** The reply while the owner is unknown or does not answer. */
   public static final Reply.Refused NOT_REACHED =
-      new Reply.Refused(UNDELIVERED, "owner not reached", 500);
+      new Reply.Refused(UNDELIVERED, RegistrationMessage.Refused.NOT_REACHED, 500);
 
   private static final Reply.Refused STARTING = new Reply.Refused(UNDELIVERED, "starting", 500);
   private static final Reply.Refused BUSY = new Reply.Refused(UNDELIVERED, "busy", 1_000);
