@@ -120,8 +120,9 @@
     <module.internal>true</module.internal>
     <javadoc.show>protected</javadoc.show>
     <surefire.timeout>2400</surefire.timeout>
-    <!-- Error Prone is slow, so only the profile `slow` applies it to tests. -->
-    <errorprone.excluded>.*/(generated-|src/test/java/).*</errorprone.excluded>
+    <!-- Error Prone and Spotless take minutes, so only the profiles `lint` and `slow` turn them on. -->
+    <errorprone.excluded>.*</errorprone.excluded>
+    <spotless.check.skip>true</spotless.check.skip>
     <!-- Frameworks fill the excluded fields. Tests may pass null on purpose, so they are left out. -->
     <nullaway.arg>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*,org.openjdk.jmh.annotations.Param</nullaway.arg>
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR ${nullaway.arg}</errorprone.arg>
@@ -952,8 +953,16 @@
       </build>
     </profile>
     <profile>
+      <id>lint</id>
+      <properties>
+        <spotless.check.skip>false</spotless.check.skip>
+        <errorprone.excluded>.*/(generated-|src/test/java/).*</errorprone.excluded>
+      </properties>
+    </profile>
+    <profile>
       <id>slow</id>
       <properties>
+        <spotless.check.skip>false</spotless.check.skip>
         <errorprone.excluded>.*/generated-.*</errorprone.excluded>
       </properties>
       <build>
@@ -989,8 +998,6 @@
       </activation>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-        <spotless.check.skip>true</spotless.check.skip>
-        <errorprone.arg>-Xplugin:ErrorProne -XepDisableAllChecks ${nullaway.arg}</errorprone.arg>
       </properties>
     </profile>
     <!-- With a cluster, only its tests run, one after the other. -->

@@ -23,7 +23,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "${{ matrix.java }}", cache: maven}
-      - run: mvn -B verify
+      - run: mvn -B verify -Plint
 
   all:
     name: Slow tests, faults and release files
