@@ -35,6 +35,9 @@ final class StormClaims {
   private static final int KILLED = 2;
   private static final Duration LIMIT = Duration.ofMinutes(3);
 
+  /** Three cold nodes and the clients share the cores. Two do not carry a faster first start. */
+  private static final int STARTS_PER_SECOND_MAX = 800;
+
   @Test
   void shouldHoldClientsWithChartDefaults(Claims claims) throws Exception {
     try (DemoCluster cluster = new DemoCluster(spec(claims))) {
@@ -127,7 +130,7 @@ final class StormClaims {
         throws Exception {
       String options =
           "--protocol=%1$s --clients=%2$s --id-prefix=plant/%1$s-sensor- --interval=10s --starts-per-second=%3$s"
-              .formatted(protocol, clients, clients / 20);
+              .formatted(protocol, clients, Math.min(clients / 20, STARTS_PER_SECOND_MAX));
       // A large heap turns the optimising compiler on. It takes time from the nodes, but TLS needs
       // it.
       int heapMegabytes = more.contains("--ca-file") ? 1024 : 512;
@@ -135,7 +138,7 @@ final class StormClaims {
     }
 
     void awaitRegistered() throws InterruptedException {
-      program.awaitRegistered(clients, LIMIT);
+      program.awaitRegistered(clients, LIMIT.plusSeconds(clients / STARTS_PER_SECOND_MAX));
     }
   }
 
