@@ -35,7 +35,7 @@ final class StormClaims {
   private static final int KILLED = 2;
   private static final Duration LIMIT = Duration.ofMinutes(3);
 
-  /** Three cold nodes and the clients share the cores. Two do not carry a faster first start. */
+  /** A much faster start overloads two cores, which run the clients and three cold nodes. */
   private static final int STARTS_PER_SECOND_MAX = 800;
 
   @Test

@@ -164,7 +164,7 @@ public sealed interface RegistrationMessage {
     /** The reason for a hello that is not signed with a key that the node accepts. */
     public static final String TOKEN_REQUIRED = "token required: POST /v1/sessions";
 
-    /** The reason if the owner's reply has not come. It may have listed the client all the same. */
+    /** The reason if the owner has not replied. The client may be registered all the same. */
     public static final String NOT_REACHED = "owner not reached";
 
     @Override
