@@ -8,6 +8,7 @@ import io.phial.client.Statement.Kind;
 import io.phial.client.access.AccessProblems;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.IntervalLine;
+import io.phial.protocol.RegistrationMessage.Refused;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -288,6 +289,9 @@ final class TcpBeater extends Beater {
   private void onError(String text, long nowNanos) {
     // If the node also closes the connection, wait the requested time before reconnecting.
     retryAfterNanos = Backoff.askedNanos(text);
+    if (text.contains(Refused.NOT_REACHED)) {
+      backoff.onUnknownResult();
+    }
 
     boolean closes = retryAfterNanos > 0 || AccessProblems.isRefusal(text);
     closeReason = closes ? text.substring(4) : closeReason;

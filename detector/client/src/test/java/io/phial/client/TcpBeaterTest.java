@@ -461,6 +461,19 @@ class TcpBeaterTest {
     assertThat(now - before).isGreaterThanOrEqualTo(2 * SECOND);
   }
 
+  /** The owner may have listed the client, so its deadline may be running. */
+  @Test
+  void shouldPauseBrieflyAfterANodeHasGivenUpOnTheOwner() {
+    for (int i = 0; i < 30; i++) {
+      beater.onConnected(now);
+      bytes("ERR " + (i == 0 ? "owner not reached" : "busy") + ", retry after 500 ms\n");
+      beater.onDisconnected("closed", now);
+      long before = now;
+      passTime();
+      assertThat(now - before).isBetween(SECOND / 2, 5 * SECOND / 2);
+    }
+  }
+
   @Test
   void shouldSayGoodbyeAndWaitForTheEnd() {
     connected();
