@@ -62,6 +62,7 @@ public final class BlindPeriods {
   private long lagNanos;
   private long lateUntilNanos;
   private long nodeAwayNanos;
+  private long nodeLeftNanos;
   private long tickNanos;
   private boolean isCrowdSilent;
   private boolean isImpaired;
@@ -183,11 +184,17 @@ public final class BlindPeriods {
 
   /** Sets whether some node does not answer. Clients may be with it, or be waiting for it. */
   public void nodeAway(boolean value) {
+    nodeLeftNanos = value && !isNodeAway ? tickNanos : nodeLeftNanos;
     isNodeAway = value;
   }
 
   public boolean isNodeAway() {
     return isNodeAway;
+  }
+
+  /** Returns whether a node is away, and went away after this instant. */
+  public boolean hasNodeGoneAfter(long nanos) {
+    return isNodeAway && nodeLeftNanos - nanos >= 0;
   }
 
   public boolean wasNodeAwayAfter(long nanos) {

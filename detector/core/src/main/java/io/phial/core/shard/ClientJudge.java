@@ -343,7 +343,8 @@ final class ClientJudge {
     if (isReported(row)) {
       return false;
     } else if (isJob(row)) {
-      return blind.isInMinority();
+      long lastNanos = Objects.requireNonNull(clients.jobs().of(row)).lastNanos;
+      return blind.isInMinority() || blind.hasNodeGoneAfter(lastNanos);
     } else if (clients.is(row, RowFlags.UNHEARD)) {
       return true;
     }

@@ -136,7 +136,7 @@ final class ClientReasonText {
   }
 
   static String mayBeElsewhere() {
-    return "; this node cannot reach most nodes, and another node may have that run";
+    return "; a node that is out of reach may have that run";
   }
 
   static String neverCame() {

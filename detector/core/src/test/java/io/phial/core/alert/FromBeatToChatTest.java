@@ -481,7 +481,7 @@ class FromBeatToChatTest {
 
     assertThat(heard)
         .map(Notice::alert)
-        .anyMatch(alert -> alert.reason().endsWith("another node may have that run"));
+        .anyMatch(alert -> alert.reason().endsWith("out of reach may have that run"));
   }
 
   /** The chat may answer again a few seconds before the other nodes do. */

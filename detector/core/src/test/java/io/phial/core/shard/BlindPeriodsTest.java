@@ -282,7 +282,7 @@ class BlindPeriodsTest {
     assertThat(f.verdicts("c1")).containsExactly(ALIVE, SUSPECT, DEAD);
     assertThat(f.shard.isOutOfSight(rows[1])).isFalse();
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
-    assertThat(f.last().reason()).contains("another node may have that run");
+    assertThat(f.last().reason()).contains("out of reach may have that run");
     assertThat(f.shard.blindness(f.now))
         .containsExactly(new Blindness(BlindCause.PARTITION, 1, true));
 
@@ -291,6 +291,21 @@ class BlindPeriodsTest {
     assertThat(f.shard.verdict(rows[0])).isEqualTo(UNKNOWN);
     beat(10, n -> false);
     assertThat(f.shard.verdict(rows[0])).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldSayThatALostNodeMayHaveARunUnlessTheJobHasReportedSince() {
+    int job = job(20, 10);
+    f.pass(SECOND);
+    f.shard.blind().nodeAway(true);
+    f.pass(31 * SECOND);
+    assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
+    assertThat(f.shard.isOutOfSight(job)).isTrue();
+
+    f.shard.runs().onSuccess(job, f.now);
+    f.pass(31 * SECOND);
+    assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
+    assertThat(f.shard.isOutOfSight(job)).isFalse();
   }
 
   @Test
