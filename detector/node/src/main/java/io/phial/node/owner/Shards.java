@@ -197,7 +197,7 @@ public final class Shards {
   }
 
   /** Number of clients as of each shard's last tick. Thread-safe. */
-  int size() {
+  public int size() {
     return shards.stream().mapToInt(s -> s.gauges().sizeSeen).sum();
   }
 

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * then builds their rows. Both steps run in short chunks so that the event loop keeps handling
  * beats. A page is therefore not a consistent snapshot. Thread-safe.
  */
-final class ClientPages {
+final class ClientPages implements GroupScan.Source {
   /** Rows scanned per chunk. Takes well under a millisecond after JIT compilation. */
   private static final int LOOKS = 2_048;
 
@@ -63,8 +63,8 @@ final class ClientPages {
     return run(searches).compose(slots -> rows(query, searches, slots));
   }
 
-  /** Counts clients by group. */
-  Future<Part<GroupsAnswer>> count(GroupTally.Query wanted) {
+  @Override
+  public Future<Part<GroupsAnswer>> count(GroupTally.Query wanted) {
     ClientsQuery query = new ClientsQuery(null, 0, "", true, wanted.prefix(), wanted.readable());
     List<GroupTally> tallies = new ArrayList<>();
     List<Search> searches = new ArrayList<>();
@@ -81,8 +81,13 @@ final class ClientPages {
             });
   }
 
-  /** Returns how many slots a scan would cover. The number may be a tick old. */
-  int loadedSlots() {
+  @Override
+  public int size() {
+    return clients.size();
+  }
+
+  @Override
+  public int loadedSlots() {
     return clients.loadedSlots();
   }
 

@@ -7,42 +7,68 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts this node's clients, one scan at a time, and reuses a result for twenty times as long as
- * its scan took, unless slots move. Nothing runs between requests. Thread-safe.
+ * Counts this node's clients, one scan at a time, and reuses a result for a time that grows with
+ * their number, unless slots move. Nothing runs between requests. Thread-safe.
  */
 final class GroupScan {
-  private static final int REUSE_FACTOR = 20;
+  /**
+   * About twenty times what it takes to scan a client. The duration of a scan is no measure: after
+   * one stall, a few clients would not be counted again for half a minute.
+   */
+  private static final long REUSE_NANOS_PER_CLIENT = 30_000;
+
   private static final long REUSE_NANOS_MIN = 300 * Nanos.MILLI;
   private static final long REUSE_NANOS_MAX = 30 * Nanos.SECOND;
 
   /** After this wait, the previous result stands in for a running scan. */
   private static final long WAIT_MILLIS = 100;
 
-  private Future<Part<GroupsAnswer>> scan = Future.failedFuture("no scan has run");
-  private GroupTally.@Nullable Query scanned;
-  private @Nullable Part<GroupsAnswer> last;
+  /** The clients of a node. */
+  interface Source {
+    /** Counts them by group. */
+    Future<Part<GroupsAnswer>> count(GroupTally.Query query);
+
+    /** Returns how many slots a scan would cover. The number may be a tick old. */
+    int loadedSlots();
+
+    /** Returns how many clients a scan would look at. The number may be a tick old. */
+    int size();
+  }
+
+  private record Result(GroupTally.Query query, Part<GroupsAnswer> counts) {
+    /** The counts of another query may lack a group, so they cover no slot. */
+    Part<GroupsAnswer> as(GroupTally.Query wanted) {
+      return query.equals(wanted) ? counts : new Part<>(counts.value(), 0);
+    }
+  }
+
+  private Future<Result> scan = Future.failedFuture("no scan has run");
+  private @Nullable Result last;
   private long validUntilNanos;
 
   /** Returns the counts. If the query has just changed, they may be those of the previous one. */
-  synchronized Future<Part<GroupsAnswer>> get(ClientPages pages, GroupTally.Query query) {
-    long nowNanos = System.nanoTime();
-    long overdueNanos = nowNanos - validUntilNanos;
-    boolean isOld = overdueNanos > 0 || last == null || last.slots() != pages.loadedSlots();
-    if (scan.failed() || (scan.succeeded() && (isOld || !query.equals(scanned)))) {
-      scanned = query;
-      scan = pages.count(query).map(counts -> keep(counts, nowNanos));
+  synchronized Future<Part<GroupsAnswer>> get(Source source, GroupTally.Query query) {
+    long overdueNanos = System.nanoTime() - validUntilNanos;
+    boolean isOld =
+        overdueNanos > 0
+            || last == null
+            || last.counts.slots() != source.loadedSlots()
+            || !last.query.equals(query);
+    if (scan.failed() || (scan.succeeded() && isOld)) {
+      scan = source.count(query).map(counts -> keep(new Result(query, counts), source.size()));
     }
     // A shard that hangs must not keep an old count looking current.
-    return scan.isComplete() || last == null || overdueNanos > REUSE_NANOS_MAX
-        ? scan
-        : scan.timeout(WAIT_MILLIS, TimeUnit.MILLISECONDS).otherwise(last);
+    Future<Result> result =
+        scan.isComplete() || last == null || overdueNanos > REUSE_NANOS_MAX
+            ? scan
+            : scan.timeout(WAIT_MILLIS, TimeUnit.MILLISECONDS).otherwise(last);
+    return result.map(found -> found.as(query));
   }
 
-  private synchronized Part<GroupsAnswer> keep(Part<GroupsAnswer> counts, long startNanos) {
-    long nowNanos = System.nanoTime();
-    long reuseNanos = Math.min(REUSE_NANOS_MAX, REUSE_FACTOR * (nowNanos - startNanos));
-    validUntilNanos = nowNanos + Math.max(REUSE_NANOS_MIN, reuseNanos);
-    last = counts;
-    return counts;
+  private synchronized Result keep(Result result, int clients) {
+    long reuseNanos = Math.min(REUSE_NANOS_MAX, REUSE_NANOS_PER_CLIENT * clients);
+    validUntilNanos = System.nanoTime() + Math.max(REUSE_NANOS_MIN, reuseNanos);
+    last = result;
+    return result;
   }
 }

@@ -109,8 +109,8 @@ paths:
       tags: [clients]
       summary: Count the clients under a prefix, by the next segment of their ids
       description: >-
-        Counting scans the clients. A node reuses its counts for twenty times as long as the scan
-        took, up to 30 s.
+        Counting scans the clients. A node reuses its counts for 0.3 s per 10,000 of its clients,
+        at least 0.3 s and at most 30 s.
       parameters:
         - *prefix
         - name: limit

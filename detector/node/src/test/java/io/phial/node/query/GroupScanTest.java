@@ -1,0 +1,68 @@
+package io.phial.node.query;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.node.api.GroupsAnswer;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class GroupScanTest implements GroupScan.Source {
+  private static final int SLOTS = 7;
+
+  private final GroupScan scan = new GroupScan();
+  private final List<Promise<Part<GroupsAnswer>>> scans = new ArrayList<>();
+
+  @Test
+  void shouldCountAFewClientsAgainSoonAfterASlowScan() throws InterruptedException {
+    scan.get(this, of("a"));
+    Thread.sleep(200);
+    finish(of("a"));
+    Thread.sleep(400);
+
+    scan.get(this, of("a"));
+
+    assertThat(scans).hasSize(2);
+  }
+
+  @Test
+  void shouldNotCallACountCompleteThatLacksANewGroup() {
+    Future<Part<GroupsAnswer>> before = scan.get(this, of("a"));
+    Future<Part<GroupsAnswer>> meanwhile = scan.get(this, of("a", "b"));
+    finish(of("a"));
+
+    assertThat(before.result().slots()).isEqualTo(SLOTS);
+    assertThat(meanwhile.result().slots()).isZero();
+    assertThat(scan.get(this, of("a", "b")).await().slots()).isZero();
+
+    finish(of("a", "b"));
+    assertThat(scan.get(this, of("a", "b")).await().slots()).isEqualTo(SLOTS);
+  }
+
+  private static GroupTally.Query of(String... groups) {
+    return new GroupTally.Query("", List.of("*"), Set.of(groups), true);
+  }
+
+  private void finish(GroupTally.Query query) {
+    scans.get(scans.size() - 1).complete(new Part<>(new GroupTally(query).answer(), SLOTS));
+  }
+
+  @Override
+  public Future<Part<GroupsAnswer>> count(GroupTally.Query query) {
+    scans.add(Promise.promise());
+    return scans.get(scans.size() - 1).future();
+  }
+
+  @Override
+  public int loadedSlots() {
+    return SLOTS;
+  }
+
+  @Override
+  public int size() {
+    return 100;
+  }
+}
