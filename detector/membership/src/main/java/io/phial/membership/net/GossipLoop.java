@@ -92,11 +92,11 @@ public final class GossipLoop extends VerticleBase {
     /** Returns a copy in which this node is healthy but cannot reach any peer. */
     public Snapshot cutOff(String id) {
       List<PeerStatus> seen =
-          members.stream().map(m -> m.node().id().equals(id) ? m : outOfReach(m)).toList();
+          members.stream().map(m -> m.node().id().equals(id) ? m : outOfReach(m, id)).toList();
       return new Snapshot(seen, false, false, incarnation, deaf, shutOut);
     }
 
-    private static PeerStatus outOfReach(PeerStatus member) {
+    private static PeerStatus outOfReach(PeerStatus member, String selfId) {
       return member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT
           ? new PeerStatus(
               member.node(),
@@ -108,7 +108,7 @@ public final class GossipLoop extends VerticleBase {
               member.observed(),
               false,
               false,
-              "this node hears no other node")
+              selfId + " hears no other node")
           : member;
     }
   }
