@@ -101,7 +101,9 @@ public record Alert(
     /** An operator has given up on it, or has removed the expectation. */
     FORGOTTEN,
     /** Nothing of it has been listed for seven days. */
-    GIVEN_UP
+    GIVEN_UP,
+    /** It had closed before, but a node that was cut off has told a receiver that it is open. */
+    OUTDATED
   }
 
   /** A failing member of a group. */

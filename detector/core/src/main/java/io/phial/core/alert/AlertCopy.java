@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
  * All that the next evaluating node needs.
@@ -39,22 +40,32 @@ public record AlertCopy(
   /**
    * Adds the alerts that a node opened while it did not see the whole cluster. Its view of groups
    * and nodes is outdated, so those count only if a receiver waits for their end. What it told the
-   * receivers always counts.
+   * receivers always counts: if it called an alert open that has closed here, they hear so again.
    */
   public AlertCopy with(AlertCopy other, long nowMillis) {
+    long apartMillis = Math.max(other.version, nowMillis - MERGED_MILLIS_MAX);
+    Map<String, Notifier.State> heard = new HashMap<>(told);
+    other.told.forEach((name, state) -> heard.merge(name, state, Notifier.State::with));
     List<Row> both = new ArrayList<>(rows);
     for (Row row : other.rows) {
       Alert alert = row.alert();
-      if (alert.openedAtMillis() > Math.max(other.version, nowMillis - MERGED_MILLIS_MAX)
-          && rows.stream().noneMatch(own -> standsFor(own, alert))
-          && (alert.kind().isAboutClients()
-              || other.told.values().stream().anyMatch(state -> state.hasHeard(alert)))) {
+      if (rows.stream().anyMatch(own -> standsFor(own, alert))) {
+        continue;
+      }
+      Predicate<Notifier.State> isMisled = state -> state.hasHeardOpenAfter(alert, apartMillis);
+      if (alert.openedAtMillis() <= apartMillis) {
+        if (heard.values().stream().anyMatch(isMisled)) {
+          both.add(AlertTable.outdated(row, nowMillis));
+          heard.replaceAll((name, it) -> isMisled.test(it) ? it : it.settled(alert, nowMillis));
+        }
+      } else if (alert.kind().isAboutClients()
+          || other.told.values().stream().anyMatch(state -> state.hasHeard(alert))) {
         both.removeIf(own -> own.alert().key().equals(alert.key()) && isHidden(own));
         both.add(row);
+        heard.replaceAll(
+            (name, it) -> it.overtakenBy(told.getOrDefault(name, Notifier.State.EMPTY), alert));
       }
     }
-    Map<String, Notifier.State> heard = new HashMap<>(told);
-    other.told.forEach((name, state) -> heard.merge(name, state, Notifier.State::with));
     boolean isBehind =
         told.entrySet().stream()
             .anyMatch(it -> it.getValue().isBehind(Objects.requireNonNull(heard.get(it.getKey()))));

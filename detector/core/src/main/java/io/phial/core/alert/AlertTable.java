@@ -560,6 +560,13 @@ public final class AlertTable {
     }
   }
 
+  /** Closes a row of another node's table, which this one has closed and dropped before. */
+  static Row outdated(Row row, long nowMillis) {
+    Entry entry = new Entry(row);
+    entry.ending = Ending.OUTDATED;
+    return entry.row(nowMillis);
+  }
+
   private static Row unconfirmedIfCutOff(Row row) {
     if (row.alert.basis() != Basis.CUT_OFF) {
       return row;

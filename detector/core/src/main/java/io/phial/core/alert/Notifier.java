@@ -49,7 +49,10 @@ public final class Notifier {
     MISSED,
     /** The receiver knows it as open, and it has closed. */
     CLOSED,
-    /** The receiver knows it as open, and it is muted now. Only a mirror hears this. */
+    /**
+     * The receiver knew it as open, and it is muted now. Only a mirror hears this. As a state, it
+     * means that the receiver must hear of the alert again.
+     */
     MUTED,
     /** It is still open. */
     REPEATED
@@ -79,6 +82,37 @@ public final class Notifier {
     public boolean hasHeard(Alert alert) {
       Told before = told.get(episode(alert));
       return before != null && before.news() != News.MISSED;
+    }
+
+    /**
+     * Returns whether the receiver's last news of an alert came after a time, and called it open.
+     */
+    boolean hasHeardOpenAfter(Alert alert, long millis) {
+      Told last = told.get(episode(alert));
+      return last != null
+          && (last.news() == News.OPENED || last.news() == News.REPEATED)
+          && last.atMillis() > millis;
+    }
+
+    /** Returns a copy in which the receiver needs to hear no more about an alert. */
+    State settled(Alert alert, long nowMillis) {
+      return with(alert, new Told(News.CLOSED, alert.count(), nowMillis));
+    }
+
+    /**
+     * Returns a copy in which a chat hears of an open alert again, if the other side of a partition
+     * has written to it since. That side may have called the same subject resolved.
+     */
+    State overtakenBy(State otherSide, Alert alert) {
+      return hasHeardOpenAfter(alert, 0) && !hasHeardOpenAfter(alert, otherSide.acceptedAtMillis)
+          ? with(alert, new Told(News.MUTED, alert.count(), otherSide.acceptedAtMillis))
+          : this;
+    }
+
+    private State with(Alert alert, Told last) {
+      Map<Long, Told> next = new HashMap<>(told);
+      next.put(episode(alert), last);
+      return new State(next, notBeforeMillis, acceptedAtMillis);
     }
 
     /** Returns whether another node has told the receiver later news of an alert known here. */
@@ -165,6 +199,8 @@ public final class Notifier {
     boolean hasPolled = isAtWork;
     isAtWork = true;
     List<Notice> all = pending(alerts, isMuted, nowMillis);
+    // The others may have told the receiver that the subject has failed again since.
+    all.removeIf(notice -> isCutOff && !notice.alert().isOpen() && !notice.alert().isSelfReport());
     List<Notice> pending = withoutStale(all, nowMillis);
     boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();
     Predicate<Notice> waits = isMirror ? notice -> false : restOfWave(pending, nowMillis);
@@ -332,7 +368,7 @@ public final class Notifier {
       return News.CLOSED;
     } else if (before.news() == News.MUTED || (isMuted && before.news() == News.CLOSED)) {
       // An alert that one node has closed may be open in the copy of another.
-      return isMuted ? null : News.OPENED;
+      return isMuted || alert.basis() == Basis.UNCONFIRMED ? null : News.OPENED;
     } else if (isMuted) {
       if (isMirror) {
         return News.MUTED;
@@ -374,8 +410,9 @@ public final class Notifier {
       if (isMirror) {
         repeated.add(episode(notice.alert()));
       }
-      // A mirror's repeats leave the state as it is, so that nobody has to store it again.
-      if (!isMirror || notice.news() != News.REPEATED) {
+      // A mirror's repeats leave the state as it is, so that nobody has to store it again. But
+      // those of a cut-off node may reopen what the others have closed.
+      if (!isMirror || isCutOff || notice.news() != News.REPEATED) {
         remember(notice.alert().isOpen() ? notice.news() : News.CLOSED, notice.alert(), nowMillis);
       }
     }

@@ -49,6 +49,19 @@ class NotifierTest {
     assertThat(pass(1)).hasSize(1);
   }
 
+  @Test
+  void shouldAnnounceNoEndWhileItIsCutOff() {
+    open("a");
+    assertThat(pass(10)).containsExactly("OPENED a");
+    close("a");
+    open("b");
+    notifier.cutOff(true);
+    assertThat(pass(100)).containsExactly("OPENED b");
+
+    notifier.cutOff(false);
+    assertThat(pass(10)).containsExactly("CLOSED a");
+  }
+
   private void beMirror() {
     notifier = new Notifier(true, HOUR_MILLIS, false, Notifier.State.EMPTY);
   }

@@ -236,14 +236,13 @@ public final class AlertEvaluator {
     isEvaluating = isFirst || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
     Future<?> work;
     if (!isEvaluating) {
-      if (wasEvaluating) {
-        recordLastAnswers();
-      }
       delivery.rest();
       if (port.isBlind() && unaskedNanos > 2 * Nanos.SECOND && !evaluator.node.isEmpty()) {
         port.wake(evaluator.node);
       }
-      work = save().compose(saved -> follow());
+      Future<?> answered =
+          wasEvaluating ? settled().andThen(done -> recordLastAnswers()) : Future.succeededFuture();
+      work = answered.compose(done -> save()).compose(saved -> follow());
     } else if (wasEvaluating) {
       work = (isFirst ? follow() : Future.succeededFuture()).compose(current -> evaluate());
     } else {
@@ -254,7 +253,7 @@ public final class AlertEvaluator {
     return work.eventually(this::save);
   }
 
-  /** Completes when the running requests have. Call after the last turn. */
+  /** Completes when the running requests have. They never fail. */
   public Future<?> settled() {
     return delivery.answered();
   }

@@ -281,6 +281,7 @@ record Messages(
       case NODE_LOST -> "the node no longer answers, so nobody knows whether this is solved";
       case FORGOTTEN -> who + "has not recovered, but is no longer expected";
       case GIVEN_UP -> who + "has not come back in 7 days";
+      case OUTDATED -> "had already closed, but a node that was cut off went on reporting it";
     };
   }
 
