@@ -311,6 +311,8 @@ final class AlertRules {
     NodeFault fault = outage.fault();
     return node.equals(Backend.name(fault.node())) != (fault.kind() == NodeFault.Kind.SHRINK)
         || fault.kind().isRestartOfAll()
+        // The node that is cut off misses the others, and may reach the receivers.
+        || fault.kind() == NodeFault.Kind.PARTITION
         || (fault.kind() == NodeFault.Kind.CUT && node.equals(Backend.name(fault.peer())));
   }
 

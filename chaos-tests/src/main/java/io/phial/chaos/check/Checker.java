@@ -344,8 +344,10 @@ public final class Checker {
   private boolean stillHolds(int index, long fromMillis, long atMillis) {
     int first = acts.get(index).action() == Action.MOVE ? index : index + 1;
     for (Act next : acts.subList(first, acts.size())) {
-      // A further start does not extend the time that a run has.
-      boolean isSameWait = next.action() == Action.RUN && acts.get(index).action() == Action.RUN;
+      // A further start does not extend the time that a run has, and does not undo a failure.
+      Action action = acts.get(index).action();
+      boolean isSameWait =
+          next.action() == Action.RUN && (action == Action.RUN || action == Action.FAILURE);
       if (next.isAcknowledged() && !isSameWait) {
         long crossingMillis = next.action().isBeating() ? crossingMillis(acts.get(index), next) : 0;
         return fromMillis <= next.endMillis() && atMillis <= next.endMillis() + crossingMillis;

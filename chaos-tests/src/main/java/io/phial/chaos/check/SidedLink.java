@@ -73,7 +73,9 @@ final class SidedLink implements Link {
   }
 
   private boolean isCutOff(int from) {
+    // A device talks only to the broker, which is with the majority.
     return from != NO_NODE
+        && protocol != Protocol.BROKER
         && backend.cutOffNode().isPresent()
         && (backend.cutOffNode().orElse(NO_NODE) == from) != isWithMinority;
   }

@@ -139,7 +139,7 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   private Future<HttpReceiver.Answer> post(Receiver receiver, String body) {
     Promise<HttpReceiver.Answer> answer = Promise.promise();
-    if (process.reachesClients()) {
+    if (process.reachesClients() || process.run.areReceiversOnBothSides()) {
       process.log("tells the " + receiver.name());
       process.run.receivers.onRequest(
           receiver.url().uri().getPath(), body, process.run.nowMillis());

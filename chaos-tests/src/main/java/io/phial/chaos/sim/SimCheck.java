@@ -414,4 +414,9 @@ public final class SimCheck implements Backend {
       out.accept(String.format(Locale.ROOT, "%9.3f s  %s", nowMillis() / 1e3, line));
     }
   }
+
+  /** In every other run, a node that is cut off still reaches the receivers, as a real one does. */
+  boolean areReceiversOnBothSides() {
+    return plan.seed() % 2 == 0;
+  }
 }

@@ -40,6 +40,14 @@ class SimCheckTest {
     assertThat(hasPassed).as("%s", report).isTrue();
   }
 
+  /** In this run, a node sends old alerts in its last second as the evaluating one. */
+  @Test
+  void shouldBreakNoRuleWhenBothSidesOfAPartitionReachTheReceivers() {
+    var plan = new Run.Plan(86, 120_000, 1_000, Set.of(NodeFault.Kind.PARTITION));
+    Result result = new SimCheck(plan, 0).play();
+    assertThat(result.findings()).as(result.details()).isEmpty();
+  }
+
   @ParameterizedTest
   @ValueSource(doubles = {0.1, 0.3})
   void shouldBeLateAtWorstWhileNodesLosePackets(double lossShare) {
