@@ -3,52 +3,88 @@ package io.phial.chaos.prove;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code docs/claims.md}, which always comes from one run. */
+/** {@code docs/claims.md}. All its sections come from one commit, seed and kind of machine. */
 final class ClaimsPage {
+  private static final String SECTION = "\n## ";
+  private static final String COLUMNS = "|claim|bound|measured|holds|\n|---|---|---|---|\n";
+  private static final String CLEAN = "without uncommitted changes";
+
   private ClaimsPage() {}
 
-  /** Returns the page for a run of {@code prove} with these options. */
-  static String of(List<Result> results, String options) throws IOException {
-    StringBuilder page =
-        new StringBuilder(
+  /**
+   * Returns the first lines of the page. They say what was measured, how and where.
+   *
+   * @param options those of {@code prove}
+   */
+  static String head(String options, String origin) {
+    return
 """
 # Claims
 
-For readers who want to check Phial's claims against measurements. Do not edit this page; one run wrote it:
+For readers who want to check Phial's claims against measurements. Do not edit this page; this command writes it:
 
     java -jar chaos-tests/target/phial-chaos.jar prove %s --docs docs/claims.md
 
-To repeat one section, give its name instead of `--docs`. The [recordings](qos.md) need `PHIAL_RECORDINGS`.
+Add the name of a section to repeat only that one. The [recordings](qos.md) need `PHIAL_RECORDINGS`.
 
 The jar was built from %s.
 Machine: JDK %s, %s %s, %s cores for all nodes and clients together.
 
-%s. Of several measurements, the worst counts.
-Clusters have three nodes unless stated.
 """
-                .formatted(
-                    options,
-                    origin(),
-                    Runtime.version().feature(),
-                    System.getProperty("os.name"),
-                    System.getProperty("os.arch"),
-                    Runtime.getRuntime().availableProcessors(),
-                    Result.summary(results.stream().map(Result::outcome).toList())));
-    for (String area : results.stream().map(Result::area).distinct().toList()) {
-      page.append("\n## " + area + "\n\n|claim|bound|measured|holds|\n|---|---|---|---|\n");
-      results.stream()
-          .filter(result -> result.area().equals(area))
-          .forEach(result -> page.append(row(result)));
+        .formatted(
+            options,
+            origin,
+            Runtime.version().feature(),
+            System.getProperty("os.name"),
+            System.getProperty("os.arch"),
+            Runtime.getRuntime().availableProcessors());
+  }
+
+  /**
+   * Returns the page with new results. Other sections stay only if they measured the same code.
+   *
+   * @param before the page so far, or an empty text
+   * @param areas all sections that a complete page has
+   */
+  static String of(String head, String before, List<Result> results, List<String> areas) {
+    Map<String, List<String>> rows = new TreeMap<>();
+    if (before.startsWith(head) && head.contains(CLEAN)) {
+      for (String section : Stream.of(before.split(SECTION, -1)).skip(1).toList()) {
+        List<String> lines = section.lines().filter(line -> !line.isEmpty()).toList();
+        rows.put(lines.get(0), lines.subList(1 + (int) COLUMNS.lines().count(), lines.size()));
+      }
     }
+    results.forEach(result -> rows.put(result.area(), new ArrayList<>()));
+    results.forEach(result -> Objects.requireNonNull(rows.get(result.area())).add(row(result)));
+    List<String> outcomes =
+        rows.values().stream()
+            .flatMap(List::stream)
+            .map(row -> row.split("(?<!\\\\)\\|", -1)[4])
+            .toList();
+    StringBuilder page = new StringBuilder(head + Result.summary(outcomes));
+    page.append(". Of several measurements, the worst counts.\n");
+    page.append("Clusters have three nodes unless stated.\n");
+    for (String area : areas) {
+      if (!rows.containsKey(area)) {
+        page.append("\n**The section `" + area + "` has not been measured on this commit.**\n");
+      }
+    }
+    rows.forEach(
+        (area, own) ->
+            page.append(SECTION + area + "\n\n" + COLUMNS + String.join("\n", own) + "\n"));
     return page.toString();
   }
 
   /** The build records the commit, because the working tree may have moved on since. */
-  private static String origin() throws IOException {
+  static String origin() throws IOException {
     try (InputStream file = ClaimsPage.class.getResourceAsStream("commit")) {
       return origin(file == null ? "" : new String(file.readAllBytes(), StandardCharsets.UTF_8));
     }
@@ -59,9 +95,10 @@ Clusters have three nodes unless stated.
     if (!described.matches("[0-9a-f]+(-dirty)?")) {
       return "an unknown commit";
     }
-    return "commit `%s`, %s uncommitted changes"
+    return "commit `%s`, %s"
         .formatted(
-            described.replace("-dirty", ""), described.endsWith("-dirty") ? "with" : "without");
+            described.replace("-dirty", ""),
+            described.endsWith("-dirty") ? "with uncommitted changes" : CLEAN);
   }
 
   private static String row(Result result) {
@@ -69,6 +106,6 @@ Clusters have three nodes unless stated.
     String bound = cells.get(1).replace("<= ", "≤").replace(">= ", "≥").replace("= ", "");
     return Stream.of(result.text(), bound, cells.get(3), result.outcome())
         .map(cell -> cell.replace("|", "\\|"))
-        .collect(Collectors.joining("|", "|", "|\n"));
+        .collect(Collectors.joining("|", "|", "|"));
   }
 }

@@ -50,6 +50,7 @@ public final class ProveCommand implements Callable<Integer> {
   private static final int RUNS_MAX = 100;
 
   private final String suitePattern;
+  private List<String> knownAreas = List.of();
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -80,7 +81,8 @@ public final class ProveCommand implements Callable<Integer> {
   @Option(
       names = "--docs",
       paramLabel = "FILE",
-      description = "Measure all claims, and write them to this page.")
+      description =
+          "Write the results to this page. Its other areas stay if they are of this commit.")
   private @Nullable Path docs;
 
   @Mixin private Report report = new Report();
@@ -111,7 +113,9 @@ public final class ProveCommand implements Callable<Integer> {
     }
     if (docs != null) {
       String options = (runs == 1 ? "" : "--runs " + runs + " ") + "--seed " + seed;
-      Files.writeString(docs, ClaimsPage.of(report.results(), options));
+      String head = ClaimsPage.head(options, ClaimsPage.origin());
+      String before = Files.exists(docs) ? Files.readString(docs) : "";
+      Files.writeString(docs, ClaimsPage.of(head, before, report.results(), knownAreas));
     }
     return report.write(line, "area");
   }
@@ -121,8 +125,8 @@ public final class ProveCommand implements Callable<Integer> {
     if (runs < 1 || runs > RUNS_MAX) {
       throw new ParameterException(line, "--runs must be 1 to " + RUNS_MAX + ", was " + runs);
     }
-    if (docs != null && (isQuick || !only.isEmpty() || !areas.isEmpty())) {
-      throw new ParameterException(line, "--docs needs a whole run: no AREA, --only or --quick");
+    if (docs != null && (isQuick || !only.isEmpty())) {
+      throw new ParameterException(line, "--docs needs whole areas: no --only or --quick");
     }
     Report.checkWritable(line, docs);
     Report.checkWritable(line, report.html());
@@ -132,11 +136,11 @@ public final class ProveCommand implements Callable<Integer> {
             .flatMap(engine -> plan.getDescendants(engine).stream())
             .filter(test -> test.getSource().orElse(null) instanceof MethodSource)
             .toList();
-    List<String> known = all.stream().map(ClaimListener::area).distinct().sorted().toList();
+    knownAreas = all.stream().map(ClaimListener::area).distinct().sorted().toList();
     for (String area : areas) {
-      if (!known.contains(area)) {
+      if (!knownAreas.contains(area)) {
         throw new ParameterException(
-            line, "AREA must be one of " + String.join(", ", known) + ", was " + area);
+            line, "AREA must be one of " + String.join(", ", knownAreas) + ", was " + area);
       }
     }
     List<TestIdentifier> selected = all.stream().filter(this::isSelected).toList();

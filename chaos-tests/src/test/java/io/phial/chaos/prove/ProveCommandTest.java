@@ -84,9 +84,9 @@ class ProveCommandTest {
   }
 
   @Test
-  void shouldWriteThePageOnlyFromAWholeRun() throws IOException {
+  void shouldWriteThePageOnlyFromWholeAreas() throws IOException {
     Path page = Files.writeString(directory.resolve("page"), "## stale");
-    for (String part : List.of("--only seeded", "--quick", "sample")) {
+    for (String part : List.of("--only seeded", "--quick")) {
       assertThat(prove(part + " --docs " + page)).isEqualTo(2);
       assertThat(page).hasContent("## stale");
     }
@@ -97,6 +97,26 @@ class ProveCommandTest {
         .contains(
             "## sample", "|not a number|0|NaN|NO|", "|a \\| b|≥1|1.235|yes|", "|≤2 ms|1 ms|yes|")
         .doesNotContain("stale");
+  }
+
+  @Test
+  void shouldKeepOtherSectionsOnlyIfTheyMeasuredTheSameCode() {
+    String first = page("0a1b", "", "one", "NO: a | b");
+    assertThat(first).contains("`two` has not been measured");
+
+    String both = page("0a1b", first, "two", "not measured: no engine");
+    assertThat(both).contains("2 claims: 0 hold, 1 failed, 1 could").doesNotContain("not been");
+    assertThat(page("0a1b", both, "one", "NO: a | b")).isEqualTo(both);
+
+    assertThat(page("2c3d", both, "two", "NO")).contains("`one` has not been measured");
+    String dirty = page("0a1b-dirty", "", "one", "NO");
+    assertThat(page("0a1b-dirty", dirty, "two", "NO")).contains("`one` has not been measured");
+  }
+
+  private static String page(String commit, String before, String area, String problem) {
+    String head = ClaimsPage.head("--seed 1", ClaimsPage.origin(commit));
+    var result = new Result(area, "a | claim", List.of(), problem);
+    return ClaimsPage.of(head, before, List.of(result), List.of("one", "two"));
   }
 
   @Test
