@@ -277,7 +277,7 @@ final class AlertRules {
     boolean isPast = notice.isAboutThePast();
     return history.isLossy()
         || history.outages(isPast ? fromMillis - 600_000 : fromMillis, untilMillis).stream()
-            .anyMatch(outage -> !isLostNode || maySeemLost(notice.subject(), outage));
+            .anyMatch(outage -> !isLostNode || maySeemLost(notice, outage));
   }
 
   private boolean mayBeBlind(long fromMillis, long untilMillis) {
@@ -307,12 +307,13 @@ final class AlertRules {
         .anyMatch(outage -> outage.fault().kind().isRestartOfAll());
   }
 
-  private static boolean maySeemLost(String node, Outage outage) {
+  private static boolean maySeemLost(Notice notice, Outage outage) {
+    String node = notice.subject();
     NodeFault fault = outage.fault();
     return node.equals(Backend.name(fault.node())) != (fault.kind() == NodeFault.Kind.SHRINK)
         || fault.kind().isRestartOfAll()
         // The node that is cut off misses the others, and may reach the receivers.
-        || fault.kind() == NodeFault.Kind.PARTITION
+        || (fault.kind() == NodeFault.Kind.PARTITION && notice.atMillis() < outage.healedMillis())
         || (fault.kind() == NodeFault.Kind.CUT && node.equals(Backend.name(fault.peer())));
   }
 

@@ -348,7 +348,8 @@ public final class Checker {
       Action action = acts.get(index).action();
       boolean isSameWait =
           next.action() == Action.RUN && (action == Action.RUN || action == Action.FAILURE);
-      if (next.isAcknowledged() && !isSameWait) {
+      boolean isOverruled = action == Action.FAILURE && isConcurrentWithFailure(next);
+      if (next.isAcknowledged() && !isSameWait && !isOverruled) {
         long crossingMillis = next.action().isBeating() ? crossingMillis(acts.get(index), next) : 0;
         return fromMillis <= next.endMillis() && atMillis <= next.endMillis() + crossingMillis;
       }
@@ -469,9 +470,6 @@ public final class Checker {
   private void checkFalseVerdict(Event event) {
     long atMillis = event.atMillis();
     Act act = actAt(atMillis);
-    if (event.reason().contains(Link.FAILURE_REASON) && isConcurrentWithFailure(act)) {
-      return;
-    }
     Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.STATEMENTS : Rule.ACCURACY;
     Optional<String> evidence =
         act.action().isBeating() ? lostState.evidenceOfClock(atMillis) : lostState(act, atMillis);
