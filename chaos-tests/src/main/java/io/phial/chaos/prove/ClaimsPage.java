@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 final class ClaimsPage {
   private static final String SECTION = "\n## ";
   private static final String COLUMNS = "|claim|bound|measured|holds|\n|---|---|---|---|\n";
+  private static final String MISSING = "**Not measured on this commit yet.**";
   private static final String CLEAN = "without uncommitted changes";
 
   private ClaimsPage() {}
@@ -55,11 +56,13 @@ Machine: JDK %s, %s %s, %s cores for all nodes and clients together.
    * @param areas all sections that a complete page has
    */
   static String of(String head, String before, List<Result> results, List<String> areas) {
-    Map<String, List<String>> rows = new TreeMap<>();
+    Map<String, List<String>> rows = new HashMap<>();
     if (before.startsWith(head) && head.contains(CLEAN)) {
       for (String section : Stream.of(before.split(SECTION, -1)).skip(1).toList()) {
-        List<String> lines = section.lines().filter(line -> !line.isEmpty()).toList();
-        rows.put(lines.get(0), lines.subList(1 + (int) COLUMNS.lines().count(), lines.size()));
+        List<String> table = section.lines().filter(line -> line.startsWith("|")).toList();
+        rows.put(
+            section.lines().findFirst().orElse(""),
+            table.stream().skip(COLUMNS.lines().count()).toList());
       }
     }
     results.forEach(result -> rows.put(result.area(), new ArrayList<>()));
@@ -73,13 +76,10 @@ Machine: JDK %s, %s %s, %s cores for all nodes and clients together.
     page.append(". Of several measurements, the worst counts.\n");
     page.append("Clusters have three nodes unless stated.\n");
     for (String area : areas) {
-      if (!rows.containsKey(area)) {
-        page.append("\n**The section `" + area + "` has not been measured on this commit.**\n");
-      }
+      List<String> own = rows.getOrDefault(area, List.of());
+      String body = own.isEmpty() ? MISSING : COLUMNS + String.join("\n", own);
+      page.append(SECTION + area + "\n\n" + body + "\n");
     }
-    rows.forEach(
-        (area, own) ->
-            page.append(SECTION + area + "\n\n" + COLUMNS + String.join("\n", own) + "\n"));
     return page.toString();
   }
 

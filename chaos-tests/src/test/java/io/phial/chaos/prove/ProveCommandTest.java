@@ -102,15 +102,15 @@ class ProveCommandTest {
   @Test
   void shouldKeepOtherSectionsOnlyIfTheyMeasuredTheSameCode() {
     String first = page("0a1b", "", "one", "NO: a | b");
-    assertThat(first).contains("`two` has not been measured");
+    assertThat(first).contains("## two\n\n**Not measured");
 
     String both = page("0a1b", first, "two", "not measured: no engine");
-    assertThat(both).contains("2 claims: 0 hold, 1 failed, 1 could").doesNotContain("not been");
+    assertThat(both).contains("2 claims: 0 hold, 1 failed, 1 could").doesNotContain("**Not");
     assertThat(page("0a1b", both, "one", "NO: a | b")).isEqualTo(both);
 
-    assertThat(page("2c3d", both, "two", "NO")).contains("`one` has not been measured");
+    assertThat(page("2c3d", both, "two", "NO")).contains("## one\n\n**Not measured");
     String dirty = page("0a1b-dirty", "", "one", "NO");
-    assertThat(page("0a1b-dirty", dirty, "two", "NO")).contains("`one` has not been measured");
+    assertThat(page("0a1b-dirty", dirty, "two", "NO")).contains("## one\n\n**Not measured");
   }
 
   private static String page(String commit, String before, String area, String problem) {
