@@ -40,7 +40,7 @@ class SimCheckTest {
     assertThat(hasPassed).as("%s", report).isTrue();
   }
 
-  /** In this run, a node sends old alerts in its last second as the evaluating one. */
+  /** In this run, a node that is just back from a partition evaluates old alerts for a moment. */
   @Test
   void shouldBreakNoRuleWhenBothSidesOfAPartitionReachTheReceivers() {
     var plan = new Run.Plan(86, 120_000, 1_000, Set.of(NodeFault.Kind.PARTITION));

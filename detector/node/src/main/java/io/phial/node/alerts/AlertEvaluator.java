@@ -248,6 +248,7 @@ public final class AlertEvaluator {
     } else {
       LOG.info("this node evaluates the alerts");
       last = null;
+      isBehindOthers = false;
       work = follow().compose(current -> evaluate());
     }
     return work.eventually(this::save);
