@@ -448,7 +448,8 @@ public final class Checker {
    */
   private Optional<Outage> partitionThatHid(Event event) {
     long atMillis = event.atMillis();
-    long allowedMillis = isJob() ? actAt(atMillis).step().timing().intervalMillis() : 0;
+    // Once the nodes are together again, the client's next report may be an interval away.
+    long allowedMillis = actAt(atMillis).step().timing().intervalMillis();
     return partitions(atMillis - allowedMillis, atMillis)
         .filter(it -> event.is(DEAD) && event.isPartial())
         .filter(it -> event.isBy(it.fault().node()) != Story.isWithMinority(id))
