@@ -171,11 +171,7 @@ final class Deadlines {
     }
     return switch (period.scope()) {
       case ALL, SERVICES -> true;
-      case SILENT_SINCE_START ->
-          isSilentSince(row, period.fromNanos())
-              // A report that has waited for a takeover may be from before the partition.
-              || (period.cause() == BlindCause.PARTITION
-                  && periods.mayHaveWaitedForTakeover(clients.lastHeardNanos(row)));
+      case SILENT_SINCE_START -> isSilentSince(row, period.fromNanos());
       case SILENT_SINCE_CAUSE -> isSilentSince(row, period.causeEndNanos());
       case RECONNECTING -> clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
       case RETURNING -> isReturning(row);

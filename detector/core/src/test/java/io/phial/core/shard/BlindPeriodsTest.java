@@ -309,22 +309,6 @@ class BlindPeriodsTest {
   }
 
   @Test
-  void shouldWaitInAMinorityForAServiceWhoseLastReportOnlyWaitedForATakeover() {
-    fleet(2);
-    f.shard.blind().minority(true, f.now);
-    f.shard.blind().nodeAway(true);
-    f.shard.blind().loading(true, f.now);
-    f.pass(2 * SECOND);
-    f.shard.blind().loading(false, f.now);
-    f.shard.onBeat(rows[0], -1, f.now);
-    beat(5, n -> n == 1);
-    beat(60, n -> false);
-
-    assertThat(f.verdicts("c0")).doesNotContain(DEAD);
-    assertThat(f.shard.verdict(rows[1])).isEqualTo(DEAD);
-  }
-
-  @Test
   void shouldWaitInAMinorityForAServiceThatAnnouncedItsSilenceBeforeTheCut() {
     fleet(1);
     f.shard.onQuiet(rows[0], -1, f.now + 20 * SECOND, f.now);
