@@ -9,23 +9,32 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class GroupScanTest implements GroupScan.Source {
   private static final int SLOTS = 7;
 
   private final GroupScan scan = new GroupScan();
   private final List<Promise<Part<GroupsAnswer>>> scans = new ArrayList<>();
+  private int clients = 100;
 
+  /** Both scans end at once, so only the number of clients tells them apart. */
   @Test
-  void shouldCountAFewClientsAgainSoonAfterASlowScan() throws InterruptedException {
-    scan.get(this, of("a"));
-    Thread.sleep(200);
-    finish(of("a"));
-    Thread.sleep(400);
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void shouldReuseACountForLongerTheMoreClientsItCovers() {
+    GroupScanTest many = new GroupScanTest();
+    many.clients = 1_000_000;
+    for (GroupScanTest node : List.of(many, this)) {
+      node.scan.get(node, of("a"));
+      node.finish(of("a"));
+    }
 
-    scan.get(this, of("a"));
+    while (scans.size() == 1) {
+      scan.get(this, of("a"));
+    }
 
-    assertThat(scans).hasSize(2);
+    many.scan.get(many, of("a"));
+    assertThat(many.scans).hasSize(1);
   }
 
   @Test
@@ -63,6 +72,6 @@ class GroupScanTest implements GroupScan.Source {
 
   @Override
   public int size() {
-    return 100;
+    return clients;
   }
 }
