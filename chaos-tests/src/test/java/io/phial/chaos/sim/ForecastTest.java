@@ -32,7 +32,7 @@ class ForecastTest {
       for (int i = 0; i < 2; i++) {
         var cluster = new SimCluster(1L + i, DEFAULTS, Profile.lan(loss), 1).form(20);
         cluster.run(300); // the forecast is for observers that have learned the loss
-        for (int round = 0; round < 3; round++) {
+        for (int round = 0; round < 15; round++) {
           Detection hang = cluster.hang(cluster.any(), 12);
           unreachableMillis.accept(hang.unreachableMillis());
           deadMillis.accept(hang.deadMillis());
