@@ -2,6 +2,7 @@ package io.phial.chaos.sim;
 
 import static io.phial.chaos.sim.Network.Rule.cut;
 import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
 import static io.phial.membership.MemberState.ALIVE;
 import static io.phial.membership.MemberState.DEAD;
 import static io.phial.membership.MemberState.LEFT;
@@ -50,6 +51,20 @@ class NodeFaultsTest extends ScriptedCluster {
     assertVerdicts(SUSPECT).isEmpty();
     hang(2.5, 4.2, 6.5, n(7));
     assertOnly(n(7));
+  }
+
+  /** Their rosters differ for seconds, and so do their ideas of who observes whom. */
+  @Property(tries = 3)
+  void shouldSuspectNobodyWhenAHundredJoinThroughOneSeed(@ForAll long seed) {
+    start(seed, 1);
+    run(3);
+    for (int number = 2; number <= 100; number++) {
+      cluster.time.later(cluster.random.nextLong(SECOND), cluster.add("n" + number)::start);
+    }
+    cluster.seeds.retainAll(List.of(n(1).info.gossip()));
+    run(15);
+    assertVerdicts(SUSPECT, UNREACHABLE, DEAD).isEmpty();
+    assertConverged();
   }
 
   /** Pauses nodes for 10 s, and checks when each of the others gives its verdicts. */

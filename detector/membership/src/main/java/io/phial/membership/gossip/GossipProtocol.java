@@ -257,7 +257,7 @@ public final class GossipProtocol {
   private void greet(Endpoint to) {
     if (greetings < GREETINGS_MAX) {
       greetings++;
-      gossipSender.send(to, new Frame.Join(gossipSender.speaker(), gossipSender.self()));
+      gossipSender.join(to);
     }
   }
 

@@ -163,9 +163,23 @@ final class GossipSender {
         self, birth, incarnation, GossipedNodeState.ALIVE, AccusationKind.SILENCE);
   }
 
-  /** Answers a known node's join with only its entry and this node's. */
+  void join(Endpoint to) {
+    send(to, new Frame.Join(speaker(), self));
+  }
+
+  /** Answers a known node's join with only its entry, this node's, and those of its observers. */
   void replyShort(Endpoint to, RosterEntry joiner) {
     send(to, new Frame.JoinReply(speaker(), List.of(ownState(), Roster.state(joiner))));
+    nameObservers(to);
+  }
+
+  /** Tells a node who gets this node's beats. With metadata, they would not fit in one datagram. */
+  void nameObservers(Endpoint to) {
+    for (RosterEntry observer : roster.observersOf(roster.self())) {
+      if (!observer.node.gossip().equals(to)) {
+        send(to, new Frame.JoinReply(speaker(), List.of(Roster.state(observer))));
+      }
+    }
   }
 
   /**

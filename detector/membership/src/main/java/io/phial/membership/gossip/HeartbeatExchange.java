@@ -36,6 +36,7 @@ final class HeartbeatExchange {
   private final LocalHealth health;
   private final long[] sentNanos = new long[SENT_MAX];
   private final Map<Integer, Life> lives = new HashMap<>();
+  private List<RosterEntry> lastTargets = List.of();
   private long sequence;
   private long dueNanos;
 
@@ -80,6 +81,27 @@ final class HeartbeatExchange {
       gossipSender.send(targets.get(i).node.gossip(), beat(targets.get(i), asked, nowNanos));
     }
     sequence++;
+    agreeOnObservers(targets, nowNanos);
+  }
+
+  /**
+   * Each node picks observers from its own roster, and rosters differ while many nodes join. So a
+   * node may wait for beats that go elsewhere. That must be cleared up before the silence counts.
+   */
+  private void agreeOnObservers(List<RosterEntry> targets, long nowNanos) {
+    for (RosterEntry former : lastTargets) {
+      if (!former.target && !former.isGone()) {
+        gossipSender.nameObservers(former.node.gossip());
+      }
+    }
+    lastTargets = targets;
+    for (RosterEntry subject : assignments.observed()) {
+      if (!health.isPrimed(subject.watch, nowNanos)
+          && subject.silenceNanos(nowNanos) >= options.suspectSilenceNanosMin()) {
+        // The subject learns of this node, and its answer names its observers.
+        gossipSender.join(subject.node.gossip());
+      }
+    }
   }
 
   private Frame beat(RosterEntry observer, boolean asked, long nowNanos) {

@@ -58,7 +58,7 @@ final class JoinProtocol {
     joinNanos = nowNanos + joinPauseNanos;
     joinPauseNanos = Math.min(joinPauseNanos * 3 / 2, 12 * options.intervalNanos());
     for (Endpoint seed : seeds) {
-      gossipSender.send(seed, new Frame.Join(gossipSender.speaker(), gossipSender.self()));
+      gossipSender.join(seed);
     }
   }
 
@@ -93,8 +93,7 @@ final class JoinProtocol {
 
   private void sendJoin(List<Endpoint> candidates) {
     if (!candidates.isEmpty()) {
-      Endpoint to = candidates.get(random.nextInt(candidates.size()));
-      gossipSender.send(to, new Frame.Join(gossipSender.speaker(), gossipSender.self()));
+      gossipSender.join(candidates.get(random.nextInt(candidates.size())));
     }
   }
 }

@@ -78,7 +78,8 @@ final class LocalHealth {
         && isPrimed(peer.watch, nowNanos);
   }
 
-  private boolean isPrimed(@Nullable PeerObservation watch, long nowNanos) {
+  /** True once a peer's silence counts: it has sent a few beats, or has had the time to. */
+  boolean isPrimed(@Nullable PeerObservation watch, long nowNanos) {
     return watch != null
         && (watch.beats >= GossipOptions.PRIMED_BEATS
             || nowNanos - watch.observedNanos
