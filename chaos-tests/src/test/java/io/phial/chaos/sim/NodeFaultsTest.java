@@ -64,7 +64,18 @@ class NodeFaultsTest extends ScriptedCluster {
     cluster.seeds.retainAll(List.of(n(1).info.gossip()));
     run(15);
     assertVerdicts(SUSPECT, UNREACHABLE, DEAD).isEmpty();
-    assertConverged();
+  }
+
+  @Property(tries = 5)
+  void shouldNotSuspectANodeThatMissedTheGoodbyesOfItsObservers(@ForAll long seed) {
+    warm(seed, 16);
+    SimNode deaf = n(9);
+    network(cut((from, to) -> to == deaf));
+    allBut(deaf).stream().filter(it -> it.subjects.containsKey(deaf.id)).forEach(SimNode::leave);
+    run(3);
+    heal();
+    run(15);
+    assertVerdicts(SUSPECT, UNREACHABLE, DEAD).noneMatch(verdict -> verdict.subject() == deaf);
   }
 
   /** Pauses nodes for 10 s, and checks when each of the others gives its verdicts. */

@@ -1,7 +1,6 @@
 package io.phial.membership.gossip;
 
 import io.phial.membership.MemberState;
-import io.phial.membership.wire.Frame;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -79,8 +78,7 @@ final class AntiEntropy {
     dueNanos = nowNanos + spread(pause);
     RosterEntry partner = partner();
     if (partner != null) {
-      long digest = roster.digest(gossipSender.incarnation());
-      gossipSender.send(partner.node.gossip(), new Frame.Digest(gossipSender.speaker(), digest));
+      gossipSender.compareRosters(partner.node.gossip());
     }
   }
 

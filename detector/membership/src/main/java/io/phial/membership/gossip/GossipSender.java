@@ -167,6 +167,11 @@ final class GossipSender {
     send(to, new Frame.Join(speaker(), self));
   }
 
+  /** Makes a node exchange rosters with this one, if they differ. */
+  void compareRosters(Endpoint to) {
+    send(to, new Frame.Digest(speaker(), roster.digest(incarnation)));
+  }
+
   /** Answers a known node's join with only its entry, this node's, and those of its observers. */
   void replyShort(Endpoint to, RosterEntry joiner) {
     send(to, new Frame.JoinReply(speaker(), List.of(ownState(), Roster.state(joiner))));

@@ -96,10 +96,15 @@ final class HeartbeatExchange {
     }
     lastTargets = targets;
     for (RosterEntry subject : assignments.observed()) {
-      if (!health.isPrimed(subject.watch, nowNanos)
-          && subject.silenceNanos(nowNanos) >= options.suspectSilenceNanosMin()) {
-        // The subject learns of this node, and its answer names its observers.
-        gossipSender.join(subject.node.gossip());
+      long beats = subject.silenceNanos(nowNanos) / options.intervalNanos();
+      if (beats < 2 || health.isPrimed(subject.watch, nowNanos)) {
+        continue;
+      }
+      // The subject learns of this node, and its answer names its observers.
+      gossipSender.join(subject.node.gossip());
+      if (beats >= GossipOptions.PATIENCE_BEATS / 2) {
+        // That has not helped. Perhaps it has missed that its observers are gone.
+        gossipSender.compareRosters(subject.node.gossip());
       }
     }
   }
