@@ -44,6 +44,9 @@ public final class JobFacts {
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
 
+  /** How far a DEAD moves the clock. It must beat what other nodes have drawn from the same run. */
+  private static final long DEAD_STEP_MICROS = 1_000;
+
   /** What the facts say about a job whose owner is up to date with them. */
   @SuppressWarnings("ArrayRecordComponent") // It is compared only by isLike.
   private record Known(byte[] withoutTimes, long lastSeenMillis) {
@@ -160,8 +163,11 @@ public final class JobFacts {
       rows.addAll(memory.remove(FAILURE, id, ""));
     }
     long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
+    long step = record.verdict() == Verdict.DEAD ? DEAD_STEP_MICROS : 1;
     long clock =
-        !reports.isEmpty() ? memory.clock() : before == null || !isListed ? 0 : before.clock() + 1;
+        !reports.isEmpty()
+            ? memory.clock()
+            : before == null || !isListed ? 0 : before.clock() + step;
     String state = isRetired ? Row.REMOVED : record.verdict().name();
     rows.add(memory.write(new Row.Text(JOB, id, state, details), generation, clock));
     // After a start, the owner may still lack a failure that another node has.

@@ -1,0 +1,44 @@
+package io.phial.node.memory;
+
+import static io.phial.common.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.Verdict;
+import io.phial.core.owner.JobReport;
+import io.phial.core.report.Report.Run.Step;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Schedule;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class JobFactsTest {
+  private final MemoriesFixture memories = new MemoriesFixture();
+
+  private static ClientRecord job(Verdict verdict) {
+    ClientSpec spec = ClientSpec.of("backup").withSchedule(new Schedule("@daily", "", 0, 0, 0));
+    return new ClientRecord(spec, "n1", verdict, 1_000_000_000_000L, new byte[0]);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void shouldKeepADeadOverASuspectThatAnotherNodeDrewFromTheSameRun(int judgeOfDeath) {
+    var nodes = List.of(memories.node("n1"), memories.node("n2"));
+    var facts = nodes.stream().map(it -> new JobFacts(it.memory, SECOND, ids -> {})).toList();
+    nodes.forEach(MemoriesFixture.Node::start);
+    var run = new JobReport(Step.SUCCESS, SECOND, 0, "", "", new byte[0]);
+    facts.get(0).save(job(Verdict.ALIVE), List.of(run));
+    memories.pass(5_000);
+    facts.forEach(it -> it.take("backup"));
+
+    nodes.get(0).isCutOff = true;
+    facts.get(judgeOfDeath).save(job(Verdict.DEAD), List.of());
+    facts.get(1 - judgeOfDeath).save(job(Verdict.SUSPECT), List.of());
+    memories.pass(5_000);
+    nodes.get(0).isCutOff = false;
+    memories.pass(30_000);
+
+    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+  }
+}
