@@ -101,7 +101,19 @@ class MillionClaims {
       String options =
           "--id-prefix=m- --interval=30s --starts-per-second=1500 --clients=" + clients;
       Program load = Program.bench(cluster, 3_072, ports, options);
-      load.awaitRegistered(clients, Duration.ofMinutes(15));
+      boolean hasAll =
+          Poll.until(
+              Duration.ofMinutes(15),
+              () -> !load.process().isRunning() || load.count("registered") == clients);
+      load.checkRunning();
+      claims.atLeast(
+          String.format(Locale.ROOT, "registered within 15 minutes (%,d UDP clients)", clients),
+          clients,
+          "clients",
+          load.count("registered"));
+      if (!hasAll) {
+        return;
+      }
       long registrations = load.count("registrations");
       Thread.sleep(HALF.toMillis());
       claims.note("before the kill: " + load.status());
