@@ -174,17 +174,24 @@ final class GossipSender {
 
   /** Answers a known node's join with only its entry, this node's, and those of its observers. */
   void replyShort(Endpoint to, RosterEntry joiner) {
-    send(to, new Frame.JoinReply(speaker(), List.of(ownState(), Roster.state(joiner))));
-    nameObservers(to);
+    nameObservers(to, ownState(), Roster.state(joiner));
   }
 
-  /** Tells a node who gets this node's beats. With metadata, they would not fit in one datagram. */
-  void nameObservers(Endpoint to) {
+  /** Tells a node who gets this node's beats, after some other entries, in few datagrams. */
+  void nameObservers(Endpoint to, RosterSyncEntry... first) {
+    List<RosterSyncEntry> states = new ArrayList<>(List.of(first));
     for (RosterEntry observer : roster.observersOf(roster.self())) {
       if (!observer.node.gossip().equals(to)) {
-        send(to, new Frame.JoinReply(speaker(), List.of(Roster.state(observer))));
+        RosterSyncEntry state = Roster.state(observer);
+        int bytes = FrameCodec.bytesMax(states) + state.bytesMax();
+        if (bytes > FrameCodec.DATAGRAM_BYTES_MAX && !states.isEmpty()) {
+          send(to, new Frame.JoinReply(speaker(), states));
+          states = new ArrayList<>();
+        }
+        states.add(state);
       }
     }
+    send(to, new Frame.JoinReply(speaker(), states));
   }
 
   /**

@@ -115,9 +115,10 @@ final class GossipStreams {
 
   /** Encodes a frame with its length prefix. */
   Buffer encode(Frame frame) {
-    boolean small = frame instanceof Frame.Hello;
+    int rosterBytes = frame instanceof Frame.Sync sync ? FrameCodec.bytesMax(sync.states()) : 0;
     ByteBuffer buffer =
-        ByteBuffer.allocate(small ? FrameCodec.DATAGRAM_BYTES_MAX : FrameCodec.STREAM_BYTES_MAX);
+        ByteBuffer.allocate(
+            Math.min(FrameCodec.DATAGRAM_BYTES_MAX + rosterBytes, FrameCodec.STREAM_BYTES_MAX));
     int length = codec.encode(frame, buffer);
     return Buffer.buffer(length + LENGTH_BYTES)
         .appendInt(length)

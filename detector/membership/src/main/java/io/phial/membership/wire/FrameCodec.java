@@ -7,6 +7,7 @@ import io.phial.common.Xxh64;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,5 +133,10 @@ public final class FrameCodec {
       throw new MalformedFrameException(Kind.UNSEALED, "seal kind not accepted");
     }
     return found;
+  }
+
+  /** Returns the most bytes that a frame with these roster entries can take. */
+  public static int bytesMax(List<RosterSyncEntry> states) {
+    return ENVELOPE_BYTES_MAX + states.stream().mapToInt(RosterSyncEntry::bytesMax).sum();
   }
 }
