@@ -183,7 +183,10 @@ class SignInTest {
             "PUT /v1/clients/a/beat")) {
       assertThat(asPage(n2, change, ofReader)).as(change).isEqualTo(403);
     }
-    assertThat(n1.memory().facts("session").toString()).doesNotContain("eyJ");
+    assertThat(n1.memory().facts("session").toString())
+        .contains("sealed")
+        .doesNotContain(admin.split("\\."))
+        .doesNotContain(reader.split("\\."));
 
     assertThat(asPage(n1, "DELETE /sign-in", ofAdmin)).isEqualTo(200);
     until("the sign-out", () -> asPage(n2, "GET /v1/clients", ofAdmin) == 401);
