@@ -77,7 +77,7 @@
     <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <xz.version>1.12</xz.version>
-    <micrometer.version>1.17.0</micrometer.version>
+    <micrometer.version>1.18.0</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
     <logback.version>1.5.32</logback.version>
     <uplot.version>1.6.30</uplot.version>

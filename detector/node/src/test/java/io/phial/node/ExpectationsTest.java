@@ -129,6 +129,27 @@ class ExpectationsTest {
   }
 
   @Test
+  void shouldShowEveryGroupInEveryScrapeWhileItCounts() throws Exception {
+    PhialNode node = start(Map.of("http.query-timeout", "30s"));
+    int groups = 30;
+    for (int i = 0; i < groups; i++) {
+      send(node, "PUT", ALL + "/shop/g" + i + "?min=1");
+    }
+    send(node, "GET", ALL);
+
+    for (int round = 0; round < 40; round++) {
+      // A change makes the next request count again.
+      send(node, "PUT", ALL + "/shop/g0?min=" + (2 + round));
+      var scrape = call(node, "GET", "/metrics");
+      send(node, "GET", ALL);
+      assertThat(scrape.get().statusCode()).as(scrape.get().body()).isEqualTo(200);
+      assertThat(scrape.get().body().lines())
+          .filteredOn(line -> line.startsWith("phial_group_spare_members{"))
+          .hasSize(groups);
+    }
+  }
+
+  @Test
   void shouldSurviveARestartAndShowAnUnreadableRow() throws Exception {
     var settings = Map.of("node.data-dir", directory.toString(), "expect.within", "1s");
     PhialNode first = start(settings);

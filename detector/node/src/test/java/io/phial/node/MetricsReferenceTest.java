@@ -15,6 +15,7 @@ import io.phial.testkit.ReferencePage;
 import io.vertx.core.Vertx;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -96,9 +97,9 @@ class MetricsReferenceTest {
       }
       get(node, "/v1/nodes");
       get(node, "/v1/expectations");
-      // The first scrape loads many classes, and may time out on a busy machine.
-      NodeFixture.until("a scrape", () -> get(node, "/metrics").statusCode() == 200);
-      return get(node, "/metrics").body();
+      HttpResponse<String> scrape = get(node, "/metrics");
+      assertThat(scrape.statusCode()).as(scrape.body()).isEqualTo(200);
+      return scrape.body();
     } finally {
       await(node.stop());
     }
@@ -108,6 +109,8 @@ class MetricsReferenceTest {
     Map<String, String> settings = new HashMap<>(certificate(directory));
     List.of("websocket.port", "mqtt.port", "tcp.tls-port").forEach(port -> settings.put(port, "0"));
     settings.put("cluster.view", "hazelcast");
+    // The first scrape loads many classes, which takes long on a busy machine.
+    settings.put("http.query-timeout", "30s");
     settings.put("hazelcast.port", Integer.toString(freePort()));
     settings.put("health.port", Integer.toString(freePort()));
     settings.put("node.data-dir", directory.toString());
