@@ -37,12 +37,16 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves operations of the OpenAPI document, with a connection limit. The API port and the health
  * port both use this class. Confined to one event loop.
  */
 final class HttpRoutes {
+  private static final Logger LOG = LoggerFactory.getLogger(HttpRoutes.class);
+
   /**
    * Handles a request whose parameters and rights match the document. The right for an {@code id}
    * parameter is checked too. The action must check any other id that it takes or returns.
@@ -375,6 +379,8 @@ final class HttpRoutes {
 
   /** Renders the metrics on a worker thread. */
   Future<Buffer> scrape(Supplier<String> metrics) {
-    return vertx.executeBlocking(() -> Buffer.buffer(metrics.get()), false);
+    return vertx
+        .executeBlocking(() -> Buffer.buffer(metrics.get()), false)
+        .onFailure(cause -> LOG.warn("could not render the metrics", cause));
   }
 }
