@@ -282,15 +282,15 @@ final class ReportHandler {
         id,
         new JobReport(
             failure == null ? Step.SUCCESS : Step.FAILURE,
-            shard.runs().runningNanos(row, nowNanos),
+            shard.runs().runningNanos(row, delivery.readNanos()),
             report instanceof Report.Run run ? run.exitCode() : 0,
             failure == null ? "" : failure,
             callerOf(report).address(),
             actions.payloadOf(id)));
     if (failure == null) {
-      shard.runs().onSuccess(row, nowNanos);
+      shard.runs().onSuccess(row, delivery.readNanos(), nowNanos);
     } else {
-      shard.runs().onFailure(row, failure, nowNanos);
+      shard.runs().onFailure(row, failure, delivery.readNanos(), nowNanos);
     }
     precedence.onStatement(id, delivery);
     changed.add(id);
@@ -303,8 +303,8 @@ final class ReportHandler {
     return report instanceof Report.DeclaredBeat beat ? beat.caller() : Caller.UNKNOWN;
   }
 
-  private void startRun(int row, long nowNanos) {
-    shard.runs().onStart(row, nowNanos);
+  private void startRun(Delivery delivery, int row, long nowNanos) {
+    shard.runs().onStart(row, delivery.readNanos(), nowNanos);
     note(shard.id(row), JobReport.START);
   }
 
@@ -576,7 +576,7 @@ final class ReportHandler {
       endRun(delivery, row, run.step() == Step.FAILURE ? failureOf(run) : null, nowNanos);
       return Reply.APPLIED;
     } else if (run.step() == Step.START) {
-      startRun(row, nowNanos);
+      startRun(delivery, row, nowNanos);
     }
     precedence.onStatement(spec.id(), delivery);
     changed.add(spec.id());
@@ -703,7 +703,7 @@ final class ReportHandler {
     } else if (isRun) {
       boolean wasService = isFromHolder(delivery, row) && !isInRun(row);
       if (wasService || spec.incarnation() != shard.spec(row).incarnation()) {
-        startRun(shard.declareJob(spec, nowNanos), nowNanos);
+        startRun(delivery, shard.declareJob(spec, nowNanos), nowNanos);
         changed.add(spec.id());
       }
     } else if (known != null && known.isJob()) {

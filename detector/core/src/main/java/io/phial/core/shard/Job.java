@@ -41,7 +41,7 @@ final class Job {
 
   boolean isRunning;
 
-  /** The latest start, while a run has not ended. */
+  /** When a node read the latest start, while a run has not ended. */
   long startedNanos;
 
   /**
@@ -98,7 +98,7 @@ final class Job {
 
   /** Counts the runs since the last report whose grace is over. None is due while one goes on. */
   long missedRuns(ShardClock clock) {
-    long fromNanos = isRunning ? startedNanos : lastNanos;
+    long fromNanos = isRunning && startedNanos - lastNanos > 0 ? startedNanos : lastNanos;
     long lateNanos = clock.nowNanos() - graceNanos - fromNanos;
     if (lateNanos <= 0 || (isRunning && lateNanos + graceNanos < waitNanos(clock))) {
       return 0;

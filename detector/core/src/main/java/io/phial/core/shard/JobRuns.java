@@ -8,6 +8,10 @@ import java.util.Objects;
 /**
  * Applies the starts and ends of runs to the jobs of a shard. Only a success makes a DEAD job
  * ALIVE. Use it only on the shard's thread.
+ *
+ * <p>A report may wait for its owner for up to a minute. A run's duration therefore counts between
+ * the instants {@code readNanos}, at which nodes read its reports. Deadlines count from a report's
+ * arrival here, because the next report may be as late.
  */
 public final class JobRuns {
 
@@ -29,9 +33,9 @@ public final class JobRuns {
     return job != null && job.isRunning;
   }
 
-  /** Returns the time since the start of a job's run, or -1 if none is going on. */
-  public long runningNanos(int row, long nowNanos) {
-    return isRunning(row) ? Math.max(0, nowNanos - job(row).startedNanos) : -1;
+  /** Returns the time from the start of a job's run to an instant, or -1 if none is going on. */
+  public long runningNanos(int row, long atNanos) {
+    return isRunning(row) ? Math.max(0, atNanos - job(row).startedNanos) : -1;
   }
 
   /** Returns whether the client is a job whose schedule comes from an operator. */
@@ -45,7 +49,7 @@ public final class JobRuns {
   }
 
   /** A run has started. */
-  public void onStart(int row, long nowNanos) {
+  public void onStart(int row, long readNanos, long nowNanos) {
     clock.input(nowNanos);
     Job job = job(row);
     Verdict verdict = judge.verdict(row);
@@ -57,7 +61,7 @@ public final class JobRuns {
       job.restart(nowNanos);
     }
     job.isRunning = true;
-    job.startedNanos = nowNanos;
+    job.startedNanos = readNanos;
     if (verdict == Verdict.DEAD) {
       job.missedBeforeRun = missed;
       judge.retire(row, clock.nowNanos());
@@ -69,26 +73,25 @@ public final class JobRuns {
   }
 
   /** A run has succeeded. */
-  public void onSuccess(int row, long nowNanos) {
-    String reason = "run succeeded" + end(row, nowNanos);
+  public void onSuccess(int row, long readNanos, long nowNanos) {
+    String reason = "run succeeded" + end(row, readNanos, nowNanos);
     String rest = job(row).hasDeadline() ? "" : "; it has no schedule, so no run is due";
     change(row, Verdict.ALIVE, Evidence.REPORTED, reason + rest);
   }
 
   /** A run has failed, for a reason that may be empty. */
-  public void onFailure(int row, String how, long nowNanos) {
+  public void onFailure(int row, String how, long readNanos, long nowNanos) {
     String failed = judge.verdict(row) == Verdict.DEAD ? "still failing: run failed" : "run failed";
-    String reason = failed + end(row, nowNanos) + (how.isEmpty() ? "" : ": " + how);
+    String reason = failed + end(row, readNanos, nowNanos) + (how.isEmpty() ? "" : ": " + how);
     change(row, Verdict.DEAD, Evidence.REPORTED, reason);
   }
 
   /** Ends the run, and returns the words for its duration if it has reported its start. */
-  private String end(int row, long nowNanos) {
+  private String end(int row, long readNanos, long nowNanos) {
     clock.input(nowNanos);
-    Job job = job(row);
-    long nanos = job.isRunning ? nowNanos - job.startedNanos : -1;
+    long nanos = runningNanos(row, readNanos);
     if (judge.verdict(row) == Verdict.LEFT) {
-      onStart(row, nowNanos);
+      onStart(row, readNanos, nowNanos);
     } else {
       count(row);
     }

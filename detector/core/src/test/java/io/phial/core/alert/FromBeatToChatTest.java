@@ -94,7 +94,7 @@ class FromBeatToChatTest {
   private void runJob(String id, int everySeconds) {
     var schedule = new Schedule("", "", everySeconds * SECOND, 5 * SECOND, 0);
     int row = shard.declareJob(ClientSpec.of(id).withSchedule(schedule), nowNanos);
-    shard.runs().onSuccess(row, nowNanos);
+    shard.runs().onSuccess(row, nowNanos, nowNanos);
   }
 
   private Health healthOf(String id) {
@@ -492,7 +492,7 @@ class FromBeatToChatTest {
     cutOff(true);
     isChatAway = true;
     pass(1);
-    shard.runs().onFailure(shard.rowOf("failed"), "exit code 1", nowNanos);
+    shard.runs().onFailure(shard.rowOf("failed"), "exit code 1", nowNanos, nowNanos);
     pass(89);
     assertThat(shard.verdict(shard.rowOf("ran"))).isEqualTo(Verdict.DEAD);
 

@@ -156,7 +156,7 @@ class HundredDaysOfAlertsTest {
         if (daysOff.contains(date)) {
           missedRuns.add(new Event(id, second));
         } else {
-          shard.runs().onSuccess(shard.rowOf(id), nowNanos());
+          shard.runs().onSuccess(shard.rowOf(id), nowNanos(), nowNanos());
         }
         date = date.plusDays(1);
         plan();

@@ -75,6 +75,26 @@ class JobRunsTest {
   }
 
   @Test
+  void shouldMeasureARunBetweenTheTimesThatItsReportsWereRead() {
+    reportLate(START, 20_000);
+    f.pass(3_000);
+    reportLate(SUCCESS, 10_000);
+
+    assertThat(f.verdicts()).containsExactly(ALIVE, ALIVE);
+    assertThat(reasons().get(1)).startsWith("run succeeded after 24");
+    assertThat(f.runs.get(0).durationNanos()).isBetween(24 * SECOND, 25 * SECOND);
+  }
+
+  /** The access node keeps the report while the owner takes none. One more second passes. */
+  private void reportLate(Report.Run.Step step, long millis) {
+    f.n1.isQueueFull = true;
+    f.n3.request(new Report.Run(HOURLY, Caller.UNKNOWN, step, 0, new byte[0]));
+    f.pass(millis);
+    f.n1.isQueueFull = false;
+    f.pass(1_000);
+  }
+
+  @Test
   void shouldEndARunThatHangsDespiteMoreStartsAndATakeover() throws Exception {
     report(HOURLY, START);
     f.pass(20_000);

@@ -37,7 +37,7 @@ class BlindPeriodsTest {
   private int job(int intervalSeconds, int graceSeconds) {
     var schedule = new Schedule("", "", intervalSeconds * SECOND, graceSeconds * SECOND, 0);
     int row = f.shard.declareJob(ClientSpec.of("job").withSchedule(schedule), f.now);
-    f.shard.runs().onSuccess(row, f.now);
+    f.shard.runs().onSuccess(row, f.now, f.now);
     return row;
   }
 
@@ -302,7 +302,7 @@ class BlindPeriodsTest {
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
     assertThat(f.shard.isOutOfSight(job)).isTrue();
 
-    f.shard.runs().onSuccess(job, f.now);
+    f.shard.runs().onSuccess(job, f.now, f.now);
     f.pass(31 * SECOND);
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
     assertThat(f.shard.isOutOfSight(job)).isFalse();
@@ -509,7 +509,7 @@ class BlindPeriodsTest {
     var schedule = new Schedule("2 8 * * *", "UTC", 0, 4 * SECOND, 0);
     int row = f.shard.declareJob(ClientSpec.of("job").withSchedule(schedule), f.now);
     int service = timeout(200);
-    f.shard.runs().onSuccess(row, f.now);
+    f.shard.runs().onSuccess(row, f.now, f.now);
     f.pass(20 * SECOND);
     error[0] = 0;
     assertDeadIn(row, 104);

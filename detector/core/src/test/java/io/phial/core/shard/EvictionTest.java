@@ -26,7 +26,7 @@ class EvictionTest implements VerdictSink {
   void shouldKeepADeadJobUntilItIsRetired() {
     ShardFixture f = new ShardFixture();
     int row = f.shard.declareJob(JOB, f.now);
-    f.shard.runs().onFailure(row, "", f.now);
+    f.shard.runs().onFailure(row, "", f.now, f.now);
     f.pass(2 * ShardFixture.OPTIONS.deadRetentionNanos());
     assertThat(f.shard.record(row, "n1", f.now, 1).expires()).isFalse();
   }
@@ -35,7 +35,7 @@ class EvictionTest implements VerdictSink {
   void shouldDropADeadJobLastAndAnExpectedClientNever() {
     shard.keepListed(Set.of("expected"));
     shard.onMissing("expected", 0);
-    shard.runs().onFailure(shard.declareJob(JOB, 0), "", 0);
+    shard.runs().onFailure(shard.declareJob(JOB, 0), "", 0, 0);
     shard.onGoodbye(shard.register(ShardFixture.udp("left", 0), 0), 0);
 
     shard.register(ShardFixture.udp("a", 0), 0);

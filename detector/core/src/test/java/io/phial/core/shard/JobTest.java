@@ -27,7 +27,7 @@ class JobTest {
 
   private int succeed(ClientSpec spec) {
     int row = f.shard.declareJob(spec, f.now);
-    f.shard.runs().onSuccess(row, f.now);
+    f.shard.runs().onSuccess(row, f.now, f.now);
     return row;
   }
 

@@ -269,7 +269,7 @@ class CronTest {
       int run = now % (60 * SECOND) == 20 * SECOND ? runs.indexOf(from + now / MILLI - 20_000) : -1;
       for (int job = 0; run >= 0 && job <= runs.size(); job++) {
         if (job != run) {
-          shard.runs().onSuccess(shard.rowOf("j" + job), now);
+          shard.runs().onSuccess(shard.rowOf("j" + job), now, now);
         }
       }
     }
