@@ -39,6 +39,14 @@ final class Job {
   /** The end of the last run, the oldest start without an end, or the start of the schedule. */
   long lastNanos;
 
+  /**
+   * When a node read the report that set {@link #lastNanos} last, if this shard has applied one.
+   * That is earlier if the report had to wait.
+   */
+  private long readNanos;
+
+  private boolean hasReported;
+
   boolean isRunning;
 
   /** When a node read the latest start, while a run has not ended. */
@@ -69,6 +77,16 @@ final class Job {
     missedBeforeRun = -1;
     lastNanos = atNanos;
     forgetNextRun();
+  }
+
+  void onReport(long readAtNanos) {
+    readNanos = readAtNanos;
+    hasReported = true;
+  }
+
+  /** Returns the time since the last report was read. A schedule's start is no report. */
+  long silenceNanos(long nowNanos) {
+    return hasReported ? Math.max(0, nowNanos - readNanos) : Shard.SILENCE_UNKNOWN;
   }
 
   void forgetNextRun() {

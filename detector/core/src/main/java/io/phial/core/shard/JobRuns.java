@@ -9,9 +9,9 @@ import java.util.Objects;
  * Applies the starts and ends of runs to the jobs of a shard. Only a success makes a DEAD job
  * ALIVE. Use it only on the shard's thread.
  *
- * <p>A report may wait for its owner for up to a minute. A run's duration therefore counts between
- * the instants {@code readNanos}, at which nodes read its reports. Deadlines count from a report's
- * arrival here, because the next report may be as late.
+ * <p>A report may wait for its owner for up to a minute. {@code readNanos} is when its access node
+ * read it, and decides the order of reports and the duration of a run. Deadlines count from the
+ * report's arrival here, because the next report may be just as late.
  */
 public final class JobRuns {
 
@@ -59,6 +59,7 @@ public final class JobRuns {
     count(row);
     if (!keepsDeadline) {
       job.restart(nowNanos);
+      job.onReport(readNanos);
     }
     job.isRunning = true;
     job.startedNanos = readNanos;
@@ -96,6 +97,7 @@ public final class JobRuns {
       count(row);
     }
     clients.jobs().restart(row, nowNanos);
+    job(row).onReport(readNanos);
     return nanos < 0 ? "" : " after " + DurationText.rounded(nanos);
   }
 

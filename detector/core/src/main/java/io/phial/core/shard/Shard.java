@@ -464,11 +464,14 @@ public final class Shard {
 
   /**
    * Returns the time since this shard last heard a client, or {@link #SILENCE_UNKNOWN} during an
-   * announced silence and until the first beat after a takeover.
+   * announced silence and until the first beat after a takeover. A beat or run that came late
+   * counts from when its access node read it.
    */
   public long silenceNanos(int row, long nowNanos) {
     records.check(row);
-    long nanos = nowNanos - clients.lastReportNanos(row);
+    Job job = clients.jobs().of(row);
+    long nanos =
+        job == null ? nowNanos - clients.lastArrivalNanos(row) : job.silenceNanos(nowNanos);
     return nanos < 0 || clients.is(row, RowFlags.UNHEARD) ? SILENCE_UNKNOWN : nanos;
   }
 

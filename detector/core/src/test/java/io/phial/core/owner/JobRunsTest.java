@@ -25,6 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The fixture's time of day starts at 08:00:01 UTC on Friday, 15 January 2027. */
 class JobRunsTest {
@@ -85,10 +88,81 @@ class JobRunsTest {
     assertThat(f.runs.get(0).durationNanos()).isBetween(24 * SECOND, 25 * SECOND);
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"SUCCESS", "FAILURE"})
+  void shouldTakeAnEndThatWasReadBeforeItsStartArrived(Report.Run.Step end) {
+    f.n1.isQueueFull = true;
+    send(START);
+    f.pass(3_000);
+    List<Reply> replies = send(end);
+    f.pass(2_000);
+    f.n1.isQueueFull = false;
+    f.pass(40_000);
+
+    assertThat(replies).containsExactly(Reply.APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, end == SUCCESS ? ALIVE : DEAD);
+    assertThat(reasons().get(1)).contains(" after 3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldTakeAnEndThatWaitedInAnotherNodeThanItsLateStart(boolean isTakenOver)
+      throws Exception {
+    f.n1.isQueueFull = true;
+    send(START);
+    f.pass(3_000);
+    long sentNanos = f.now;
+    f.pass(2_000);
+    f.n1.isQueueFull = false;
+    f.pass(1_000);
+    if (isTakenOver) {
+      killOwner();
+      f.pass(1_000);
+    } else {
+      f.pass(35_000);
+      assertThat(f.verdict()).isEqualTo(DEAD);
+    }
+
+    assertThat(f.n2.request(run(FAILURE), f.now - sentNanos)).containsExactly(Reply.APPLIED);
+    assertThat(f.lastEvent().change().reason()).contains("run failed");
+  }
+
+  @Test
+  void shouldTakeARunThatWasReadBeforeItsExpectedJobWasListed() {
+    f.n1.isQueueFull = true;
+    List<Reply> replies = send(FAILURE);
+    f.pass(1_000);
+    expectFor(2, Map.of(ID, SOON));
+    f.n1.isQueueFull = false;
+    f.pass(1_000);
+
+    assertThat(replies).containsExactly(Reply.APPLIED);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotEndAFailureWithASuccessThatWasSentBeforeIt() {
+    long sentNanos = f.now;
+    f.pass(1_000);
+    reportLate(FAILURE, 5_000);
+
+    assertThat(f.n2.request(run(SUCCESS), f.now - sentNanos))
+        .containsExactly(Reply.Status.OUTDATED);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  private List<Reply> send(Report.Run.Step step) {
+    return f.n3.request(run(step));
+  }
+
+  private static Report run(Report.Run.Step step) {
+    return new Report.Run(HOURLY, Caller.UNKNOWN, step, 0, new byte[0]);
+  }
+
   /** The access node keeps the report while the owner takes none. One more second passes. */
   private void reportLate(Report.Run.Step step, long millis) {
     f.n1.isQueueFull = true;
-    f.n3.request(new Report.Run(HOURLY, Caller.UNKNOWN, step, 0, new byte[0]));
+    send(step);
     f.pass(millis);
     f.n1.isQueueFull = false;
     f.pass(1_000);
