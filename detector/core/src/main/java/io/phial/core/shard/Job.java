@@ -39,10 +39,7 @@ final class Job {
   /** The end of the last run, the oldest start without an end, or the start of the schedule. */
   long lastNanos;
 
-  /**
-   * When a node read the report that set {@link #lastNanos} last, if this shard has applied one.
-   * That is earlier if the report had to wait.
-   */
+  /** When the access node read the last end or first start of a run. Unset before any report. */
   private long readNanos;
 
   private boolean hasReported;
