@@ -3,6 +3,7 @@ package io.phial.core.owner;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
 import java.util.Iterator;
@@ -23,6 +24,10 @@ final class Precedence {
 
   private static final int ENTRIES_MAX = 1 << 15;
 
+  /** The steps of a run, from the one that can be spared best to the one that must not be lost. */
+  private static final List<Step> BY_GRAVITY =
+      List.of(Step.LOG, Step.START, Step.SUCCESS, Step.FAILURE);
+
   /** How much a report may change. */
   enum Weight {
     /** A plain beat ends neither a statement nor a death that may be newer. */
@@ -37,8 +42,19 @@ final class Precedence {
    * A statement, or a death by silence.
    *
    * @param source the statement's connection or session, whose reports are in order; or null
+   * @param step what a job has reported; or null
+   * @param earliestNanos the earliest time at which the statement may have been sent
    */
-  private record Entry(long atNanos, boolean isStatement, @Nullable Object source) {}
+  private record Entry(
+      long atNanos,
+      boolean isStatement,
+      @Nullable Object source,
+      @Nullable Step step,
+      long earliestNanos) {
+    Entry(long atNanos, boolean isStatement) {
+      this(atNanos, isStatement, null, null, atNanos);
+    }
+  }
 
   private final Map<String, Entry> entries = new LinkedHashMap<>();
 
@@ -51,16 +67,22 @@ final class Precedence {
   private @Nullable Entry evicted;
 
   void onStatement(String id, Delivery statement) {
-    put(id, new Entry(statement.readNanos(), true, source(statement)));
+    onStatement(id, statement, null);
+  }
+
+  void onStatement(String id, Delivery statement, @Nullable Step step) {
+    put(
+        id,
+        new Entry(statement.readNanos(), true, source(statement), step, statement.earliestNanos()));
   }
 
   /** Notes a statement that the previous owner applied. */
   void onRestored(String id, long atNanos) {
-    put(id, new Entry(atNanos, true, null));
+    put(id, new Entry(atNanos, true));
   }
 
   void onDeath(String id, long nowNanos) {
-    put(id, new Entry(nowNanos, false, null));
+    put(id, new Entry(nowNanos, false));
   }
 
   void onRunEnded(String id, long incarnation, long nowNanos) {
@@ -88,7 +110,7 @@ final class Precedence {
     if (entries.size() > ENTRIES_MAX) {
       Entry oldest = entries.remove(entries.keySet().iterator().next());
       if (evicted == null || Objects.requireNonNull(oldest).atNanos - evicted.atNanos > 0) {
-        evicted = new Entry(Objects.requireNonNull(oldest).atNanos, true, null);
+        evicted = new Entry(Objects.requireNonNull(oldest).atNanos, true);
       }
     }
   }
@@ -108,6 +130,19 @@ final class Precedence {
         && delivery.earliestNanos() - entry.atNanos < 0
         && (entry.isStatement || weight == Weight.BEAT)
         && (entry.source == null || !entry.source.equals(source(delivery)));
+  }
+
+  /**
+   * Whether a job's report is graver than its last one, and cannot have waited since before that
+   * one may have been sent. Reports that have waited in the same stall have no known order, so the
+   * graver one counts: a result ends a start, and a failure follows a success.
+   */
+  boolean outranksLastStep(String id, Delivery delivery, Step step) {
+    Entry last = entries.get(id);
+    return last != null
+        && last.step != null
+        && BY_GRAVITY.indexOf(step) > BY_GRAVITY.indexOf(last.step)
+        && last.earliestNanos - delivery.earliestNanos() <= LATE_NANOS;
   }
 
   /** Whether a report may be older than a beat that arrived this long ago. */

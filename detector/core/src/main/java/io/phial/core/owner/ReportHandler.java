@@ -236,7 +236,7 @@ final class ReportHandler {
 
   /** A plain beat is a successful run, and declares nothing. */
   private Reply onBeatOfJob(Delivery delivery, Report.DeclaredBeat beat, int row, long nowNanos) {
-    if (isOutdated(delivery, Weight.RUN, row, nowNanos)) {
+    if (isOutdated(delivery, Step.SUCCESS, Weight.RUN, row, nowNanos)) {
       return Status.OUTDATED;
     }
     actions.onPayload(shard.id(row), beat.protocol(), beat.payload(), nowNanos);
@@ -258,7 +258,7 @@ final class ReportHandler {
     if (isFromReplaced(delivery, row)) {
       return Status.REPLACED;
     }
-    boolean isOutdated = isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
+    boolean isOutdated = isOutdated(delivery, Step.FAILURE, Weight.STATEMENT, row, nowNanos);
     if (isFromHolder(delivery, row)) {
       shard.attach(row, null);
     }
@@ -278,10 +278,11 @@ final class ReportHandler {
     String id = shard.id(row);
     actions.onRunEnded(id);
     Report report = delivery.report();
+    Step step = failure == null ? Step.SUCCESS : Step.FAILURE;
     note(
         id,
         new JobReport(
-            failure == null ? Step.SUCCESS : Step.FAILURE,
+            step,
             shard.runs().runningNanos(row, delivery.readNanos()),
             report instanceof Report.Run run ? run.exitCode() : 0,
             failure == null ? "" : failure,
@@ -292,7 +293,7 @@ final class ReportHandler {
     } else {
       shard.runs().onFailure(row, failure, delivery.readNanos(), nowNanos);
     }
-    precedence.onStatement(id, delivery);
+    precedence.onStatement(id, delivery, step);
     changed.add(id);
   }
 
@@ -364,6 +365,11 @@ final class ReportHandler {
     return delivery.report().from() instanceof Sender.Connected
         && holder(row) != null
         && !isFromHolder(delivery, row);
+  }
+
+  private boolean isOutdated(Delivery delivery, Step step, Weight weight, int row, long nowNanos) {
+    return isOutdated(delivery, weight, row, nowNanos)
+        && !precedence.outranksLastStep(shard.id(row), delivery, step);
   }
 
   /** The one place that decides whether a report is old news. */
@@ -555,7 +561,7 @@ final class ReportHandler {
     } else if (known != null && known.isJob() && isRepeat(run, known, listedRow, nowNanos)) {
       // This run has started already or has just ended, so the report is a copy or was overtaken.
       return Reply.APPLIED;
-    } else if (isOutdated(delivery, Weight.RUN, listedRow, nowNanos)) {
+    } else if (isOutdated(delivery, run.step(), Weight.RUN, listedRow, nowNanos)) {
       return Status.OUTDATED;
     }
     Holder holder = holder(listedRow);
@@ -578,7 +584,7 @@ final class ReportHandler {
     } else if (run.step() == Step.START) {
       startRun(delivery, row, nowNanos);
     }
-    precedence.onStatement(spec.id(), delivery);
+    precedence.onStatement(spec.id(), delivery, run.step());
     changed.add(spec.id());
     return Reply.APPLIED;
   }

@@ -13,6 +13,7 @@ import static io.phial.core.report.Report.Run.Step.START;
 import static io.phial.core.report.Report.Run.Step.SUCCESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -149,6 +151,53 @@ class JobRunsTest {
     assertThat(f.n2.request(run(SUCCESS), f.now - sentNanos))
         .containsExactly(Reply.Status.OUTDATED);
     assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "START SUCCESS, ALIVE, run succeeded",
+    "START FAILURE, DEAD, run failed",
+    "START LOG SUCCESS, ALIVE, run succeeded",
+    "LOG FAILURE, DEAD, run failed",
+    "SUCCESS START, ALIVE, run succeeded",
+    "SUCCESS FAILURE, DEAD, run failed",
+    "FAILURE SUCCESS, DEAD, run failed"
+  })
+  void shouldLetTheGravestReportOfOneStallCount(String steps, Verdict verdict, String reason) {
+    send(FAILURE);
+    f.pass(1_000);
+    long stallNanos = f.now;
+    f.pass(3_000);
+    for (String step : steps.split(" ", -1)) {
+      f.n3.request(run(Report.Run.Step.valueOf(step)), f.now - stallNanos);
+    }
+    f.pass(40_000);
+
+    assertThat(f.verdict()).isEqualTo(verdict);
+    assertThat(reasons()).hasSize(steps.equals("SUCCESS FAILURE") ? 3 : 2);
+    assertThat(f.lastEvent().change().reason()).contains(reason);
+  }
+
+  @Test
+  void shouldEndARunWithABeatOrAFailureFromTheSameStall() {
+    Report failure = new Report.Failure(new Sender.Named(ID), "disk full");
+    for (Report end : List.of(ClusterFixture.http(ClientSpec.of(ID)), failure)) {
+      long stallNanos = f.now;
+      f.pass(3_000);
+      f.n3.request(run(START), f.now - stallNanos);
+      assertThat(f.n3.request(end, f.now - stallNanos)).containsExactly(Reply.APPLIED);
+    }
+    assertThat(f.lastEvent().change().reason()).endsWith("disk full");
+  }
+
+  @Test
+  void shouldNotEndARunWithAResultThatMayBeOlderThanItsTimelyStart() {
+    long stallNanos = f.now;
+    f.pass(3_000);
+    send(START);
+
+    assertThat(f.n2.request(run(SUCCESS), f.now - stallNanos))
+        .containsExactly(Reply.Status.OUTDATED);
   }
 
   private List<Reply> send(Report.Run.Step step) {
