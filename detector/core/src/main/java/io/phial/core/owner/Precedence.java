@@ -24,7 +24,7 @@ final class Precedence {
 
   private static final int ENTRIES_MAX = 1 << 15;
 
-  /** The steps of a run, from the one that can be spared best to the one that must not be lost. */
+  /** The steps of a run, ordered by how bad it is to lose them. The worst comes last. */
   private static final List<Step> BY_GRAVITY =
       List.of(Step.LOG, Step.START, Step.SUCCESS, Step.FAILURE);
 
@@ -133,9 +133,9 @@ final class Precedence {
   }
 
   /**
-   * Whether a job's report is graver than its last one, and cannot have waited since before that
-   * one may have been sent. Reports that have waited in the same stall have no known order, so the
-   * graver one counts: a result ends a start, and a failure follows a success.
+   * Whether a job's report counts although it may be older than the last one. Reports that have
+   * waited in the same stall have no known order. So a result still ends a start, and a failure
+   * still follows a success. A report that may have waited since before that stall does not count.
    */
   boolean outranksLastStep(String id, Delivery delivery, Step step) {
     Entry last = entries.get(id);
