@@ -83,6 +83,11 @@ final class ChangeTracker {
       } else if (isJudgedAgain(client, last)) {
         return false;
       }
+    } else if (last == null && hasStartedUnseen(event)) {
+      out.onChange(
+          new ClientChange(
+              client.id(), Verdict.UNKNOWN, Verdict.ALIVE, "started", at, false, true));
+      from = Verdict.ALIVE;
     }
     differences.remove(client.id());
     long certainMillis =
@@ -106,6 +111,11 @@ final class ChangeTracker {
     }
     // A client's former node may suspect it just after its new node has seen it end.
     return event.atMillis() < (event.subject().isGone() ? last.certainMillis : last.atMillis);
+  }
+
+  // The event of a start can die with its node, and the client may end before a list shows it.
+  private boolean hasStartedUnseen(NodeJson.Event event) {
+    return hasWholeBaseline && (event.from() == Verdict.ALIVE || event.from() == Verdict.SUSPECT);
   }
 
   private static boolean hasRestartedUnseen(NodeJson.Event event, Last last) {

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Times are seconds on both clocks. Inferred changes end in a question mark. */
 class ChangeTrackerTest implements GroupListener {
@@ -114,6 +116,24 @@ class ChangeTrackerTest implements GroupListener {
     event(22, "b SUSPECT");
     event(23, "b DEAD");
     assertThat(reported).containsExactly("b DEAD");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ALIVE, DEAD", "ALIVE, LEFT", "ALIVE, SUSPECT", "SUSPECT, DEAD"})
+  void shouldReportAStartThatDiedWithItsNode(Verdict from, Verdict to) {
+    list(0, false);
+    tracker.onEvent(
+        new NodeJson.Event("n", 1, 5_000, true, from, client("a " + to), 1, false), 5 * SECOND);
+    assertThat(reported).containsExactly("a ALIVE?", "a " + to);
+  }
+
+  @Test
+  void shouldInventNoStartForAClientThatTheFirstListMayHaveLacked() {
+    list(0, true);
+    tracker.onEvent(
+        new NodeJson.Event("n", 1, 5_000, true, Verdict.ALIVE, client("a DEAD"), 1, false),
+        5 * SECOND);
+    assertThat(reported).containsExactly("a DEAD");
   }
 
   @Test
