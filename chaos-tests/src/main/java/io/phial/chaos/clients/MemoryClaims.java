@@ -65,8 +65,7 @@ final class MemoryClaims {
       putAll(nodes, 5_000, i -> declare.apply(i % 100) + (i / 100 % 50 + 1) + "s");
       double fewMillis = medianChangeMillis(nodes.get(0));
       putAll(nodes, JOBS, declare);
-      assertTrue(
-          Poll.until(LIMIT, () -> listed(nodes.get(0), "UNKNOWN") == JOBS), "not all are listed");
+      awaitListed(nodes.get(0), "UNKNOWN", JOBS);
       claims.atMost(
           "time of a change with 20,000 jobs, against 100",
           2,
@@ -115,10 +114,10 @@ final class MemoryClaims {
       String options = "--protocol=udp --interval=10s --starts-per-second=3000 --clients=";
       try (Program fleet = Program.bench(cluster, 512, ports, options + clients)) {
         fleet.awaitRegistered(clients, LIMIT);
-        assertTrue(Poll.until(LIMIT, () -> listed(staying.get(0), "ALIVE") == clients));
+        awaitListed(staying.get(0), "ALIVE", clients);
         fleet.process().kill();
       }
-      assertTrue(Poll.until(LIMIT, () -> listed(staying.get(0), "DEAD") == clients));
+      awaitListed(staying.get(0), "DEAD", clients);
       cluster.restart(away);
       long missing = 0;
       List<List<JsonNode>> histories = new ArrayList<>();
@@ -207,6 +206,13 @@ final class MemoryClaims {
     Stream<String> common = Stream.of("events.print=false", "node.data-dir={data}");
     return ImageJvm.cluster(claims.seed())
         .withSettings(Stream.concat(common, Stream.of(settings)).toList());
+  }
+
+  private static void awaitListed(DemoNode node, String verdict, int clients)
+      throws InterruptedException {
+    if (!Poll.until(LIMIT, () -> listed(node, verdict) == clients)) {
+      assertEquals(clients, listed(node, verdict), verdict + " clients; -1 is no whole answer");
+    }
   }
 
   private static long listed(DemoNode node, String verdict) throws InterruptedException {
