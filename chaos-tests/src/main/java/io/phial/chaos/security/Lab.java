@@ -67,7 +67,9 @@ final class Lab implements AutoCloseable {
     for (String protocol : PROTOCOLS) {
       startFleet(protocol, clients);
     }
-    await("registered clients", () -> sum("registered") == (long) clients * PROTOCOLS.size());
+    // Eight cold JVMs and 4,000 TLS handshakes take minutes on two slow cores.
+    long all = (long) clients * PROTOCOLS.size();
+    await("registered clients", Duration.ofMinutes(15), () -> sum("registered") == all);
     String session = "/v1/sessions?id=bank/overheard&interval=10m";
     keys.write(
         "session.json",
