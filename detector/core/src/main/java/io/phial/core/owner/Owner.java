@@ -36,6 +36,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
@@ -431,6 +432,11 @@ public final class Owner {
    * @param lagNanos for how long reports may be missing, from other nodes or from this one
    */
   public void onTick(long lagNanos, long nowNanos) {
+    onTick(lagNanos, nowNanos, () -> true);
+  }
+
+  /** As {@link #onTick(long, long)}, but defers the remaining verdicts once the time is up. */
+  public void onTick(long lagNanos, long nowNanos, BooleanSupplier hasTime) {
     if (nowNanos - tickNanos > FENCE_NANOS) {
       fencedUntilNanos = nowNanos + FENCE_NANOS;
       confirmations.onStall(fencedUntilNanos);
@@ -440,7 +446,13 @@ public final class Owner {
     }
     tickNanos = nowNanos;
     shard.blind().onLag(lagNanos, nowNanos);
-    shard.onTick(nowNanos);
+    shard.onTick(
+        nowNanos,
+        () -> {
+          // Most of a verdict's cost is here.
+          saveChanges(nowNanos);
+          return hasTime.getAsBoolean();
+        });
     saveChanges(nowNanos);
     if (!jobsToLoad.isEmpty() && !isFenced(nowNanos)) {
       List<String> ids = List.copyOf(jobsToLoad);

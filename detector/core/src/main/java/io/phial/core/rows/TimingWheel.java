@@ -31,6 +31,7 @@ public final class TimingWheel {
   private final long startNanos;
   private final int[] heads = new int[FIRING + 1];
   private long tick;
+  private long target;
 
   public TimingWheel(RowStorage table, long tickNanos, long startNanos) {
     this.table = table;
@@ -111,7 +112,7 @@ public final class TimingWheel {
    * @return the number of rows examined
    */
   public int advance(long nowNanos, int budget, Due due) {
-    long target = Math.max(0, nowNanos - startNanos) / tickNanos;
+    target = Math.max(0, nowNanos - startNanos) / tickNanos;
     int seen = fire(nowNanos, budget, due);
     while (tick < target && seen < budget) {
       tick++;
@@ -122,6 +123,11 @@ public final class TimingWheel {
       seen += fire(nowNanos, budget - seen, due);
     }
     return seen;
+  }
+
+  /** Returns how far the last {@link #advance} stayed behind its time, for lack of budget. */
+  public long lagNanos() {
+    return (target - tick) * tickNanos;
   }
 
   private int fire(long nowNanos, int budget, Due due) {

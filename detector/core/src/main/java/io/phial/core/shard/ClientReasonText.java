@@ -3,7 +3,6 @@ package io.phial.core.shard;
 import io.phial.Verdict;
 import io.phial.common.DurationText;
 import io.phial.core.blind.BlindCause;
-import java.util.Locale;
 
 /** Builds the human-readable reasons for verdicts. */
 final class ClientReasonText {
@@ -182,6 +181,8 @@ final class ClientReasonText {
   }
 
   private static String number(double value) {
-    return String.format(Locale.ROOT, "%.1f", value);
+    // String.format takes microseconds, and a flood of verdicts needs this twice for each.
+    long tenths = Math.round(value * 10);
+    return tenths / 10 + "." + tenths % 10;
   }
 }

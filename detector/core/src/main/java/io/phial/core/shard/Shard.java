@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.LongUnaryOperator;
@@ -49,6 +50,7 @@ public final class Shard {
   public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
 
   private static final int DUE_PER_TICK = 20_000;
+  private static final int DUE_PER_STEP = 50;
 
   private final BlindPeriods blind;
   private final ShardClock clock;
@@ -448,13 +450,16 @@ public final class Shard {
 
   /**
    * Returns the causes that have lasted for {@link BlindPeriods#PATIENCE_NANOS}, or have postponed
-   * a verdict for so long. Each must become an alert.
+   * a verdict for so long. Each must become an alert. Being that far behind with the due rows
+   * counts as a stall.
    */
   public List<Blindness> blindness(long nowNanos) {
     List<Blindness> all = new ArrayList<>();
     for (BlindCause cause : BlindCause.values()) {
       int postponed = judge.marks().countPostponed(cause) + blind.countWaitsPostponed(cause);
-      boolean isOngoing = blind.hasLasted(cause, BlindPeriods.PATIENCE_NANOS, nowNanos);
+      boolean isOngoing =
+          blind.hasLasted(cause, BlindPeriods.PATIENCE_NANOS, nowNanos)
+              || (cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.PATIENCE_NANOS);
       if (postponed > 0 || isOngoing) {
         all.add(new Blindness(cause, postponed, isOngoing));
       }
@@ -477,13 +482,29 @@ public final class Shard {
 
   /** Processes expired deadlines. Call every {@link ShardOptions#tickNanos}. */
   public void onTick(long nowNanos) {
+    onTick(nowNanos, () -> true);
+  }
+
+  /**
+   * As {@link #onTick(long)}, for a caller with a real clock. A verdict costs a hundred times as
+   * much as a look at a healthy client. A tick that gave thousands would be a stall, which would
+   * postpone the verdicts that remain.
+   *
+   * @param mayGoOn asked after every {@value #DUE_PER_STEP} rows; false defers the rest
+   */
+  public void onTick(long nowNanos, BooleanSupplier mayGoOn) {
     if (clock.tick(nowNanos)) {
       if (clock.takeStep()) {
         clients.jobs().forEachRow(this::onClockStep);
       }
       broker.onTick();
       blind.onTick(nowNanos);
-      wheel.advance(nowNanos, DUE_PER_TICK, onDue);
+      for (int seen = 0; seen < DUE_PER_TICK; seen += DUE_PER_STEP) {
+        if (wheel.advance(nowNanos, DUE_PER_STEP, onDue) < DUE_PER_STEP
+            || !mayGoOn.getAsBoolean()) {
+          break;
+        }
+      }
     }
     clients.compact(onMoved);
   }

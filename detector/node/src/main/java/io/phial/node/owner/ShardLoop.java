@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jctools.queues.MpscArrayQueue;
@@ -363,7 +364,8 @@ public final class ShardLoop extends VerticleBase {
     } else if (nowNanos - nothingWaitedNanos < BEHIND_NANOS_MAX) {
       return;
     }
-    run((clients, now) -> owner.onTick(now - horizonNanos, now), nowNanos);
+    BooleanSupplier hasTime = () -> clock.getAsLong() - nowNanos < TURN_NANOS_MAX;
+    run((clients, now) -> owner.onTick(now - horizonNanos, now, hasTime), nowNanos);
     // The reports up to this horizon may still be queued, so it applies from the next tick.
     horizonNanos = horizon.getAsLong();
     gauges.onTick(owner);

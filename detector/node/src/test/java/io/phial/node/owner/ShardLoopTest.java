@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.Transport;
 import io.phial.Verdict;
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.Blindness;
 import io.phial.core.placement.View;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.store.RecordingStore;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -163,6 +166,39 @@ class ShardLoopTest {
       fallBehind();
     }
     assertThat(parts.verdict(id)).isNotEqualTo(Verdict.ALIVE);
+  }
+
+  private void registerCrowd(int clients) {
+    IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> "crowd-" + i)
+        .filter(other -> parts.shards.ofId(other).equals(shard))
+        .limit(clients)
+        .forEach(other -> parts.register(ShardsFixture.udp(other)));
+  }
+
+  @Test
+  void shouldNotStallItselfWithAFloodOfVerdicts() {
+    registerCrowd(3_000);
+    long crashNanos = parts.nowNanos;
+    parts.publishNanos = 500_000;
+    tick(Duration.ofSeconds(30));
+    assertThat(shard.shard().count(Verdict.DEAD)).isEqualTo(3_001);
+    assertThat(shard.shard().blind().causesAfter(crashNanos)).doesNotContainKey(BlindCause.STALL);
+  }
+
+  @Test
+  void shouldSaySoWhenItIsFarBehindWithItsVerdicts() {
+    registerCrowd(19_000);
+    parts.publishNanos = 3_000_000;
+    tick(Duration.ofSeconds(30));
+    assertThat(shard.shard().blindness(parts.nowNanos)).isEmpty();
+    tick(Duration.ofSeconds(30));
+    assertThat(shard.shard().blindness(parts.nowNanos))
+        .extracting(Blindness::cause)
+        .containsExactly(BlindCause.STALL);
+    tick(Duration.ofSeconds(90));
+    assertThat(shard.shard().count(Verdict.DEAD)).isEqualTo(19_001);
+    assertThat(shard.shard().blindness(parts.nowNanos)).isEmpty();
   }
 
   @Test

@@ -66,6 +66,9 @@ public final class ShardsFixture {
   final List<VerdictEvent> events = new ArrayList<>();
   long nowNanos;
 
+  /** The time that passes while an event is published. */
+  long publishNanos;
+
   private final RecordingStore store;
   private final JobFacts jobs = jobFacts();
   private final Takeover takeover;
@@ -117,6 +120,7 @@ public final class ShardsFixture {
     @Override
     public void publish(VerdictEvent event, boolean isPartial) {
       events.add(event);
+      nowNanos += publishNanos;
     }
 
     @Override
