@@ -450,8 +450,8 @@ public final class Shard {
 
   /**
    * Returns the causes that have lasted for {@link BlindPeriods#PATIENCE_NANOS}, or have postponed
-   * a verdict for so long. Each must become an alert. Being that far behind with the due rows
-   * counts as a stall.
+   * a verdict for so long. Each must become an alert. A backlog of verdicts that is this old counts
+   * as a stall.
    */
   public List<Blindness> blindness(long nowNanos) {
     List<Blindness> all = new ArrayList<>();
@@ -486,9 +486,8 @@ public final class Shard {
   }
 
   /**
-   * As {@link #onTick(long)}, for a caller with a real clock. A verdict costs a hundred times as
-   * much as a look at a healthy client. A tick that gave thousands would be a stall, which would
-   * postpone the verdicts that remain.
+   * As {@link #onTick(long)}, for a caller with a real clock. A tick that gave thousands of
+   * verdicts would take long enough to be a stall, and that would postpone the others.
    *
    * @param mayGoOn asked after every {@value #DUE_PER_STEP} rows; false defers the rest
    */
