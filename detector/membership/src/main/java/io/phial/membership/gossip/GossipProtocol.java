@@ -117,6 +117,10 @@ public final class GossipProtocol {
     } else if (frame instanceof Frame.Spoken spoken) {
       onSpoken(from, spoken, frame instanceof Frame.Beat, nowNanos);
     }
+    // The tick waits until the queued frames are read, which can take seconds when many nodes join.
+    if (heartbeats.isOverdue(nowNanos)) {
+      heartbeats.beat(nowNanos);
+    }
     gossipSender.flush(nowNanos);
   }
 

@@ -62,6 +62,11 @@ final class HeartbeatExchange {
     return sequence;
   }
 
+  /** True if a punctual tick would have sent the next beat by now. */
+  boolean isOverdue(long nowNanos) {
+    return nowNanos - dueNanos > options.tickNanos();
+  }
+
   /** Sends a beat to every observer if one is due. Does not catch up on missed beats. */
   void beat(long nowNanos) {
     if (nowNanos - dueNanos < 0) {
