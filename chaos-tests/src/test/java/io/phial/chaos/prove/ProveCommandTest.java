@@ -1,5 +1,6 @@
 package io.phial.chaos.prove;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.harness.Event;
@@ -92,7 +93,7 @@ class ProveCommandTest {
     }
     prove("--seed 1 --docs " + page);
     assertThat(page)
-        .content()
+        .content(UTF_8)
         .contains("5 claims: 2 hold, 2 failed, 1 could not be measured", "The jar was built from")
         .contains(
             "## sample", "|not a number|0|NaN|NO|", "|a \\| b|≥1|1.235|yes|", "|≤2 ms|1 ms|yes|")
