@@ -6,6 +6,7 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
+import io.phial.core.routing.StallWatch;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,6 +44,7 @@ final class Precedence {
    *
    * @param source the statement's connection or session, whose reports are in order; or null
    * @param step what a job has reported; or null
+   * @param origin the node that read the statement; empty if unknown
    * @param earliestNanos the earliest time at which the statement may have been sent
    */
   private record Entry(
@@ -50,9 +52,10 @@ final class Precedence {
       boolean isStatement,
       @Nullable Object source,
       @Nullable Step step,
+      String origin,
       long earliestNanos) {
     Entry(long atNanos, boolean isStatement) {
-      this(atNanos, isStatement, null, null, atNanos);
+      this(atNanos, isStatement, null, null, "", atNanos);
     }
   }
 
@@ -73,7 +76,13 @@ final class Precedence {
   void onStatement(String id, Delivery statement, @Nullable Step step) {
     put(
         id,
-        new Entry(statement.readNanos(), true, source(statement), step, statement.earliestNanos()));
+        new Entry(
+            statement.readNanos(),
+            true,
+            source(statement),
+            step,
+            statement.origin(),
+            statement.earliestNanos()));
   }
 
   /** Notes a statement that the previous owner applied. */
@@ -130,6 +139,19 @@ final class Precedence {
         && delivery.earliestNanos() - entry.atNanos < 0
         && (entry.isStatement || weight == Weight.BEAT)
         && (entry.source == null || !entry.source.equals(source(delivery)));
+  }
+
+  /**
+   * Whether another node read a job's last report while this one may have waited in a stall. {@link
+   * #LATE_NANOS} gives no leeway here, because that node may have confirmed its report.
+   */
+  boolean isOvertaken(String id, Delivery delivery) {
+    Entry last = entries.get(id);
+    return last != null
+        && last.step != null
+        && !last.origin.equals(delivery.origin())
+        && delivery.waitedNanos() > StallWatch.STALL_NANOS
+        && delivery.earliestNanos() - last.atNanos < 0;
   }
 
   /**

@@ -368,6 +368,9 @@ final class ReportHandler {
   }
 
   private boolean isOutdated(Delivery delivery, Step step, Weight weight, int row, long nowNanos) {
+    if (row != Shard.NONE && precedence.isOvertaken(shard.id(row), delivery)) {
+      return true;
+    }
     return isOutdated(delivery, weight, row, nowNanos)
         && !precedence.outranksLastStep(shard.id(row), delivery, step);
   }

@@ -200,6 +200,18 @@ class JobRunsTest {
         .containsExactly(Reply.Status.OUTDATED);
   }
 
+  @ParameterizedTest
+  @CsvSource({"FAILURE, SUCCESS", "SUCCESS, START"})
+  void shouldKeepAConfirmedReportThatCameJustAsAnotherNodeStalled(
+      Report.Run.Step old, Report.Run.Step confirmed) {
+    long stallNanos = f.now;
+    f.pass(50);
+    assertThat(send(confirmed)).containsExactly(Reply.APPLIED);
+    f.pass(3_000);
+
+    assertThat(f.n2.request(run(old), f.now - stallNanos)).containsExactly(Reply.Status.OUTDATED);
+  }
+
   private List<Reply> send(Report.Run.Step step) {
     return f.n3.request(run(step));
   }
