@@ -32,8 +32,8 @@ final class ApiOptions {
 
   private static final int CONNECT_MILLIS = 5000;
 
-  /** Longer than the largest {@code http.event-keep-alive}. */
-  private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(6);
+  /** A node may need minutes to copy a large database. */
+  private static final Duration DOWNLOAD_TIMEOUT = Duration.ofMinutes(6);
 
   @Mixin private NodeOption nodes;
 
@@ -102,15 +102,15 @@ final class ApiOptions {
 
   /** Opens a file that the node makes while it sends it. */
   InputStream download(String path, String type) throws IOException {
-    return send(connect("GET", path, type, STREAM_TIMEOUT, null));
+    return send(connect("GET", path, type, DOWNLOAD_TIMEOUT, null));
   }
 
-  /** Opens the stream of events. */
+  /** Opens the stream of events. A read of a quiet stream can time out. */
   InputStream stream(String path, @Nullable String lastEventId) throws IOException {
-    return send(connect("GET", path, "text/event-stream", STREAM_TIMEOUT, lastEventId));
+    return send(connect("GET", path, "text/event-stream", TIMEOUT, lastEventId));
   }
 
-  /** Tries the next node only if nothing was sent, so no change happens twice. */
+  /** Tries the next node if one does not answer. A change is sent only once. */
   private HttpURLConnection connect(
       String method, String path, String accept, Duration timeout, @Nullable String lastEventId)
       throws IOException {
@@ -122,6 +122,10 @@ final class ApiOptions {
       }
       try {
         request.connect();
+        if (method.equals("GET")) {
+          // The kernel of a frozen node still accepts connections.
+          request.getResponseCode();
+        }
         return request;
       } catch (IOException e) {
         if (left == 0) {

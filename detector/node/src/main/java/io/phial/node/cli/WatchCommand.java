@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -34,6 +35,9 @@ final class WatchCommand extends QueryCommand {
   private boolean hasConnected;
   private @Nullable String lastEventId;
 
+  /** The node whose stream is being read; empty after a break. */
+  private String node = "";
+
   /** Keeps a reconnect from replaying events from before the start, or counting them as missed. */
   private String since = "";
 
@@ -46,6 +50,9 @@ final class WatchCommand extends QueryCommand {
         if (!isDone()) {
           note("the node ended the stream");
         }
+      } catch (SocketTimeoutException e) {
+        // The cluster is quiet, or the node is frozen. Reopening the stream tells which.
+        continue;
       } catch (IOException e) {
         // Do not retry the first connection, so that a wrong address fails fast.
         if (!hasConnected) {
@@ -53,6 +60,7 @@ final class WatchCommand extends QueryCommand {
         }
         note(String.valueOf(e.getMessage()));
       }
+      node = "";
       if (!isDone()) {
         TimeUnit.SECONDS.sleep(RETRY_SECONDS);
       }
@@ -67,10 +75,12 @@ final class WatchCommand extends QueryCommand {
             .reduce(since, String::concat);
     InputStream body = api.stream("/v1/events" + query.replaceFirst("&", "?"), lastEventId);
     try (var lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8))) {
-      if (hasConnected) {
-        note("reconnected");
+      if (hasConnected && !node.equals(api.base())) {
+        note("reconnected to " + api.base());
       }
       hasConnected = true;
+      node = api.base();
+      String id = lastEventId;
       String event = "";
       String line;
       while (!isDone() && (line = lines.readLine()) != null) {
@@ -81,9 +91,12 @@ final class WatchCommand extends QueryCommand {
         } else if (since.isEmpty() && line.matches(": now [0-9]{1,18}")) {
           since = "&since=" + line.substring(6);
         } else if (line.startsWith("id: ")) {
-          lastEventId = line.substring(4);
+          id = line.substring(4);
         } else if (line.startsWith("data: ")) {
           data(event, line.substring(6));
+        } else if (line.isEmpty()) {
+          // Only a whole event moves the position, or a break within one would lose it.
+          lastEventId = id;
         }
       }
     }

@@ -496,6 +496,38 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldWatchAtTheNextNodeWhenOneFreezesInTheMiddleOfAnEvent() {
+    List<String> positions = new CopyOnWriteArrayList<>();
+    server.createContext(
+        "/frozen",
+        exchange -> {
+          positions.add(String.valueOf(exchange.getRequestHeaders().getFirst("last-event-id")));
+          if (positions.size() == 1) {
+            String text = ": now 7\n\nid: whole\n\nevent: verdict\nid: torn\n";
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write(text.getBytes(StandardCharsets.UTF_8));
+            exchange.getResponseBody().flush();
+          }
+        });
+    String healthy = "127.0.0.1:" + server.getAddress().getPort();
+
+    assertThat(phial.run("watch", api() + "frozen," + healthy, "--count=1")).isZero();
+    assertThat(positions).containsExactly("null", "whole");
+    assertThat(phial.errors()).contains("reconnected to http://" + healthy);
+    assertThat(asked).containsExactly("/v1/events?since=7");
+  }
+
+  @Test
+  void shouldRepeatAQueryButNoChangeAtTheNextNode() {
+    server.createContext("/mute", HttpExchange::close);
+    String both = api() + "mute,127.0.0.1:" + server.getAddress().getPort();
+
+    assertThat(phial.run("mute", both, "shop/", "--for=1h")).isEqualTo(Main.FAILED);
+    assertThat(asked).isEmpty();
+    assertThat(phial.run("members", both)).isZero();
+  }
+
+  @Test
   void shouldAcceptHttpsAndNameAWrongCharacter() {
     assertThat(phial.run("members", "--node=https://127.0.0.1:1")).isEqualTo(Main.FAILED);
     assertThat(phial.run("members", "--node=http://a_b;c")).isEqualTo(Main.MISUSED);
