@@ -29,7 +29,9 @@ class ForecastTest {
     for (double loss : List.of(0.0, 0.01, 0.1)) {
       var unreachableMillis = new DoubleSummaryStatistics();
       var deadMillis = new DoubleSummaryStatistics();
-      for (int i = 0; i < 2; i++) {
+      // At 10 % loss, the means of single clusters differ by up to a half.
+      int clusters = loss < 0.1 ? 2 : 12;
+      for (int i = 0; i < clusters; i++) {
         var cluster = new SimCluster(1L + i, DEFAULTS, Profile.lan(loss), 1).form(20);
         cluster.run(300); // the forecast is for observers that have learned the loss
         for (int round = 0; round < 15; round++) {
