@@ -163,14 +163,23 @@ class ClientIdsOverSocketsTest {
         });
     assertThat(logged("duplicate id \"two-tcp").get(0))
         .contains(":" + older.getLocalPort(), ":" + newer.getLocalPort());
+    for (String id : List.of("two-tcp", "two-mqtt", "two-ws", "two-http")) {
+      // For a second after a stall, a node refuses a new incarnation as possibly old.
+      until(
+          id,
+          () -> {
+            causeConflicts();
+            return json(node, "/v1/clients/" + id).path("duplicateAddresses").size() == 2;
+          });
+      assertThat(logged("duplicate id \"" + id)).hasSize(1);
+    }
+  }
+
+  private static void causeConflicts() throws IOException {
     for (int i = 0; i < 12; i++) {
       mqtt("two-mqtt");
       webSocket("two-ws");
       put("two-http/beat?incarnation=" + (1 + i % 2));
-    }
-    for (String id : List.of("two-tcp", "two-mqtt", "two-ws", "two-http")) {
-      until(id, () -> json(node, "/v1/clients/" + id).path("duplicateAddresses").size() == 2);
-      assertThat(logged("duplicate id \"" + id)).hasSize(1);
     }
   }
 }
