@@ -14,10 +14,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Frames can overtake each other, and most carry an incarnation but no announcement. */
-class AnnouncementTest implements GossipActions {
+class AnnouncementTest {
   private final NodeInfo peer = node("p", 2);
   private final GossipProtocol self =
-      new GossipProtocol(GossipOptions.defaults(), node("s", 1), 1, new SplittableRandom(1), this);
+      new GossipProtocol(
+          GossipOptions.defaults(), node("s", 1), 1, new SplittableRandom(1), new IgnoredActions());
 
   private static NodeInfo node(String id, int port) {
     Endpoint at = new Endpoint("10.0.0.1", port);
@@ -55,19 +56,4 @@ class AnnouncementTest implements GossipActions {
     hear(20, 20, 1);
     assertThat(metadata()).containsEntry("v", "1");
   }
-
-  @Override
-  public void datagram(Endpoint to, Frame frame) {}
-
-  @Override
-  public void stream(Endpoint to, Frame frame) {}
-
-  @Override
-  public void probe(String nodeId, Endpoint to) {}
-
-  @Override
-  public void observe(Map<String, Endpoint> subjects) {}
-
-  @Override
-  public void event(PeerEvent event) {}
 }

@@ -7,7 +7,6 @@ import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -39,24 +38,12 @@ final class BusyNodeTest {
     }
   }
 
-  private final class Outbox implements GossipActions {
+  private final class Outbox extends IgnoredActions {
     @Override
     public void datagram(Endpoint to, Frame frame) {
       if (frame instanceof Frame.Beat) {
         beatNanos.add(nowNanos);
       }
     }
-
-    @Override
-    public void stream(Endpoint to, Frame frame) {}
-
-    @Override
-    public void probe(String nodeId, Endpoint to) {}
-
-    @Override
-    public void observe(Map<String, Endpoint> subjects) {}
-
-    @Override
-    public void event(PeerEvent event) {}
   }
 }

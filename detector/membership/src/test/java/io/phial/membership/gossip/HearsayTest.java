@@ -10,7 +10,6 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.RosterSyncEntry;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -71,22 +70,10 @@ final class HearsayTest {
         node("dead", 4), 9, 9, GossipedNodeState.ALIVE, AccusationKind.SILENCE);
   }
 
-  private final class Outbox implements GossipActions {
-    @Override
-    public void datagram(Endpoint to, Frame frame) {}
-
+  private final class Outbox extends IgnoredActions {
     @Override
     public void stream(Endpoint to, Frame frame) {
       sent.add(frame);
     }
-
-    @Override
-    public void probe(String nodeId, Endpoint to) {}
-
-    @Override
-    public void observe(Map<String, Endpoint> subjects) {}
-
-    @Override
-    public void event(PeerEvent event) {}
   }
 }

@@ -40,7 +40,7 @@ final class HundredDaysOfGossipTest {
   private final Map<String, Long> deadAtNanos = new HashMap<>();
   private long nowNanos = Long.MAX_VALUE - 60 * 24 * HOUR;
 
-  private final class Node implements GossipActions {
+  private final class Node extends IgnoredActions {
     final Endpoint address;
     final GossipProtocol protocol;
 
@@ -70,9 +70,6 @@ final class HundredDaysOfGossipTest {
       ProbeResult result = running.containsKey(to) ? ProbeResult.ACCEPTED : ProbeResult.NO_ANSWER;
       network.add(() -> protocol.onProbe(nodeId, result, nowNanos));
     }
-
-    @Override
-    public void observe(Map<String, Endpoint> subjects) {}
 
     @Override
     public void event(PeerEvent event) {

@@ -12,7 +12,6 @@ import io.phial.membership.wire.RosterSyncEntry;
 import io.phial.membership.wire.Rumour;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -27,19 +26,7 @@ final class MembershipTableSizesTest {
       new GossipProtocol(options, node(9_999), 5, new Random(1), new Recorder());
   private long now;
 
-  private final class Recorder implements GossipActions {
-    @Override
-    public void datagram(Endpoint to, Frame frame) {}
-
-    @Override
-    public void stream(Endpoint to, Frame frame) {}
-
-    @Override
-    public void probe(String nodeId, Endpoint to) {}
-
-    @Override
-    public void observe(Map<String, Endpoint> subjects) {}
-
+  private final class Recorder extends IgnoredActions {
     @Override
     public void event(PeerEvent event) {
       events.add(event);

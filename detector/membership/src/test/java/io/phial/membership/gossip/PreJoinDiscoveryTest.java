@@ -36,23 +36,11 @@ final class PreJoinDiscoveryTest {
 
   private void takesPart(NodeInfo node, long incarnation) {
     GossipActions outbox =
-        new GossipActions() {
+        new IgnoredActions() {
           @Override
           public void datagram(Endpoint to, Frame frame) {
             deliver(node.gossip(), to, frame);
           }
-
-          @Override
-          public void stream(Endpoint to, Frame frame) {}
-
-          @Override
-          public void probe(String nodeId, Endpoint to) {}
-
-          @Override
-          public void observe(Map<String, Endpoint> subjects) {}
-
-          @Override
-          public void event(PeerEvent event) {}
 
           @Override
           public void idTaken(NodeInfo holder, NodeInfo claimant) {
