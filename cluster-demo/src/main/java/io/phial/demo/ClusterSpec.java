@@ -3,7 +3,6 @@ package io.phial.demo;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,9 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param nodes how many node processes, {@value #NODES_MIN} to {@value #NODES_MAX}
  * @param javaHome the Java installation that runs the nodes
  * @param jvmArgs JVM options for the nodes, which override the demo's own
- * @param nodeArgs arguments of {@code phial node}, after the demo's own; {@code {node}} in them is
- *     each node's name, {@code {port}} its spare port, and {@code {data}} a new directory of its
- *     own among the logs
+ * @param settings each {@code name=value}; {@code {port}} in them is each node's spare port, and
+ *     {@code {data}} a new directory of its own among the logs
  * @param link the loss and jitter for UDP clients
  * @param interval how often clients beat
  * @param python the Python 3 executable; {@link #NO_PYTHON} to use the Java equivalents
@@ -25,7 +23,7 @@ public record ClusterSpec(
     int nodes,
     Path javaHome,
     List<String> jvmArgs,
-    List<String> nodeArgs,
+    List<String> settings,
     Link link,
     Duration interval,
     String python,
@@ -51,7 +49,7 @@ public record ClusterSpec(
           "--interval must be 100 ms to 60000 ms, was " + interval.toMillis() + " ms");
     }
     jvmArgs = List.copyOf(jvmArgs);
-    nodeArgs = List.copyOf(nodeArgs);
+    settings = List.copyOf(settings);
   }
 
   /** Three nodes, beats every second, 3 % loss and 10 ms mean jitter. */
@@ -63,23 +61,22 @@ public record ClusterSpec(
 
   /** Returns a copy with this number of nodes. */
   public ClusterSpec withNodes(int count) {
-    return new ClusterSpec(count, javaHome, jvmArgs, nodeArgs, link, interval, python, logs, seed);
+    return new ClusterSpec(count, javaHome, jvmArgs, settings, link, interval, python, logs, seed);
   }
 
   /** Returns a copy with these JVM options for the nodes. */
   public ClusterSpec withJvmArgs(String... args) {
     List<String> all = List.of(args);
-    return new ClusterSpec(nodes, javaHome, all, nodeArgs, link, interval, python, logs, seed);
+    return new ClusterSpec(nodes, javaHome, all, settings, link, interval, python, logs, seed);
   }
 
   /** Returns a copy with these node settings, each {@code name=value}. */
-  public ClusterSpec withSettings(List<String> settings) {
-    List<String> args = settings.stream().flatMap(setting -> Stream.of("--set", setting)).toList();
-    return new ClusterSpec(nodes, javaHome, jvmArgs, args, link, interval, python, logs, seed);
+  public ClusterSpec withSettings(List<String> others) {
+    return new ClusterSpec(nodes, javaHome, jvmArgs, others, link, interval, python, logs, seed);
   }
 
   /** Returns a copy with this seed. */
   public ClusterSpec withSeed(long other) {
-    return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, link, interval, python, logs, other);
+    return new ClusterSpec(nodes, javaHome, jvmArgs, settings, link, interval, python, logs, other);
   }
 }

@@ -9,8 +9,8 @@ import io.phial.harness.ChildProcess;
 import io.phial.harness.Cluster;
 import io.phial.harness.Event;
 import io.phial.harness.Isolation;
+import io.phial.harness.Member;
 import io.phial.harness.Poll;
-import io.phial.membership.wire.KeyRing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -20,9 +20,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -35,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Phial nodes and clients on loopback, for demos and tests. A harness {@link Cluster} owns the
- * processes, ports and logs. This class adds Phial's command lines and verdicts.
+ * processes, ports and logs. A {@link NodeLauncher} starts the nodes. This class adds clients and
+ * verdicts.
  *
  * <p>Call {@link #start()}, then add clients. Fault methods such as {@link #kill(DemoNode)} return
  * the time just before the signal. They update {@link #health()}, against which {@link #verdicts()}
@@ -45,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DemoCluster implements AutoCloseable {
   private static final int START_ATTEMPTS_MAX = 3;
-  private static final int SECRET_BYTES = 16;
   private static final int LOG_TAIL_CHARS = 4_000;
   private static final Duration READY_LIMIT = Duration.ofSeconds(90);
 
@@ -58,10 +56,12 @@ public final class DemoCluster implements AutoCloseable {
   final List<LossyRelay> relays = new CopyOnWriteArrayList<>();
 
   private final String token;
-  private final String name = "phial-demo-" + ProcessHandle.current().pid() + "-" + randomHex(3);
-  private final String secret = randomHex(SECRET_BYTES);
-  private final KeyRing gossipKeys =
-      KeyRing.of(1, randomBytes(SECRET_BYTES)).withCluster(randomBytes(KeyRing.CLUSTER_BYTES));
+  private final String name =
+      "phial-demo-"
+          + ProcessHandle.current().pid()
+          + "-"
+          + Integer.toHexString(new SecureRandom().nextInt());
+  private final NodeLauncher launcher;
   private final VerdictLog verdicts = new VerdictLog();
   private final HealthBook health = new HealthBook();
   private final Thread hook = new Thread(this::close, "demo-shutdown");
@@ -81,16 +81,7 @@ public final class DemoCluster implements AutoCloseable {
   public DemoCluster(ClusterSpec spec, String token) {
     this.spec = spec;
     this.token = token;
-  }
-
-  private static byte[] randomBytes(int count) {
-    byte[] bytes = new byte[count];
-    new SecureRandom().nextBytes(bytes);
-    return bytes;
-  }
-
-  private static String randomHex(int bytes) {
-    return HexFormat.of().formatHex(randomBytes(bytes));
+    this.launcher = new NodeLauncher(spec.javaHome(), spec.jvmArgs());
   }
 
   /**
@@ -147,36 +138,17 @@ public final class DemoCluster implements AutoCloseable {
 
   /** Starts nodes that do not run, and tells them whom to join. Does not wait. */
   void launch(List<DemoNode> starting, List<DemoNode> seeds) throws IOException {
-    // Secrets go in the environment, because other users can see the arguments.
-    var secrets =
-        Map.of("PHIAL_CLIENTS_SECRET", secret, "PHIAL_GOSSIP_KEYS", gossipKeys.text().strip());
+    List<Member> join = seeds.stream().map(seed -> seed.member).toList();
     for (DemoNode node : starting) {
-      var command = JavaCommand.node(spec.javaHome(), spec.jvmArgs(), arguments(node, seeds));
-      node.member.relaunch(command, secrets);
+      String data = logs().resolve(name + "-" + node.id()).toString();
+      List<String> settings = new ArrayList<>(List.of("cluster.name=" + name));
+      for (String setting : spec.settings()) {
+        settings.add(setting.replace("{data}", data).replace("{port}", "" + node.sparePort()));
+      }
+      settings.addAll(node.settings);
+      launcher.start(node.member, join, settings);
       node.leaving = false;
     }
-  }
-
-  private List<String> arguments(DemoNode node, List<DemoNode> seeds) {
-    NodePorts ports = node.ports();
-    List<String> join = seeds.stream().map(n -> NodePorts.HOST + ":" + n.ports().gossip()).toList();
-    List<String> args = new ArrayList<>();
-    args.addAll(List.of("--id", node.id(), "--bind", NodePorts.HOST, "--cluster", name));
-    args.addAll(List.of("--gossip-port=" + ports.gossip(), "--join", String.join(",", join)));
-    args.addAll(List.of("--hazelcast-port=" + ports.hazelcast(), "--view", "hazelcast"));
-    args.add("--hazelcast-bus-port=0");
-    args.addAll(List.of("--tcp-port=" + ports.tcp(), "--udp-port=" + ports.udp()));
-    args.addAll(List.of("--http-port=" + ports.http(), "--print-events"));
-    String data = logs().resolve(name + "-" + node.id()).toString();
-    spec.nodeArgs()
-        .forEach(
-            arg ->
-                args.add(
-                    arg.replace("{node}", node.id())
-                        .replace("{data}", data)
-                        .replace("{port}", "" + node.sparePort())));
-    args.addAll(node.extraArgs);
-    return args;
   }
 
   /** Waits until the starting nodes are ready and all running nodes see each other as ALIVE. */

@@ -8,8 +8,8 @@ import java.util.List;
 public final class DemoNode {
   final Member member;
 
-  /** Arguments for every start of this node alone. */
-  volatile List<String> extraArgs = List.of();
+  /** Settings for every start of this node alone. */
+  volatile List<String> settings = List.of();
 
   /** True when the present process was asked to leave. */
   volatile boolean leaving;
@@ -26,15 +26,17 @@ public final class DemoNode {
     return member.name();
   }
 
-  /** Returns the node's ports. Hazelcast's has a fixed offset from the gossip port. */
+  /** Returns the node's ports. */
   public NodePorts ports() {
     int first = member.port();
-    return new NodePorts(first, first + 1, first + 2, first + 3, first + 4);
+    int beats = first + NodeLauncher.BEATS;
+    return new NodePorts(
+        first + NodeLauncher.GOSSIP, first + NodeLauncher.HAZELCAST, beats, beats, first);
   }
 
   /** Where the node listens for gossip if a {@link GossipRelay} holds its gossip port. */
   int hiddenPort() {
-    return member.port() + 5;
+    return member.port() + NodeLauncher.FREE;
   }
 
   /** Returns a port that is free unless the node is behind a {@link GossipRelay}. */

@@ -140,10 +140,10 @@ public final class Main implements Callable<Integer> {
       Duration interval = Duration.ofMillis(intervalMillis);
       // The demo has a job, and a node with jobs reports a problem unless it can save them.
       // Its alerts open and close quickly, so that the page keeps up with the buttons.
-      List<String> nodeArgs =
-          List.of("--node-data-dir={data}", "--expect-within=5s", "--alerts-close-after=10s");
+      List<String> settings =
+          List.of("node.data-dir={data}", "expect.within=5s", "alerts.close-after=10s");
       return new ClusterSpec(
-          nodes, javaHome, options, nodeArgs, link, interval, python, logs, seed);
+          nodes, javaHome, options, settings, link, interval, python, logs, seed);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(new CommandLine(this), e.getMessage());
     }

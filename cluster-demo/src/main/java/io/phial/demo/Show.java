@@ -85,9 +85,9 @@ final class Show {
     narrator.say(
         "Open this page. Starting " + cluster.spec.nodes() + " nodes and their clients...");
     openBrowser(url);
-    String cors = "--http-cors-origins=" + String.join(",", origins);
+    String cors = "http.cors-origins=" + String.join(",", origins);
     for (DemoNode node : cluster.nodes()) {
-      node.extraArgs = List.of("--gossip-bind-port=" + node.hiddenPort(), cors);
+      node.settings = List.of("gossip.bind-port=" + node.hiddenPort(), cors);
     }
   }
 

@@ -19,8 +19,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -31,7 +29,6 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Kills all three nodes of a cluster, and restarts them. */
 @ClaimSuite
@@ -65,8 +62,8 @@ class OutageClaims {
 
   /** LEFT and DEAD clients must keep their verdict. Other clients are UNKNOWN until they beat. */
   @Test
-  void wholeRestart(Claims claims, @TempDir Path data) throws Exception {
-    start(claims, dataDirectories(data), "cluster.checkpoint=1s");
+  void wholeRestart(Claims claims) throws Exception {
+    start(claims, "node.data-dir={data}", "cluster.checkpoint=1s");
     DemoNode first = cluster.node("n1");
     BenchClients quick = new BenchClients("quick-", 40, 20);
     ChildProcess quickBench = startUdp(quick, "500ms");
@@ -141,14 +138,6 @@ class OutageClaims {
       Thread.sleep(1_000);
     }
     return deadlines;
-  }
-
-  /** Creates one directory per node and returns the setting for them. */
-  private static String dataDirectories(Path data) throws IOException {
-    for (String node : List.of("n1", "n2", "n3")) {
-      Files.createDirectory(data.resolve(node));
-    }
-    return "node.data-dir=" + data.resolve("{node}");
   }
 
   private void killAll() {

@@ -3,20 +3,16 @@ package io.phial.chaos.scenario;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.phial.demo.JavaCommand;
+import io.phial.demo.NodeLauncher;
 import io.phial.demo.VerdictEvent;
 import io.phial.harness.Event;
 import io.phial.harness.Member;
-import io.phial.membership.wire.KeyRing;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** The failure detector that the nodes of a scenario run. */
 sealed interface Program {
@@ -28,18 +24,12 @@ sealed interface Program {
    *
    * @param image empty for processes
    */
-  record Phial(String image, int zones, String keys) implements Program {
-    /** Offsets from a member's first port, which serves HTTP. */
-    static final int GOSSIP = 1;
-
-    static final int HAZELCAST = 2;
-    static final int BEATS = 3;
-
+  record Phial(String image, int zones, NodeLauncher launcher) implements Program {
     private static final Pattern NODE_VERDICT =
         Pattern.compile(" node verdict id=(\\S+) from=\\w+ to=(\\w+)");
 
     Phial(String image, int zones) {
-      this(image, zones, newKeys());
+      this(image, zones, new NodeLauncher(List.of()));
     }
 
     /** The printed events are those of the whole cluster. Only the log has a node's own opinion. */
@@ -60,37 +50,18 @@ sealed interface Program {
       }
     }
 
-    private static String newKeys() {
-      byte[] key = new SecureRandom().generateSeed(KeyRing.CLUSTER_BYTES);
-      return KeyRing.of(1, key).withCluster(new byte[KeyRing.CLUSTER_BYTES]).text().strip();
-    }
-
     @Override
     public void start(Member member, String id, List<Member> nodes, Playback log)
         throws IOException {
       member.onOutputAndErrors(line -> read(line, id, log));
-      String seeds =
-          nodes.stream()
-              .map(node -> node.address() + ":" + (node.port() + GOSSIP))
-              .collect(Collectors.joining(","));
-      List<String> args = new ArrayList<>(List.of("--auth-open", "--print-events", "--id=" + id));
-      args.addAll(List.of("--bind=" + member.address(), "--join=" + seeds, "--view=hazelcast"));
-      args.add("--http-port=" + member.port());
-      args.add("--gossip-port=" + (member.port() + GOSSIP));
-      args.add("--hazelcast-port=" + (member.port() + HAZELCAST));
-      args.add("--hazelcast-bus-port=0");
-      args.add("--udp-port=" + (member.port() + BEATS));
-      args.add("--tcp-port=" + (member.port() + BEATS));
+      List<String> settings = new ArrayList<>(List.of("auth.open=true", "node.id=" + id));
       if (zones > 1) {
-        args.add("--zone=z" + nodes.indexOf(member) % zones);
+        settings.add("node.zone=z" + nodes.indexOf(member) % zones);
       }
-      Map<String, String> environment = Map.of("PHIAL_GOSSIP_KEYS", keys);
       if (image.isEmpty()) {
-        Path home = Path.of(System.getProperty("java.home"));
-        member.start(JavaCommand.node(home, List.of(), args), environment);
+        launcher.start(member, nodes, settings);
       } else {
-        args.add(0, "node");
-        member.startContainer(image, args, environment);
+        launcher.startContainer(image, member, nodes, settings);
       }
     }
   }

@@ -6,6 +6,7 @@ import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.scenario.Scenario.Clients;
 import io.phial.chaos.scenario.Scenario.Kind;
 import io.phial.chaos.scenario.Scenario.Step;
+import io.phial.demo.NodeLauncher;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
 import io.phial.harness.Member;
@@ -79,7 +80,7 @@ public final class RealBackend implements Backend, AutoCloseable {
     }
     List<Endpoint> ports =
         nodes().stream()
-            .map(n -> new Endpoint(n.address(), n.port() + Program.Phial.BEATS))
+            .map(n -> new Endpoint(n.address(), n.port() + NodeLauncher.BEATS))
             .toList();
     for (Clients group : scenario.clients()) {
       List<String> args =
@@ -130,7 +131,7 @@ public final class RealBackend implements Backend, AutoCloseable {
         case THROTTLE -> cluster.throttle(member, step.amount(), time);
         case CLOCK_JUMP -> cluster.jumpClock(member, seconds(step.amount()), time);
         case HANG_HAZELCAST ->
-            cluster.blockPort(member, member.port() + Program.Phial.HAZELCAST, time);
+            cluster.blockPort(member, member.port() + NodeLauncher.HAZELCAST, time);
         case BLOCK, PARTITION -> {
           for (Member other : members(step.others())) {
             cluster.block(member, other, time);

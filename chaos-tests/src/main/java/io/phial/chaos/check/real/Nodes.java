@@ -2,16 +2,14 @@ package io.phial.chaos.check.real;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.NodeFault;
 import io.phial.chaos.check.Story;
-import io.phial.demo.JavaCommand;
+import io.phial.demo.NodeLauncher;
 import io.phial.harness.Cluster;
 import io.phial.harness.Fault;
 import io.phial.harness.Member;
 import io.phial.harness.Poll;
 import io.phial.harness.Tool;
-import io.phial.membership.wire.KeyRing;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import java.io.IOException;
@@ -23,31 +21,28 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The node processes of a run, and their faults. All methods block. */
+/**
+ * The node processes of a run, and their faults. The last member is the spare. All methods block.
+ */
 final class Nodes {
   /** Offsets from a member's first port, which serves HTTP. */
-  static final int BEATS = 1;
+  static final int BEATS = NodeLauncher.BEATS;
 
-  static final int WEBSOCKET = 2;
-  static final int MQTT = 3;
-  private static final int GOSSIP = 4;
-  private static final int HAZELCAST = 5;
-  static final int HTTPS = 6;
+  static final int WEBSOCKET = NodeLauncher.FREE;
+  static final int MQTT = WEBSOCKET + 1;
+  static final int HTTPS = MQTT + 1;
 
   static final Path PRLIMIT = Path.of("/usr/bin/prlimit");
 
@@ -72,8 +67,8 @@ final class Nodes {
   private final Cluster cluster;
   private final Path directory;
   private final @Nullable Path jar;
-  private final Map<String, String> settings = new LinkedHashMap<>();
-  private final String keys;
+  private final List<String> settings = new ArrayList<>(SETTINGS);
+  private final NodeLauncher launcher = new NodeLauncher(List.of());
   private final List<Fault> loss = new ArrayList<>();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -90,14 +85,7 @@ final class Nodes {
     this.cluster = cluster;
     this.directory = directory;
     this.jar = jar;
-    Stream.concat(SETTINGS.stream(), settings.stream()).forEach(this::set);
-    byte[] key = new byte[KeyRing.CLUSTER_BYTES];
-    new SecureRandom().nextBytes(key);
-    this.keys = KeyRing.of(1, key).withCluster(new byte[KeyRing.CLUSTER_BYTES]).text().strip();
-  }
-
-  private void set(String setting) {
-    settings.put(setting.replaceFirst("=.*", ""), setting);
+    this.settings.addAll(settings);
   }
 
   /** Makes the nodes demand tokens, and gives the API a TLS port. Call it before the start. */
@@ -108,13 +96,9 @@ final class Nodes {
     String cert = directory.resolve("tls.crt").toString();
     Tool.run(
         "openssl", "req", "-x509", "-nodes", "-subj", "/CN=soak", "-keyout", key, "-out", cert);
-    byte[] secret = new byte[16];
-    new SecureRandom().nextBytes(secret);
-    Path secretFile = directory.resolve("clients.secret");
-    set("clients.secret-file=" + Files.writeString(secretFile, HexFormat.of().formatHex(secret)));
-    set("tls.key=" + key);
-    set("tls.cert=" + cert);
-    set("auth.jwks=" + Files.writeString(directory.resolve("jwks.json"), issuer.jwks()));
+    settings.add("tls.key=" + key);
+    settings.add("tls.cert=" + cert);
+    settings.add("auth.jwks=" + Files.writeString(directory.resolve("jwks.json"), issuer.jwks()));
   }
 
   /** Returns a new token with all rights, or an empty text if the nodes are open. */
@@ -132,7 +116,7 @@ final class Nodes {
 
   /** Returns all nodes but the spare. */
   List<Member> regular() {
-    return all().subList(0, Backend.SPARE);
+    return all().subList(0, all().size() - 1);
   }
 
   /** Starts the regular nodes. Returns false if they do not form a cluster. */
@@ -149,32 +133,13 @@ final class Nodes {
   }
 
   void launch(Member node, String classPath) throws IOException {
-    Path data = Files.createDirectories(dataOf(node));
-    String seeds =
-        regular().stream()
-            .map(seed -> seed.address() + ":" + (seed.port() + GOSSIP))
-            .collect(Collectors.joining(","));
-    List<String> args = new ArrayList<>(List.of("--print-events"));
-    args.addAll(List.of("--id=" + node.name(), "--bind=" + node.address(), "--join=" + seeds));
-    args.add("--node-data-dir=" + data);
-    args.add("--http-port=" + node.port());
-    args.add("--tcp-port=" + (node.port() + BEATS));
-    args.add("--udp-port=" + (node.port() + BEATS));
-    args.add("--websocket-port=" + (node.port() + WEBSOCKET));
-    args.add("--mqtt-port=" + (node.port() + MQTT));
-    args.add("--gossip-port=" + (node.port() + GOSSIP));
-    args.add("--hazelcast-port=" + (node.port() + HAZELCAST));
-    args.add("--hazelcast-bus-port=0");
-    if (issuer == null) {
-      args.add("--auth-open");
-    } else {
-      args.add("--http-tls-port=" + (node.port() + HTTPS));
-    }
-    settings.values().forEach(setting -> args.add("--set=" + setting));
-    Path home = Path.of(System.getProperty("java.home"));
-    List<String> command = new ArrayList<>(JavaCommand.node(home, List.of(), args));
-    command.set(command.indexOf("-cp") + 1, classPath);
-    node.relaunch(command, Map.of("PHIAL_GOSSIP_KEYS", keys));
+    List<String> own = new ArrayList<>();
+    own.add("node.data-dir=" + Files.createDirectories(dataOf(node)));
+    own.add("websocket.port=" + (node.port() + WEBSOCKET));
+    own.add("mqtt.port=" + (node.port() + MQTT));
+    own.add(issuer == null ? "auth.open=true" : "http.tls-port=" + (node.port() + HTTPS));
+    own.addAll(settings);
+    launcher.startFrom(classPath, node, regular(), own);
   }
 
   Path dataOf(Member node) {
@@ -213,7 +178,7 @@ final class Nodes {
 
   /** With a limit of 0 on the size of its files, every write of a process to a file fails. */
   private void fillDisks(NodeFault fault, boolean isFull) throws IOException, InterruptedException {
-    for (int each : fault.order()) {
+    for (int each : order(fault)) {
       if (fault.hits(each)) {
         String pid = "--pid=" + all().get(each).process().pid();
         Tool.run(PRLIMIT.toString(), pid, "--fsize=" + (isFull ? "0" : "unlimited") + ":");
@@ -249,7 +214,7 @@ final class Nodes {
       case LOSS -> active.add(cluster.loss(List.of(node), others, NodeFault.LOSS_SHARE, FOREVER));
       case STORE_AWAY -> {
         for (Member each : regular()) {
-          active.add(cluster.blockPort(each, each.port() + HAZELCAST, FOREVER));
+          active.add(cluster.blockPort(each, each.port() + NodeLauncher.HAZELCAST, FOREVER));
         }
       }
       case PAUSES -> {
@@ -269,7 +234,7 @@ final class Nodes {
       case STOP_ALL, KILL_ALL -> endAll(fault.kind() == NodeFault.Kind.KILL_ALL);
       case ONE_BY_ONE -> {
         endAll(true);
-        for (int next : fault.order()) {
+        for (int next : order(fault)) {
           Thread.sleep(fault.lastsMillis());
           launch(all().get(next));
         }
@@ -282,7 +247,7 @@ final class Nodes {
       }
       case FULL_DISK -> fillDisks(fault, true);
       case SHRINK -> {
-        for (int next : fault.order().subList(1, Backend.SPARE)) {
+        for (int next : order(fault).subList(1, regular().size())) {
           active.add(cluster.restart(all().get(next), FOREVER));
         }
       }
@@ -294,7 +259,7 @@ final class Nodes {
       }
       case CLOCK -> {
         clockSteps.add(fault.stepMillis());
-        for (int each = 0; each < Backend.SPARE; each++) {
+        for (int each = 0; each < regular().size(); each++) {
           if (fault.hits(each)) {
             Duration step = Duration.ofMillis(fault.stepMillis());
             active.add(cluster.jumpClock(all().get(each), step, FOREVER));
@@ -323,6 +288,15 @@ final class Nodes {
       }
     }
     return awaitWhole(regular());
+  }
+
+  /** Returns all regular nodes, beginning with those that the fault names. */
+  private List<Integer> order(NodeFault fault) {
+    int count = regular().size();
+    return Stream.concat(fault.order().stream(), IntStream.range(0, count).boxed())
+        .filter(node -> node < count)
+        .distinct()
+        .toList();
   }
 
   /** Signals all nodes before it waits for any, so that none outlives the others for long. */
