@@ -5,17 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.phial.chaos.prove.Claims;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
-import io.phial.demo.DemoNode;
 import io.phial.demo.Sighting;
 import io.phial.demo.VerdictEvent;
 import io.phial.harness.Poll;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -88,15 +85,6 @@ public abstract class ClusterSuite {
   /** True if the verdict is DEAD. */
   protected static boolean isDead(VerdictEvent event) {
     return event.to().equals("DEAD");
-  }
-
-  /** Sums the node's metrics whose name and labels contain a match for the expression. */
-  protected static double metric(DemoNode node, String regex) throws InterruptedException {
-    try {
-      return Scrape.parse(node.api().metrics()).sum(Pattern.compile(regex));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Waits for a condition, and fails the test on timeout. */

@@ -1,3 +1,3 @@
-/** The area {@code job}: the main job end to end, on a demo cluster of real processes. */
+/** The areas {@code job} and {@code takeover}, on a demo cluster of real processes. */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.job;

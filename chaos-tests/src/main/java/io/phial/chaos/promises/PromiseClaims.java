@@ -28,11 +28,8 @@ final class PromiseClaims {
   private static final int HEAP_MEGABYTES = 256;
   private static final Duration LIMIT = Duration.ofMinutes(20);
 
-  /** Long enough for exactly one fault. */
+  /** Long enough for a first fault. */
   private static final String QUICK_DURATION = "15s";
-
-  /** Its first partition lasts 17 s. That of another seed may last 75 s. */
-  private static final long QUICK_PARTITION_SEED = 2;
 
   @Test
   void shouldHoldInTheSimulator(Claims claims) {
@@ -51,30 +48,37 @@ final class PromiseClaims {
     publish(claims, all, seeds + " simulated runs with all faults");
   }
 
+  /** One fault at a time, because Phial does not promise to survive the loss of two disks. */
   @Test
-  void shouldHoldWhileRealNodesFail(Claims claims) throws Exception {
-    if (claims.isQuick()) {
-      publish(claims, check(claims, claims.seed(), QUICK_DURATION, "empty-disk"), "a disk is lost");
-    } else {
-      String faults = "kill,freeze,kill-all,one-by-one,empty-disk,old-disk,broker-down";
-      publish(
-          claims, check(claims, claims.seed(), "6m", faults), "real nodes, disks and broker fail");
-    }
+  void shouldHoldInARealOutage(Claims claims) throws Exception {
+    Findings found =
+        check(claims, "110s", 1, "kill-all,one-by-one,empty-disk,old-disk,broker-down");
+    publish(claims, found, "real nodes, disks and broker fail");
+  }
+
+  @Test
+  void shouldHoldInRealTakeovers(Claims claims) throws Exception {
+    Findings found = check(claims, "60s", 2, "kill,freeze,store-away,broker-away");
+    publish(claims, found, "real takeovers, Hazelcast or broker away");
   }
 
   @Test
   void shouldHoldInARealPartition(Claims claims) throws Exception {
-    Findings found =
-        claims.isQuick()
-            ? check(claims, QUICK_PARTITION_SEED, QUICK_DURATION, "partition")
-            : check(claims, claims.seed(), "4m", "partition");
-    publish(claims, found, "real partitions");
+    publish(claims, check(claims, "60s", 1, "partition"), "real partitions");
   }
 
   /** The checker needs a process of its own, which it may move into another network. */
-  private static Findings check(Claims claims, long seed, String duration, String faults)
+  private static Findings check(Claims claims, String duration, int overlap, String faults)
       throws Exception {
-    var args = List.of("check", "--seed=" + seed, "--duration=" + duration, "--faults=" + faults);
+    var args =
+        List.of(
+            "check",
+            "--seed=" + claims.seed(),
+            "--duration=" + (claims.isQuick() ? QUICK_DURATION : duration),
+            "--nodes=3",
+            "--clients=all",
+            "--overlap=" + overlap,
+            "--faults=" + faults);
     String report =
         Tool.attempt(LIMIT, JavaCommand.of("io.phial.chaos.Main", HEAP_MEGABYTES, args)).output();
     claims.note(report);
