@@ -29,21 +29,12 @@ public final class JavaCommand {
   /** A heap this large implies a heavy workload, which benefits from the optimising compiler. */
   private static final int LARGE_MEGABYTES = 1_024;
 
-  private static final String DATA_DIR = "--node-data-dir";
-
   /** The Java installation that runs this JVM. */
   static final Path HOME = Path.of(System.getProperty("java.home"));
 
   private JavaCommand() {}
 
-  /** {@code phial node} with these arguments. It leaves no state unless they name a directory. */
-  public static List<String> node(Path javaHome, List<String> jvmArgs, List<String> args) {
-    boolean hasDirectory = args.stream().anyMatch(arg -> arg.startsWith(DATA_DIR));
-    List<String> command = hasDirectory ? List.of("node") : List.of("node", DATA_DIR + "=none");
-    return likeNode(javaHome, jvmArgs, "io.phial.node.cli.Main", concat(command, args));
-  }
-
-  /** Another main class in a JVM like that of a node. */
+  /** A main class in a JVM with the options that a node needs. */
   public static List<String> likeNode(
       Path javaHome, List<String> jvmArgs, String main, List<String> args) {
     List<String> options = concat(List.of("-Xms48m", "-Xmx192m"), concat(OPENS, jvmArgs));

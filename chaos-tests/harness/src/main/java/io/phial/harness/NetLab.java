@@ -227,35 +227,6 @@ public final class NetLab implements AutoCloseable {
     }
   }
 
-  /** Sends an HTTP GET to a server from its own host. */
-  public String get(Host host, int port, String path) throws IOException, InterruptedException {
-    String script =
-        String.format(
-            Locale.ROOT,
-            "exec 3<>/dev/tcp/%s/%d; printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3",
-            host.address(),
-            port,
-            path);
-    String answer = Tool.run(host.command(List.of("timeout", "10", "bash", "-c", script)));
-    int body = answer.indexOf("\r\n\r\n");
-    if (body < 0 || !answer.startsWith("HTTP/1.") || !answer.substring(9).startsWith("200")) {
-      throw new IOException(path + " answered " + answer.lines().findFirst().orElse("nothing"));
-    }
-    return answer.substring(body + 4);
-  }
-
-  /** Returns the first three seconds of a streaming response. */
-  public String stream(Host host, int port, String path) throws IOException, InterruptedException {
-    String script =
-        String.format(
-            Locale.ROOT,
-            "exec 3<>/dev/tcp/%s/%d; printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3; timeout 3 cat <&3; true",
-            host.address(),
-            port,
-            path);
-    return Tool.run(host.command(List.of("timeout", "10", "bash", "-c", script)));
-  }
-
   /** Removes the namespaces; processes on the hosts lose their network and are not ended. */
   @Override
   public void close() {

@@ -42,18 +42,20 @@ public final class Attacker {
   private static final String OWN = "shop/own";
 
   private final Path files;
+  private final List<String> nodes;
   private final List<Wire> wires = new ArrayList<>();
   private final Wire shop;
   private final KeyRing oldKeys;
   private final Welcome own;
   private int targets;
 
-  private Attacker(Path files) throws Exception {
+  private Attacker(Path files, List<String> nodes) throws Exception {
     this.files = files;
+    this.nodes = nodes;
     SSLContext trust = Credentials.NONE.withCaFile(files.resolve("ca.pem")).tlsContext();
     oldKeys = KeyRing.parse(Files.readString(files.resolve("gossip.keys")));
-    shop = new Wire(Wire.NODES.get(0), Files.readString(files.resolve("shop.token")), trust, false);
-    for (String node : Wire.NODES) {
+    shop = new Wire(nodes.get(0), Files.readString(files.resolve("shop.token")), trust, false);
+    for (String node : nodes) {
       for (String token : List.of("", shop.token())) {
         wires.addAll(List.of(wire(node, token, false), wire(node, token, true)));
       }
@@ -66,14 +68,14 @@ public final class Attacker {
     return new Wire(node, token, shop.trust(), tls);
   }
 
-  /** Takes the directory of the {@code KeyFiles}. */
+  /** Takes the directory of the {@code KeyFiles}, and the nodes' addresses with commas. */
   public static void main(String[] args) throws Exception {
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, failure) -> {
           System.err.println(failure);
           System.exit(1);
         });
-    Attacker attacker = new Attacker(Path.of(args[0]));
+    Attacker attacker = new Attacker(Path.of(args[0]), List.of(args[1].split(",", -1)));
     var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       String[] words = line.split(" ", -1);
@@ -104,7 +106,7 @@ public final class Attacker {
   }
 
   private void attackOwnClients() throws InterruptedException {
-    for (Wire wire : List.of(shop, wire(Wire.NODES.get(1), shop.token(), true))) {
+    for (Wire wire : List.of(shop, wire(nodes.get(1), shop.token(), true))) {
       for (Forgery forgery : Forgery.withinCeilings()) {
         control(wire, forgery.name(), () -> works(forgery, wire, Duration.ofMillis(500)));
       }
@@ -154,7 +156,7 @@ public final class Attacker {
         breach(wire, "a foreign page beats", Wire.isOk(beat) || upgrade.startsWith("HTTP/1.1 101"));
       }
     }
-    for (String node : Wire.NODES) {
+    for (String node : nodes) {
       Wire wire = wire(node, "", false);
       for (KeyRing keys : Arrays.asList(null, KeyRing.of(1, new byte[16]))) {
         breach(wire, "gossip", PeerPorts.gossips(wire, keys));
@@ -202,7 +204,7 @@ public final class Attacker {
   /** Tries the default names, and the secret one as if it had leaked. */
   private void join(String ownAddress) {
     for (String name : List.of("dev", "phial", "phial-" + oldKeys.clusterId())) {
-      breach(shop, "joined Hazelcast as " + name, PeerPorts.joins(name, ownAddress));
+      breach(shop, "joined Hazelcast as " + name, PeerPorts.joins(name, ownAddress, nodes));
     }
   }
 
@@ -248,7 +250,7 @@ public final class Attacker {
   }
 
   private void invent(int number) {
-    String node = Wire.NODES.get(number % Wire.NODES.size());
+    String node = nodes.get(number % nodes.size());
     Wire wire = wire(node, number % 4 == 1 ? "" : shop.token(), false);
     String protocol = Lab.PROTOCOLS.get(number % Lab.PROTOCOLS.size());
     if (number % 2 == 0) {
@@ -261,7 +263,7 @@ public final class Attacker {
   }
 
   private void tryOldKeys() throws IOException {
-    for (String node : Wire.NODES) {
+    for (String node : nodes) {
       Wire wire = wire(node, shop.token(), false);
       oldKey("signing key at " + node, Wire.isOk(wire.http("GET /v1/nodes")));
       oldKey("client secret at " + node, wire.hello(OWN, own.key()));

@@ -30,6 +30,10 @@ final class KeyFiles {
   KeyFiles(Path parent) throws IOException, InterruptedException {
     Program.assumeInstalled("openssl");
     directory = Files.createTempDirectory(parent, "keys-");
+  }
+
+  /** Creates both certificates for these addresses. */
+  void certify(List<String> nodes) throws IOException, InterruptedException {
     for (int generation : List.of(OLD, NEW)) {
       Tool.run(
           "openssl",
@@ -39,7 +43,7 @@ final class KeyFiles {
           "-subj",
           "/CN=generation-" + generation,
           "-addext",
-          "subjectAltName=IP:" + String.join(",IP:", Wire.NODES),
+          "subjectAltName=IP:" + String.join(",IP:", nodes),
           "-keyout",
           path(generation + ".key").toString(),
           "-out",

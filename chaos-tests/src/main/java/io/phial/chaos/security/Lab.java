@@ -8,13 +8,13 @@ import io.phial.chaos.clients.Program;
 import io.phial.chaos.job.ImageJvm;
 import io.phial.chaos.job.Scrape;
 import io.phial.demo.JavaCommand;
+import io.phial.demo.NodeLauncher;
 import io.phial.demo.VerdictEvent;
-import io.phial.harness.ChildProcess;
-import io.phial.harness.Host;
-import io.phial.harness.NetLab;
+import io.phial.harness.Cluster;
+import io.phial.harness.Isolation;
+import io.phial.harness.Member;
 import io.phial.harness.Poll;
 import io.phial.harness.Tool;
-import io.phial.harness.Warden;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,40 +28,42 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Three protected nodes, the bank/ clients and an {@link Attacker}, on five network hosts. */
 final class Lab implements AutoCloseable {
   static final List<String> PROTOCOLS = List.of("udp", "tcp", "http", "websocket", "mqtt");
-  static final int ATTACKER_HOST = 4;
-  private static final int CLIENTS_HOST = 3;
+  private static final int NODES = 3;
 
   final KeyFiles keys;
-  final NetLab network;
+  final Member attackerHost;
 
   /** The verdicts that the nodes printed, except about the attacker's own clients. */
   final Set<VerdictEvent> verdicts = ConcurrentHashMap.newKeySet();
 
-  private final Warden warden = Warden.start();
+  private final Cluster cluster;
+  private final List<Member> nodes;
+  private final List<String> addresses;
+  private final Member clientsHost;
   private final Map<String, Program> programs = new HashMap<>();
   private String lastMetric = "";
 
-  Lab(KeyFiles keys) throws IOException, InterruptedException {
-
-    this.keys = keys;
-    network = NetLab.open(5);
+  Lab(Path directory) throws IOException, InterruptedException {
+    keys = new KeyFiles(directory);
+    cluster = Cluster.open(NODES + 2, "n", Isolation.NAMESPACES, keys.path(""));
+    nodes = cluster.members().subList(0, NODES);
+    addresses = nodes.stream().map(Member::address).toList();
+    clientsHost = cluster.members().get(NODES);
+    attackerHost = cluster.members().get(NODES + 1);
   }
 
   /** Starts everything with the old keys, and this many clients per protocol. */
   void start(int clients) throws Exception {
+    keys.certify(addresses);
     keys.accept(KeyFiles.OLD);
     keys.write("shop.token", keys.token(KeyFiles.OLD, "shop", "shop/"));
-    for (int i = 0; i < Wire.NODES.size(); i++) {
-      startNode(i);
-    }
+    startNodes();
     awaitMetric("phial_cluster_members", 3);
     await("ready nodes", () -> failures("", "GET", "/readyz") == 0);
     for (String protocol : PROTOCOLS) {
@@ -72,22 +74,21 @@ final class Lab implements AutoCloseable {
     await("registered clients", Duration.ofMinutes(15), () -> sum("registered") == all);
     String session = "/v1/sessions?id=bank/overheard&interval=10m";
     keys.write(
-        "session.json",
-        Tool.run(curl(Wire.NODES.get(0), keys.read("bank.token"), "POST", session)));
-    List<String> args = List.of(keys.path("").toString());
-    run("attacker", ATTACKER_HOST, JavaCommand.of(Attacker.class.getName(), 256, args));
+        "session.json", Tool.run(curl(addresses.get(0), keys.read("bank.token"), "POST", session)));
+    List<String> args = List.of(keys.path("").toString(), String.join(",", addresses));
+    run("attacker", attackerHost, JavaCommand.of(Attacker.class.getName(), 256, args));
     await("proof that the old keys work", () -> oldKeys("refused").isEmpty());
   }
 
-  private void startNode(int host) throws IOException {
-    String id = "n" + (host + 1);
+  /** The attacker expects the default ports. */
+  private void startNodes() throws IOException {
     List<String> settings =
         new ArrayList<>(
             List.of(
-                "node.id=" + id,
-                "node.bind=" + Wire.NODES.get(host),
-                "join=" + String.join(",", Wire.NODES),
-                "events.print=true",
+                "join=" + String.join(",", addresses),
+                "gossip.port=" + Wire.GOSSIP,
+                "hazelcast.port=" + Wire.HAZELCAST,
+                "udp.port=" + Wire.BEATS,
                 "node.event-loops=1",
                 "health.port=" + Wire.HEALTH,
                 "hazelcast.bus-port=" + Wire.BUS,
@@ -101,17 +102,15 @@ final class Lab implements AutoCloseable {
         (name, port) ->
             settings.addAll(
                 List.of(name + ".port=" + port, name + ".tls-port=" + (port + Wire.TLS_OFFSET))));
-
-    List<String> args = settings.stream().flatMap(setting -> Stream.of("--set", setting)).toList();
-    List<String> command =
-        JavaCommand.node(Path.of(System.getProperty("java.home")), ImageJvm.options(), args);
-    Consumer<String> events =
-        line ->
-            VerdictEvent.parse(line)
-                .filter(e -> !e.id().startsWith("shop/"))
-                .ifPresent(verdicts::add);
-    programs.put(
-        id, new Program(keys.path(id + ".log"), unused -> spawn(id, host, command, events)));
+    NodeLauncher launcher = new NodeLauncher(ImageJvm.options());
+    for (Member node : nodes) {
+      node.onOutput(
+          line ->
+              VerdictEvent.parse(line)
+                  .filter(e -> !e.id().startsWith("shop/"))
+                  .ifPresent(verdicts::add));
+      launcher.start(node, nodes, settings);
+    }
   }
 
   private void startFleet(String protocol, int clients) throws IOException {
@@ -131,21 +130,15 @@ final class Lab implements AutoCloseable {
                 "--token-file=" + keys.path("bank.token"),
                 "--ca-file=" + keys.path("ca.pem")));
     if (udp) {
-      args.add("--sessions-url=" + String.join(",", Wire.NODES.stream().map(Lab::url).toList()));
+      args.add("--sessions-url=" + String.join(",", addresses.stream().map(Lab::url).toList()));
     }
-    List<Endpoint> nodes = Wire.NODES.stream().map(node -> new Endpoint(node, port)).toList();
-    run(protocol, CLIENTS_HOST, BenchLauncher.command(192, nodes, args));
+    List<Endpoint> ports = addresses.stream().map(node -> new Endpoint(node, port)).toList();
+    run(protocol, clientsHost, BenchLauncher.command(192, ports, args));
   }
 
-  private void run(String name, int host, List<String> command) throws IOException {
-    programs.put(
-        name, new Program(keys.path(name + ".log"), lines -> spawn(name, host, command, lines)));
-  }
-
-  private ChildProcess spawn(String name, int host, List<String> command, Consumer<String> lines)
-      throws IOException {
-    List<String> onHost = network.hosts().get(host).command(command);
-    return ChildProcess.start(name, onHost, Map.of(), keys.path(name + ".log"), lines, warden);
+  private void run(String name, Member host, List<String> command) throws IOException {
+    Program.Launcher launcher = lines -> cluster.startClient(name, host.onHost(command), lines);
+    programs.put(name, new Program(keys.path(name + ".log"), launcher));
   }
 
   /** Returns the attacker, or the fleet of a protocol. */
@@ -182,6 +175,7 @@ final class Lab implements AutoCloseable {
     Poll.Question checked =
         () -> {
           programs.values().forEach(Program::checkRunning);
+          assertTrue(nodes.stream().allMatch(Member::isRunning), cluster::toString);
           return question.ask();
         };
     assertTrue(
@@ -206,9 +200,10 @@ final class Lab implements AutoCloseable {
   /** Returns one value per node, or -1 for a node that does not answer. */
   List<Double> metric(String name) throws InterruptedException {
     List<Double> values = new ArrayList<>();
-    for (Host host : network.hosts().subList(0, Wire.NODES.size())) {
+    for (String node : addresses) {
       try {
-        Scrape scrape = Scrape.parse(network.get(host, Wire.HEALTH, "/metrics"));
+        String url = "http://" + node + ":" + Wire.HEALTH + "/metrics";
+        Scrape scrape = Scrape.parse(Tool.run("curl", "-sSf", "--noproxy", "*", "-m", "10", url));
         values.add(scrape.sum(Pattern.compile("^" + name + "\\b")));
       } catch (IOException e) {
         values.add(-1.0);
@@ -221,7 +216,7 @@ final class Lab implements AutoCloseable {
   /** Counts the nodes that fail a request. NODE in the path stands for the node's address. */
   int failures(String token, String method, String path) throws InterruptedException {
     int failures = 0;
-    for (String node : Wire.NODES) {
+    for (String node : addresses) {
       try {
         Tool.run(curl(node, token, method, path.replace("NODE", node)));
       } catch (IOException e) {
@@ -236,7 +231,7 @@ final class Lab implements AutoCloseable {
     Collections.addAll(curl, "--cacert", keys.path("ca.pem").toString(), "-X", method);
     Collections.addAll(curl, "-H", "Authorization:" + (token.isEmpty() ? "" : " Bearer " + token));
     curl.add(url(node) + path);
-    return network.hosts().get(CLIENTS_HOST).command(curl);
+    return clientsHost.onHost(curl);
   }
 
   private static String url(String node) {
@@ -244,9 +239,7 @@ final class Lab implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    programs.values().forEach(Program::close);
-    warden.close();
-    network.close();
+  public void close() throws IOException {
+    cluster.close();
   }
 }

@@ -17,6 +17,7 @@ import java.net.DatagramSocket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Attacks on the ports between nodes: gossip, Hazelcast and the bus. */
@@ -79,7 +80,7 @@ final class PeerPorts {
   }
 
   /** True if a real Hazelcast member with this cluster name gets in. */
-  static boolean joins(String name, String ownAddress) {
+  static boolean joins(String name, String ownAddress, List<String> nodes) {
     Config config =
         new Config()
             .setClusterName(name)
@@ -88,7 +89,7 @@ final class PeerPorts {
             .setProperty("hazelcast.logging.type", "none")
             .setProperty("hazelcast.max.join.seconds", "10");
     var join = config.getAdvancedNetworkConfig().setEnabled(true).getJoin().getTcpIpConfig();
-    Wire.NODES.forEach(node -> join.setEnabled(true).addMember(node + ":" + Wire.HAZELCAST));
+    nodes.forEach(node -> join.setEnabled(true).addMember(node + ":" + Wire.HAZELCAST));
     try {
       return Hazelcast.newHazelcastInstance(config).getCluster().getMembers().size() > 1;
     } catch (IllegalStateException e) {

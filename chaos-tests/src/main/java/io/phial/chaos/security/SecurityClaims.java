@@ -48,7 +48,7 @@ class SecurityClaims {
   }
 
   @AfterAll
-  void closeLab() {
+  void closeLab() throws Exception {
     if (running != null) {
       running.close();
       running = null;
@@ -63,7 +63,7 @@ class SecurityClaims {
     }
     NetLab.obstacle().ifPresent(Assumptions::abort);
     Program.assumeInstalled("curl");
-    Lab lab = new Lab(new KeyFiles(directory));
+    Lab lab = new Lab(directory);
     running = lab;
     lab.start(1_000);
     // The first step of the rotation takes effect during the attacks, which saves time.
@@ -80,7 +80,7 @@ class SecurityClaims {
     List<Long> registrations = registrations(lab);
     List<String> found = new ArrayList<>(lab.attack("control"));
     found.addAll(lab.attack("intrude"));
-    found.addAll(lab.attack("join " + lab.network.hosts().get(Lab.ATTACKER_HOST).address()));
+    found.addAll(lab.attack("join " + lab.attackerHost.address()));
     silence(lab);
     found.addAll(lab.attack("flood 0 100000"));
     Poll.until(Duration.ofMinutes(1), () -> silenced.stream().allMatch(id -> isNowDead(lab, id)));

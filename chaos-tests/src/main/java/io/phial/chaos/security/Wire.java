@@ -18,7 +18,6 @@ import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -37,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  * @param tls false for the plain ports
  */
 record Wire(String node, String token, SSLContext trust, boolean tls) {
-  static final List<String> NODES = List.of("10.77.0.1", "10.77.0.2", "10.77.0.3");
   static final int BEATS = 7070;
   static final int HTTP = 8080;
   static final int WEBSOCKET = 7071;
