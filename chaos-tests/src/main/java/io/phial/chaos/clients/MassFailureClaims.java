@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /** UDP clients of three nodes beat once a second, and many of them crash at the same time. */
 @ClaimSuite
-@Tag("promises")
+@Tag("mass-failure")
+@Tag(ClaimSuite.CAPACITY)
 final class MassFailureClaims {
   private static final String PREFIX = "plant/";
   private static final Duration LIMIT = Duration.ofMinutes(2);

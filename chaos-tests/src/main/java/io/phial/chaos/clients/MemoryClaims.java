@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Fills the facts and the history of three nodes that run with the launcher's options. */
 @ClaimSuite
 @Tag("memory")
+@Tag(ClaimSuite.CAPACITY)
 @Tag(ClaimSuite.SLOW)
 final class MemoryClaims {
   private static final int JOBS = 20_000;

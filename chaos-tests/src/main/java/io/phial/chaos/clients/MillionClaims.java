@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.Test;
 /** One node, or a cluster, watches a million UDP clients. */
 @ClaimSuite
 @Tag("clients")
+@Tag(ClaimSuite.CAPACITY)
 @Tag(ClaimSuite.SLOW)
 class MillionClaims {
   private static final int MILLION = 1_000_000;
@@ -80,16 +80,6 @@ class MillionClaims {
 
   @Test
   void shouldKeepAMillionWhenOneOfThreeNodesDies(Claims claims) throws Exception {
-    killOneOfThree(claims, MILLION);
-  }
-
-  /** Two cores cannot carry three nodes and the load of a million. */
-  @Test
-  void shouldKeepHalfAsManyWhenOneOfThreeNodesDies(Claims claims) throws Exception {
-    killOneOfThree(claims, MILLION / 2);
-  }
-
-  private static void killOneOfThree(Claims claims, int clients) throws Exception {
     List<String> settings = List.of("events.print=false", "log.level=warn", "node.data-dir={data}");
     // The options that the sizing guide recommends, under the chart's limit of 1 GiB.
     ClusterSpec spec =
@@ -99,16 +89,16 @@ class MillionClaims {
       DemoNode first = cluster.nodes().get(0);
       var ports = cluster.nodes().stream().map(node -> node.ports().udpEndpoint()).toList();
       String options =
-          "--id-prefix=m- --interval=30s --starts-per-second=1500 --clients=" + clients;
+          "--id-prefix=m- --interval=30s --starts-per-second=1500 --clients=" + MILLION;
       Program load = Program.bench(cluster, 3_072, ports, options);
       boolean hasAll =
           Poll.until(
               Duration.ofMinutes(15),
-              () -> !load.process().isRunning() || load.count("registered") == clients);
+              () -> !load.process().isRunning() || load.count("registered") == MILLION);
       load.checkRunning();
       claims.atLeast(
-          String.format(Locale.ROOT, "registered within 15 minutes (%,d UDP clients)", clients),
-          clients,
+          "registered within 15 minutes (1,000,000 UDP clients)",
+          MILLION,
           "clients",
           load.count("registered"));
       if (!hasAll) {
@@ -123,7 +113,7 @@ class MillionClaims {
       Poll.until(HALF, () -> first.api().count("DEAD").orElse(0) >= CRASHED);
       claims.note("at the end: " + load.status());
       Map<Boolean, Long> dead = deaths(first);
-      String where = String.format(Locale.ROOT, " (%,d UDP clients, one node killed)", clients);
+      String where = " (1,000,000 UDP clients, one node killed)";
       claims.none(
           "unreported of 1,000 crashes" + where,
           "clients",

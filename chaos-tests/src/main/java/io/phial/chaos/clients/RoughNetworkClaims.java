@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs SDK clients over a simulated network that loses 30 % of the datagrams each way. */
 @ClaimSuite
-@Tag("clients")
+@Tag("network")
 class RoughNetworkClaims {
   private static final String LOSS = " 30 % loss each way";
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Kills one of three nodes that hold many clients. The nodes run with the launcher's options. */
 @ClaimSuite
 @Tag("clients")
+@Tag(ClaimSuite.CAPACITY)
 @Tag(ClaimSuite.SLOW)
 final class StormClaims {
   private static final int KILLED = 2;

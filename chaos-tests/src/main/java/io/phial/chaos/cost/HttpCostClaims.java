@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The processor time of an HTTP beat, as {@code phial-chaos cost} measures it. */
 @ClaimSuite
 @Tag("cost")
+@Tag(ClaimSuite.CAPACITY)
 @Tag(ClaimSuite.SLOW)
 final class HttpCostClaims {
   @ParameterizedTest

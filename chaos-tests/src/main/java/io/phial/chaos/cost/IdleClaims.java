@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Three nodes with data directories and no clients. Other traffic on loopback counts too. */
 @ClaimSuite
 @Tag("cost")
+@Tag(ClaimSuite.CAPACITY)
 final class IdleClaims {
   private static final Path INTERFACES = Path.of("/proc/net/dev");
 

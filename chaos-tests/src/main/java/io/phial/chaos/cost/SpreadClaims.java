@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** More nodes must mean less work for each. */
 @ClaimSuite
 @Tag("cost")
+@Tag(ClaimSuite.CAPACITY)
 @Tag(ClaimSuite.SLOW)
 final class SpreadClaims {
   @Test

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A hundred members. One is a process that can be stopped, and the others share this JVM. */
 @ClaimSuite
 @Tag("membership")
+@Tag(ClaimSuite.CAPACITY)
 @Tag(ClaimSuite.SLOW)
 final class LibraryClaims {
   private static final Duration LIMIT = Duration.ofMinutes(2);

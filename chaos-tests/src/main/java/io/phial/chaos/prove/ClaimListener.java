@@ -17,10 +17,12 @@ import org.opentest4j.TestAbortedException;
 
 /** Passes what {@link Claims} publishes to a report, and prints the progress. Thread-safe. */
 final class ClaimListener implements TestExecutionListener {
+  private final String area;
   private final Report report;
   private final PrintWriter progress;
 
-  ClaimListener(Report report, PrintWriter progress) {
+  ClaimListener(String area, Report report, PrintWriter progress) {
+    this.area = area;
     this.report = report;
     this.progress = progress;
   }
@@ -29,7 +31,7 @@ final class ClaimListener implements TestExecutionListener {
   static String area(TestIdentifier test) {
     return test.getTags().stream()
         .map(TestTag::getName)
-        .filter(tag -> !tag.equals(ClaimSuite.TAG) && !tag.equals(ClaimSuite.SLOW))
+        .filter(tag -> !List.of(ClaimSuite.TAG, ClaimSuite.SLOW, ClaimSuite.CAPACITY).contains(tag))
         .findFirst()
         .orElse("");
   }
@@ -47,7 +49,7 @@ final class ClaimListener implements TestExecutionListener {
   @Override
   public void executionStarted(TestIdentifier test) {
     if (test.isTest()) {
-      say(area(test) + ": " + name(test));
+      say(area + ": " + name(test));
     }
   }
 
@@ -57,11 +59,11 @@ final class ClaimListener implements TestExecutionListener {
     try {
       if (values.containsKey("claim")) {
         Measurement sample = Claims.JSON.readValue(values.get("claim"), Measurement.class);
-        report.add(area(test), sample);
+        report.add(area, sample);
         say("  " + sample + (sample.holds() ? "" : "  FAILED"));
       } else if (values.containsKey("timeline")) {
         Event[] events = Claims.JSON.readValue(values.get("timeline"), Event[].class);
-        report.addTimeline(area(test) + ": " + name(test), List.of(events));
+        report.addTimeline(area + ": " + name(test), List.of(events));
       } else {
         values.values().forEach(note -> say("  " + note));
       }
@@ -82,9 +84,9 @@ final class ClaimListener implements TestExecutionListener {
     }
     say("  " + cause);
     if (cause instanceof TestAbortedException) {
-      report.addProblem(area(test), name(test), Result.NOT_MEASURED, "" + cause.getMessage());
+      report.addProblem(area, name(test), Result.NOT_MEASURED, "" + cause.getMessage());
     } else {
-      report.addError(area(test), name(test), cause);
+      report.addError(area, name(test), cause);
     }
   }
 

@@ -14,10 +14,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Marks a JUnit class whose tests measure claims. {@code phial-chaos prove} finds it if its name
  * ends in {@code Claims}.
  *
- * <p>Give the class a {@link Tag} that names its area, and tag the classes or tests that {@code
- * --quick} skips with {@value #SLOW}. Tests and lifecycle methods can take a {@link Claims}
- * parameter. Tests share one instance and run in their {@link org.junit.jupiter.api.Order}, but
- * each must also work alone. A failed assumption means "not measured".
+ * <p>Give the class, or else each test, a {@link Tag} that names its area. Tag the classes or tests
+ * that {@code --quick} skips with {@value #SLOW}. Tests and lifecycle methods can take a {@link
+ * Claims} parameter. Tests share one instance and run in their {@link org.junit.jupiter.api.Order},
+ * but each must also work alone. A failed assumption means "not measured".
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
@@ -28,6 +28,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 public @interface ClaimSuite {
   /** The tag of all claims. */
   String TAG = "claim";
+
+  /** The tag of all tests in an area about size or cost. The other areas are about correctness. */
+  String CAPACITY = "capacity";
 
   /** The tag of claims that a quick run skips. */
   String SLOW = "slow";

@@ -3,82 +3,85 @@ package io.phial.chaos.prove;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code docs/claims.md}. All its sections come from one commit, seed and kind of machine. */
+/** {@code docs/claims.md}. Each area has a section, which says how it was measured. */
 final class ClaimsPage {
-  private static final String SECTION = "\n## ";
+  private static final Pattern SECTION = Pattern.compile("(?ms)^### (\\S+)$(.*?)(?=^#|\\z)");
   private static final String COLUMNS = "|claim|bound|measured|holds|\n|---|---|---|---|\n";
-  private static final String MISSING = "**Not measured on this commit yet.**";
-  private static final String CLEAN = "without uncommitted changes";
-
-  private ClaimsPage() {}
-
-  /**
-   * Returns the first lines of the page. They say what was measured, how and where.
-   *
-   * @param options those of {@code prove}
-   */
-  static String head(String options, String origin) {
-    return
+  private static final String MISSING = "**Not measured yet.**";
+  private static final String HEAD =
 """
 # Claims
 
 For readers who want to check Phial's claims against measurements. Do not edit this page; this command writes it:
 
-    java -jar chaos-tests/target/phial-chaos.jar prove %s --docs docs/claims.md
+    java -jar chaos-tests/target/phial-chaos.jar prove --seed 1 --docs docs/claims.md
 
-Add the name of a section to repeat only that one. The [recordings](qos.md) need `PHIAL_RECORDINGS`.
+Add `correctness`, `capacity` or the name of a section to measure only that. The other sections stay, and each names its own commit.
+The [recordings](qos.md) need `PHIAL_RECORDINGS`.
 
-The jar was built from %s.
-Machine: JDK %s, %s %s, %s cores for all nodes and clients together.
+Of several measurements, the worst counts. Clusters have three nodes unless stated. All nodes and clients share one machine.
+""";
 
-"""
+  private ClaimsPage() {}
+
+  /**
+   * Returns the text of a section that was measured on this machine.
+   *
+   * @param options those of {@code prove}
+   */
+  static String section(String origin, String options, Duration took, List<Result> results) {
+    return "Measured on %s. It took %s.\nOptions: `%s`. Machine: JDK %s, %s %s, %s cores.\n\n%s"
         .formatted(
-            options,
             origin,
+            time(took),
+            options,
             Runtime.version().feature(),
             System.getProperty("os.name"),
             System.getProperty("os.arch"),
-            Runtime.getRuntime().availableProcessors());
+            Runtime.getRuntime().availableProcessors(),
+            COLUMNS + results.stream().map(ClaimsPage::row).collect(Collectors.joining("\n")));
+  }
+
+  static String time(Duration took) {
+    return took.toMinutes() + " min " + took.toSecondsPart() + " s";
   }
 
   /**
-   * Returns the page with new results. Other sections stay only if they measured the same code.
+   * Returns the page with some new sections. The others stay, unless their area no longer exists.
    *
    * @param before the page so far, or an empty text
-   * @param areas all sections that a complete page has
+   * @param measured the new sections by area
+   * @param parts the part of each area that a complete page has
    */
-  static String of(String head, String before, List<Result> results, List<String> areas) {
-    Map<String, List<String>> rows = new HashMap<>();
-    if (before.startsWith(head) && head.contains(CLEAN)) {
-      for (String section : Stream.of(before.split(SECTION, -1)).skip(1).toList()) {
-        List<String> table = section.lines().filter(line -> line.startsWith("|")).toList();
-        rows.put(
-            section.lines().findFirst().orElse(""),
-            table.stream().skip(COLUMNS.lines().count()).toList());
-      }
-    }
-    results.forEach(result -> rows.put(result.area(), new ArrayList<>()));
-    results.forEach(result -> Objects.requireNonNull(rows.get(result.area())).add(row(result)));
-    List<String> outcomes =
-        rows.values().stream()
-            .flatMap(List::stream)
-            .map(row -> row.split("(?<!\\\\)\\|", -1)[4])
-            .toList();
-    StringBuilder page = new StringBuilder(head + Result.summary(outcomes));
-    page.append(". Of several measurements, the worst counts.\n");
-    page.append("Clusters have three nodes unless stated.\n");
-    for (String area : areas) {
-      List<String> own = rows.getOrDefault(area, List.of());
-      String body = own.isEmpty() ? MISSING : COLUMNS + String.join("\n", own);
-      page.append(SECTION + area + "\n\n" + body + "\n");
+  static String of(String before, Map<String, String> measured, Map<String, Part> parts) {
+    Map<String, String> sections = new HashMap<>(measured);
+    SECTION
+        .matcher(before)
+        .results()
+        .forEach(old -> sections.putIfAbsent(old.group(1), old.group(2).strip()));
+    StringBuilder page = new StringBuilder(HEAD);
+    for (Part part : Part.values()) {
+      String body =
+          parts.keySet().stream()
+              .filter(area -> parts.get(area) == part)
+              .sorted()
+              .map(area -> "\n### " + area + "\n\n" + sections.getOrDefault(area, MISSING) + "\n")
+              .collect(Collectors.joining());
+      List<String> outcomes =
+          body.lines()
+              .filter(line -> line.startsWith("|") && !COLUMNS.contains(line))
+              .map(row -> row.split("(?<!\\\\)\\|", -1)[4])
+              .toList();
+      page.append("\n## " + part.heading + "\n\n" + part.question + "\n");
+      page.append(Result.summary(outcomes) + ".\n" + body);
     }
     return page.toString();
   }
@@ -98,7 +101,9 @@ Machine: JDK %s, %s %s, %s cores for all nodes and clients together.
     return "commit `%s`, %s"
         .formatted(
             described.replace("-dirty", ""),
-            described.endsWith("-dirty") ? "with uncommitted changes" : CLEAN);
+            described.endsWith("-dirty")
+                ? "with uncommitted changes"
+                : "without uncommitted changes");
   }
 
   private static String row(Result result) {

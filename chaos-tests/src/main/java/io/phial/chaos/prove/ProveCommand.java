@@ -1,14 +1,20 @@
 package io.phial.chaos.prove;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.platform.engine.FilterResult;
@@ -50,11 +56,14 @@ public final class ProveCommand implements Callable<Integer> {
   private static final int RUNS_MAX = 100;
 
   private final String suitePattern;
-  private List<String> knownAreas = List.of();
+  private final Map<String, Part> parts = new TreeMap<>();
 
   @Spec private @Nullable CommandSpec spec;
 
-  @Parameters(paramLabel = "AREA", description = "Areas to measure (default: all).")
+  @Parameters(
+      paramLabel = "AREA",
+      description =
+          "Areas to measure, or correctness or capacity for all of theirs (default: all).")
   private List<String> areas = new ArrayList<>();
 
   @Option(names = "--list", description = "Print the areas and their tests without running them.")
@@ -81,8 +90,7 @@ public final class ProveCommand implements Callable<Integer> {
   @Option(
       names = "--docs",
       paramLabel = "FILE",
-      description =
-          "Write the results to this page. Its other areas stay if they are of this commit.")
+      description = "Write the results to this page. Its other sections stay as they are.")
   private @Nullable Path docs;
 
   @Mixin private Report report = new Report();
@@ -106,18 +114,31 @@ public final class ProveCommand implements Callable<Integer> {
       line.getOut().flush();
       return 0;
     }
-    ClaimListener listener = new ClaimListener(report, line.getErr());
-    for (int run = 0; run < runs; run++) {
-      line.getErr().println("seed " + (seed + run));
-      LauncherFactory.create().execute(request(seed + run, this::isSelected), listener);
-    }
-    if (docs != null) {
-      String options = (runs == 1 ? "" : "--runs " + runs + " ") + "--seed " + seed;
-      String head = ClaimsPage.head(options, ClaimsPage.origin());
-      String before = Files.exists(docs) ? Files.readString(docs) : "";
-      Files.writeString(docs, ClaimsPage.of(head, before, report.results(), knownAreas));
+    for (String area : tests.stream().map(ClaimListener::area).distinct().toList()) {
+      measure(area, line.getErr());
     }
     return report.write(line, "area");
+  }
+
+  /** Writes the area's section at once, so that an interrupted run keeps what it has finished. */
+  private void measure(String area, PrintWriter progress) throws IOException {
+    long startNanos = System.nanoTime();
+    ClaimListener listener = new ClaimListener(area, report, progress);
+    Predicate<TestIdentifier> wanted =
+        test -> isSelected(test) && ClaimListener.area(test).equals(area);
+    for (int run = 0; run < runs; run++) {
+      progress.println("seed " + (seed + run));
+      LauncherFactory.create().execute(request(seed + run, wanted), listener);
+    }
+    Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+    progress.println(area + " took " + ClaimsPage.time(took));
+    if (docs != null) {
+      String options = (runs == 1 ? "" : "--runs " + runs + " ") + "--seed " + seed;
+      List<Result> results = report.results().stream().filter(r -> r.area().equals(area)).toList();
+      String section = ClaimsPage.section(ClaimsPage.origin(), options, took, results);
+      String before = Files.exists(docs) ? Files.readString(docs) : "";
+      Files.writeString(docs, ClaimsPage.of(before, Map.of(area, section), parts));
+    }
   }
 
   /** Returns the selected tests. Fails now rather than after measuring. */
@@ -135,12 +156,16 @@ public final class ProveCommand implements Callable<Integer> {
         plan.getRoots().stream()
             .flatMap(engine -> plan.getDescendants(engine).stream())
             .filter(test -> test.getSource().orElse(null) instanceof MethodSource)
+            .sorted(Comparator.comparing(Part::of).thenComparing(ClaimListener::area))
             .toList();
-    knownAreas = all.stream().map(ClaimListener::area).distinct().sorted().toList();
+    all.forEach(test -> parts.put(ClaimListener.area(test), Part.of(test)));
+    List<String> known =
+        Stream.concat(Stream.of(Part.values()).map(Part::toString), parts.keySet().stream())
+            .toList();
     for (String area : areas) {
-      if (!knownAreas.contains(area)) {
+      if (!known.contains(area)) {
         throw new ParameterException(
-            line, "AREA must be one of " + String.join(", ", knownAreas) + ", was " + area);
+            line, "AREA must be one of " + String.join(", ", known) + ", was " + area);
       }
     }
     List<TestIdentifier> selected = all.stream().filter(this::isSelected).toList();
@@ -151,7 +176,8 @@ public final class ProveCommand implements Callable<Integer> {
   }
 
   private boolean isSelected(TestIdentifier test) {
-    return (areas.isEmpty() || areas.contains(ClaimListener.area(test)))
+    String area = ClaimListener.area(test);
+    return (areas.isEmpty() || areas.contains(area) || areas.contains("" + parts.get(area)))
         && !(isQuick && test.getTags().contains(TestTag.create(ClaimSuite.SLOW)))
         && ClaimListener.name(test)
             .toLowerCase(Locale.ROOT)

@@ -1,5 +1,6 @@
 package io.phial.chaos.security;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.phial.chaos.clients.Program;
@@ -16,13 +17,10 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,57 +30,52 @@ import org.junit.jupiter.api.io.TempDir;
  * clients print, not by the replies to the attacker.
  */
 @ClaimSuite
-@Tag("security")
 class SecurityClaims {
   private static final int SILENCED = 10;
   private static final String SECRET_CHANGES = "phial_clients_secret_reloads_total.*\"changed";
 
   private final Set<String> silenced = new HashSet<>();
   private final List<Event> faults = new ArrayList<>();
-  private Path directory;
-  private @Nullable Lab running;
 
-  @BeforeAll
-  void useDirectory(@TempDir Path temporary) {
-    directory = temporary;
-  }
-
-  @AfterAll
-  void closeLab() throws Exception {
-    if (running != null) {
-      running.close();
-      running = null;
-    }
-    silenced.clear();
-  }
-
-  /** Starts the lab, unless an earlier test has. */
-  private Lab lab() throws Exception {
-    if (running != null) {
-      return running;
-    }
-    NetLab.obstacle().ifPresent(Assumptions::abort);
-    Program.assumeInstalled("curl");
-    Lab lab = new Lab(directory);
-    running = lab;
-    lab.start(1_000);
-    // The first step of the rotation takes effect during the attacks, which saves time.
-    lab.keys.accept(KeyFiles.OLD, KeyFiles.NEW);
-
-    return lab;
+  @Test
+  @Tag("security")
+  void shouldWithstandAttacksAndRotateKeys(Claims claims, @TempDir Path files) throws Exception {
+    measure(claims, files, 100, 2_000);
   }
 
   @Test
-  @Order(1)
-  void shouldWithstandAttacks(Claims claims) throws Exception {
-    Lab lab = lab();
-    long begun = begin(claims, lab, "attacks");
+  @Tag("flood")
+  @Tag(ClaimSuite.CAPACITY)
+  @Tag(ClaimSuite.SLOW)
+  void shouldWithstandAFloodAndRotateKeys(Claims claims, @TempDir Path files) throws Exception {
+    measure(claims, files, 1_000, 100_000);
+  }
+
+  private void measure(Claims claims, Path files, int clientsPerProtocol, int inventedIds)
+      throws Exception {
+    NetLab.obstacle().ifPresent(Assumptions::abort);
+    Program.assumeInstalled("curl");
+    silenced.clear();
+    faults.clear();
+    try (Lab lab = new Lab(files)) {
+      lab.start(clientsPerProtocol);
+      addTimeline(claims, lab);
+      // The first step of the rotation takes effect during the attacks, which saves time.
+      lab.keys.accept(KeyFiles.OLD, KeyFiles.NEW);
+      assertAll(
+          () -> attack(claims, lab, inventedIds),
+          () -> rotateKeys(claims, lab, clientsPerProtocol * Lab.PROTOCOLS.size()));
+    }
+  }
+
+  private void attack(Claims claims, Lab lab, int inventedIds) throws Exception {
+    long begun = begin("attacks");
     List<Long> registrations = registrations(lab);
     List<String> found = new ArrayList<>(lab.attack("control"));
     found.addAll(lab.attack("intrude"));
     found.addAll(lab.attack("join " + lab.attackerHost.address()));
     silence(lab);
-    found.addAll(lab.attack("flood 0 100000"));
+    found.addAll(lab.attack("flood 0 " + inventedIds));
     Poll.until(Duration.ofMinutes(1), () -> silenced.stream().allMatch(id -> isNowDead(lab, id)));
     matching(found, "note").forEach(claims::note);
     List<String> hidden = silenced.stream().filter(id -> !isNowDead(lab, id)).toList();
@@ -94,7 +87,8 @@ class SecurityClaims {
     assertEquals(List.of(), matching(found, "control"), "attacks that fail even with the rights");
     String beat = "/v1/clients/bank/new-NODE/beat?interval=10m";
     claims.none(
-        "nodes that refuse other tenants after 100,000 invented ids",
+        String.format(
+            Locale.ROOT, "nodes that refuse other tenants after %,d invented ids", inventedIds),
         "nodes",
         lab.failures(lab.keys.read("bank.token"), "PUT", beat));
     claims.none(
@@ -147,11 +141,8 @@ class SecurityClaims {
   }
 
   /** Follows the guide on rotating keys, for all four kinds at once. */
-  @Test
-  @Order(2)
-  void shouldRotateAllKeys(Claims claims) throws Exception {
-    Lab lab = lab();
-    long begun = begin(claims, lab, "key rotation");
+  private void rotateKeys(Claims claims, Lab lab, int clients) throws Exception {
+    long begun = begin("key rotation");
     long connections = connections(lab);
     long registered = lab.sum("registered");
     String token = lab.keys.token(KeyFiles.NEW, "bank", "bank/");
@@ -184,7 +175,10 @@ class SecurityClaims {
     Thread.sleep(11_000);
     long lost = connections(lab) - connections + Math.max(0, registered - lab.sum("registered"));
     claims.none(
-        "of 5,000 clients, falsely DEAD, LEFT or unregistered while all keys rotate",
+        String.format(
+            Locale.ROOT,
+            "of %,d clients, falsely DEAD, LEFT or unregistered while all keys rotate",
+            clients),
         "events",
         falseVerdicts(claims, lab, begun) + lost);
   }
@@ -212,11 +206,15 @@ class SecurityClaims {
     return wrong.size();
   }
 
-  /** Starts a timeline, and returns the current time. */
-  private long begin(Claims claims, Lab lab, String what) {
+  /** Marks the start of a phase on the timeline, and returns the current time. */
+  private long begin(String what) {
     long now = System.currentTimeMillis();
-    faults.clear();
     faults.add(new Event(now, Event.Kind.FAULT, "cluster", what));
+    return now;
+  }
+
+  private void addTimeline(Claims claims, Lab lab) {
+    long now = System.currentTimeMillis();
     claims.timeline(
         () ->
             Stream.concat(
@@ -225,7 +223,6 @@ class SecurityClaims {
                         .filter(e -> e.atMillis() >= now)
                         .map(SecurityClaims::event))
                 .toList());
-    return now;
   }
 
   private static Event event(VerdictEvent verdict) {

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 
 /** Claims about simulated clusters. Timings use virtual time and are exact. */
 @ClaimSuite
-@Tag("membership")
 class SimClaims {
 
   /**
@@ -86,11 +85,15 @@ class SimClaims {
   }
 
   @Test
+  @Tag("membership")
+  @Tag(ClaimSuite.CAPACITY)
   void largeCluster(Claims claims) {
     measure(claims, 500, "500");
   }
 
   @Test
+  @Tag("membership")
+  @Tag(ClaimSuite.CAPACITY)
   @Tag(ClaimSuite.SLOW)
   void veryLargeCluster(Claims claims) {
     measure(claims, 5_000, "5,000");
@@ -110,6 +113,7 @@ class SimClaims {
   }
 
   @Test
+  @Tag("network")
   void lastingFaults(Claims claims) {
     claims.none(
         "simulated: faults that make a healthy node DEAD (loss, flapping links, starvation, pauses)",

@@ -9,7 +9,9 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,8 +49,22 @@ class ProveCommandTest {
     }
   }
 
+  @ClaimSuite
+  @Tag(ClaimSuite.CAPACITY)
+  @Tag("large")
+  static class Large {
+    @Test
+    void many(Claims claims) {
+      claims.atLeast("clients", 1, "", claims.seed());
+    }
+  }
+
   private int prove(String args) {
-    return new CommandLine(new ProveCommand(".*ProveCommandTest.Sample"))
+    return prove(new ProveCommand(".*ProveCommandTest.(Sample|Large)"), args);
+  }
+
+  private int prove(ProveCommand command, String args) {
+    return new CommandLine(command)
         .setOut(new PrintWriter(out))
         .setErr(new PrintWriter(new StringWriter()))
         .execute(args.split(" ", -1));
@@ -86,38 +102,45 @@ class ProveCommandTest {
 
   @Test
   void shouldWriteThePageOnlyFromWholeAreas() throws IOException {
-    Path page = Files.writeString(directory.resolve("page"), "## stale");
+    Path page = Files.writeString(directory.resolve("page"), "### stale");
     for (String part : List.of("--only seeded", "--quick")) {
       assertThat(prove(part + " --docs " + page)).isEqualTo(2);
-      assertThat(page).hasContent("## stale");
+      assertThat(page).hasContent("### stale");
     }
     prove("--seed 1 --docs " + page);
     assertThat(page)
         .content(UTF_8)
-        .contains("5 claims: 2 hold, 2 failed, 1 could not be measured", "The jar was built from")
+        .contains("5 claims: 2 hold, 2 failed, 1 could not be measured", "Measured on")
         .contains(
             "## sample", "|not a number|0|NaN|NO|", "|a \\| b|≥1|1.235|yes|", "|≤2 ms|1 ms|yes|")
         .doesNotContain("stale");
   }
 
   @Test
-  void shouldKeepOtherSectionsOnlyIfTheyMeasuredTheSameCode() {
-    String first = page("0a1b", "", "one", "NO: a | b");
-    assertThat(first).contains("## two\n\n**Not measured");
+  void shouldMeasureOnePartAndKeepSectionsOfOtherCommits() throws IOException {
+    Path page = directory.resolve("page");
+    prove("correctness --seed 1 --docs " + page);
+    String first = Files.readString(page).replace(ClaimsPage.origin(), "commit `0a1b`");
+    assertThat(first).contains("0a1b").endsWith("### large\n\n**Not measured yet.**\n");
+    Files.writeString(page, first);
 
-    String both = page("0a1b", first, "two", "not measured: no engine");
-    assertThat(both).contains("2 claims: 0 hold, 1 failed, 1 could").doesNotContain("**Not");
-    assertThat(page("0a1b", both, "one", "NO: a | b")).isEqualTo(both);
-
-    assertThat(page("2c3d", both, "two", "NO")).contains("## one\n\n**Not measured");
-    String dirty = page("0a1b-dirty", "", "one", "NO");
-    assertThat(page("0a1b-dirty", dirty, "two", "NO")).contains("## one\n\n**Not measured");
+    assertThat(prove("capacity --seed 7 --docs " + page)).isZero();
+    assertThat(Files.readString(page))
+        .startsWith(first.substring(0, first.indexOf("## Capacity")))
+        .containsSubsequence("### large", ClaimsPage.origin(), "It took ", "--seed 7", "cores")
+        .endsWith("|clients|≥1|7|yes|\n");
   }
 
-  private static String page(String commit, String before, String area, String problem) {
-    String head = ClaimsPage.head("--seed 1", ClaimsPage.origin(commit));
-    var result = new Result(area, "a | claim", List.of(), problem);
-    return ClaimsPage.of(head, before, List.of(result), List.of("one", "two"));
+  @Test
+  void shouldHaveEachAreaInItsPartOfThePublishedPage() throws IOException {
+    Map<String, Part> parts = new HashMap<>();
+    for (Part part : Part.values()) {
+      out.getBuffer().setLength(0);
+      assertThat(prove(new ProveCommand(), "--list " + part)).isZero();
+      out.toString().lines().forEach(line -> parts.put(line.split(" ", 2)[0], part));
+    }
+    String page = Files.readString(Path.of("../docs/claims.md"));
+    assertThat(page).isEqualTo(ClaimsPage.of(page, Map.of(), parts));
   }
 
   @Test
