@@ -1,0 +1,57 @@
+package io.phial.core.health;
+
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.Transport;
+import io.phial.core.shard.Shard;
+import io.phial.core.shard.ShardOptions;
+import io.phial.core.shard.VerdictChange;
+import io.phial.core.spec.ClientSpec;
+import org.junit.jupiter.api.Test;
+
+/** A client without an incarnation loses its connection three times. */
+class LostConnectionsTest {
+  private static final ClientSpec SPEC = new ClientSpec("c", 0, 0, Transport.TCP, SECOND, false);
+
+  private final Shard shard = new Shard(ShardOptions.defaults(), (row, to) -> onVerdict(to), 0);
+  private final ClientHealth health =
+      new ClientHealth(shard, id -> null, id -> new byte[0], dropped -> {});
+  private long nowNanos;
+
+  @Test
+  void shouldNotBlameAClientThatGaveUpOnAStalledNode() {
+    nowNanos += 8 * SECOND;
+    assertThat(afterThreeLostConnections()).isEqualTo(Health.WELL);
+    pass(2_000);
+    assertThat(afterThreeLostConnections())
+        .as("once the stall is over")
+        .isEqualTo(Health.RESTARTING);
+  }
+
+  @Test
+  void shouldNotLetAShortStallHideACrashLoop() {
+    nowNanos += 800 * MILLI;
+    assertThat(afterThreeLostConnections()).isEqualTo(Health.RESTARTING);
+  }
+
+  private Health afterThreeLostConnections() {
+    for (int i = 0; i < 3; i++) {
+      shard.onClosed(shard.register(SPEC, nowNanos), nowNanos);
+      pass(100);
+    }
+    return health.of(shard.register(SPEC, nowNanos), SPEC.id(), nowNanos);
+  }
+
+  private void pass(int millis) {
+    for (int i = 0; i < millis / 10; i++) {
+      nowNanos += 10 * MILLI;
+      shard.onTick(nowNanos);
+    }
+  }
+
+  private void onVerdict(VerdictChange change) {
+    health.onVerdict(change, 0, nowNanos);
+  }
+}
