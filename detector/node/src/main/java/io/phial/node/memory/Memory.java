@@ -567,6 +567,9 @@ public final class Memory {
     @Override
     public void onFactsOf(String peer, Inventory inventory) {
       nodes.onCompared(peer);
+      if (isStaying) {
+        nodes.addOnceCaughtUp();
+      }
       acknowledgements.onCopied(inventory.isSaving() ? inventory.held() : List.of());
     }
 

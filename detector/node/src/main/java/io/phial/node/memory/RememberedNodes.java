@@ -82,11 +82,30 @@ public final class RememberedNodes {
 
   /** Adds this node. A disk counts once, so the node that had it before no longer does. */
   void join(String previousId) {
+    Row before = memory.fact(KIND, previousId);
+    boolean hasLeft = before != null && before.isRemoval();
     if (!previousId.equals(selfId)) {
       memory.remove(KIND, previousId, "");
     }
-    memory.declare(new Row.Text(KIND, selfId, "", "{}"));
+    if (!hasLeft) {
+      add();
+    }
     onCompared(selfId);
+    addOnceCaughtUp();
+  }
+
+  /**
+   * Adds this node again after it has left or was declared gone. Nodes that return together could
+   * otherwise outvote the one that stayed, although only that one has the latest facts.
+   */
+  void addOnceCaughtUp() {
+    if (isCaughtUp && memory.present(KIND, selfId) == null) {
+      add();
+    }
+  }
+
+  private void add() {
+    memory.declare(new Row.Text(KIND, selfId, "", "{}"));
   }
 
   /** Notes that this node has all facts of another one. Use it only on the loop. */
@@ -99,12 +118,8 @@ public final class RememberedNodes {
 
   /** Call once a second on the loop, while this node stays. */
   void onTick(List<String> peers, long nowNanos) {
-    Row own = memory.fact(KIND, selfId);
-    if (own == null || own.isRemoval()) {
-      // It was declared gone, and is a newcomer now.
-      join(selfId);
-    }
     onCompared(selfId);
+    addOnceCaughtUp();
     Set<String> absent = ids();
     absent.remove(selfId);
     peers.forEach(absent::remove);

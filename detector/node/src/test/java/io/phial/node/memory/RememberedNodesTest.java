@@ -1,0 +1,58 @@
+package io.phial.node.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.phial.node.memory.MemoriesFixture.Node;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Two of three nodes leave in order. The third crashes, and the two return without it. */
+class RememberedNodesTest {
+  private final MemoriesFixture f = new MemoriesFixture();
+  private List<Node> returned = List.of();
+
+  @BeforeEach
+  void returnWithoutTheNodeThatStayed() {
+    for (Node node : start("n1", "n2", "n3")) {
+      if (!node.id.equals("n3")) {
+        f.await(node.memory.leave());
+      }
+      f.await(node.memory.whenSaved());
+      node.kill();
+    }
+    returned = start("n1", "n2");
+  }
+
+  @Test
+  void shouldNotOutvoteTheOnlyNodeWithTheLatestFacts() {
+    for (Node node : returned) {
+      assertThat(node.memory.nodes().isCaughtUp()).isFalse();
+      assertThatThrownBy(() -> f.await(node.memory.readMajority()))
+          .hasMessageContaining("if n3 will not return");
+    }
+  }
+
+  @Test
+  void shouldCountAgainOnceThatNodeIsBack() {
+    assertThat(start("n3").get(0).memory.nodes().ids()).containsExactly("n1", "n2", "n3");
+  }
+
+  @Test
+  void shouldCountAgainOnceThatNodeIsDeclaredGone() {
+    returned.get(0).memory.remove(RememberedNodes.KIND, "n3", "ann");
+    f.pass(5_000);
+    for (Node node : returned) {
+      assertThat(node.memory.nodes().ids()).containsExactly("n1", "n2");
+      f.await(node.memory.readMajority());
+    }
+  }
+
+  private List<Node> start(String... ids) {
+    List<Node> nodes = Stream.of(ids).map(id -> f.node(id).start()).toList();
+    f.pass(5_000);
+    return nodes;
+  }
+}
