@@ -154,7 +154,9 @@ public final class Routing implements ReportSink {
     this.connections =
         new StreamConnections(
             vertx, loop.nettyEventLoop(), config, cluster.keys(), this::onPacket, meters);
-    this.merges = new StoreMergeWatch(vertx, store, this::reload);
+    this.merges =
+        new StoreMergeWatch(
+            (task, millis) -> vertx.setTimer(millis, id -> task.run()), store, this::reload);
     int queueBytesMax =
         (int) Math.min(16 << 20, Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 64));
     router =
