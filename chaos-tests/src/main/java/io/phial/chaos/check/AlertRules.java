@@ -50,8 +50,6 @@ final class AlertRules {
   /** The first finding of each rule about each subject. */
   private final Map<List<Object>, Finding> findings = new LinkedHashMap<>();
 
-  private final List<Finding> losses = new ArrayList<>();
-
   private AlertRules(
       History history, Reader reader, List<Notice> notices, Map<String, Fate> fates, long end) {
     this.history = history;
@@ -61,15 +59,10 @@ final class AlertRules {
     this.endMillis = end;
   }
 
-  /**
-   * Checks the messages up to the end of a run, and each node's list of alerts then.
-   *
-   * @param losses gets the findings that a known loss of stored state explains
-   */
-  static List<Finding> check(
-      History history, Map<String, Fate> fates, long endMillis, List<Finding> losses) {
+  /** Checks the messages up to the end of a run, and each node's list of alerts then. */
+  static List<Finding> check(History history, Map<String, Fate> fates, long endMillis) {
     Map<List<Object>, Finding> findings = new LinkedHashMap<>();
-    Map<String, Finding> lost = new LinkedHashMap<>();
+
     List<AlertRules> all = new ArrayList<>();
     for (Reader reader : history.readers()) {
       all.add(new AlertRules(history, reader, history.notices(reader), fates, endMillis));
@@ -85,9 +78,8 @@ final class AlertRules {
       rules.checkPromise();
       rules.checkCauses();
       rules.findings.forEach(findings::putIfAbsent);
-      rules.losses.forEach(loss -> lost.putIfAbsent(loss.id(), loss));
     }
-    losses.addAll(lost.values());
+
     return List.copyOf(findings.values());
   }
 
@@ -98,24 +90,23 @@ final class AlertRules {
       Predicate<Notice> covers = notice -> covers(notice, fate.id());
       for (Fate.Period death : fate.isLeftToItsGroup() ? List.<Fate.Period>of() : fate.deaths()) {
         mustKnow(fate.id(), "DEAD since " + seconds(death.fromMillis()), death, covers);
-        if (death.untilMillis() == endMillis
-            && limitMillis(death.fromMillis()) < endMillis
-            && fate.lostState(death.fromMillis(), endMillis).isEmpty()) {
+        if (death.untilMillis() == endMillis && limitMillis(death.fromMillis()) < endMillis) {
           List<Notice> open = openAt(endMillis, covers);
           if (open.size() == 1 && open.get(0).kind() == Kind.MANY) {
             folded.merge(open.get(0).key(), 1, Integer::sum);
           }
         }
       }
-      for (long failedMillis : fate.failedRunsMillis()) {
-        long limitMillis = limitMillis(failedMillis);
+      for (History.Event failure : fate.failedRuns()) {
+        long failedMillis = failure.atMillis();
+        long limitMillis = limitMillis(fate.knownMillis(failure));
         if (reader != Reader.LIST
             && limitMillis < endMillis
             && openAt(failedMillis, covers).isEmpty()
             && between(failedMillis, limitMillis, covers).isEmpty()) {
           String text = "the run that failed at " + seconds(failedMillis);
           text = "not told of " + text + " by " + seconds(limitMillis);
-          findUnlessLost(Rule.DELIVERY, fate.id(), text, failedMillis, limitMillis);
+          find(Rule.DELIVERY, fate.id(), text);
         }
       }
     }
@@ -159,13 +150,24 @@ final class AlertRules {
           && (atMillis > Math.min(toldMillis, limitMillis) || isPlain(period, notice))
           && openAt(atMillis, covers).isEmpty()) {
         String text = what + ", but resolved at " + seconds(atMillis);
-        findUnlessLost(Rule.RESOLUTION, id, text, period.fromMillis(), atMillis);
+        find(Rule.RESOLUTION, id, text);
       }
     }
-    if (askedMillis <= endMillis && openAt(askedMillis, covers).isEmpty()) {
+    if (askedMillis <= endMillis
+        && openAt(askedMillis, covers).isEmpty()
+        && !isUncounted(id, askedMillis)) {
       String text = what + ", and no alert at " + seconds(askedMillis);
-      findUnlessLost(Rule.DELIVERY, id, text, period.fromMillis(), askedMillis);
+      find(Rule.DELIVERY, id, text);
     }
+  }
+
+  /** True for a group that no majority may be left to count, while an alert says so. */
+  private boolean isUncounted(String id, long atMillis) {
+    return history.groups().contains(id)
+        && history.outages(atMillis, atMillis).stream()
+            .anyMatch(it -> it.extent() != History.Extent.SINGLE)
+        && !openAt(atMillis, notice -> notice.kind() == Kind.BLIND && !isAboutBroker(notice))
+            .isEmpty();
   }
 
   /** True if the sender of a notice about one subject must have known of its failure. */
@@ -204,11 +206,7 @@ final class AlertRules {
         && openAt(limitMillis, fits).isEmpty()) {
       String when = " at " + seconds(limitMillis) + ", after a deadline at ";
       String text = what + when + seconds(wait.fromMillis()) + ", and no alert says why";
-      Optional.ofNullable(fates.get(id))
-          .flatMap(fate -> fate.lostWait(limitMillis))
-          .ifPresentOrElse(
-              why -> lose(Rule.PROMISE, id, text, why),
-              () -> findUnlessLost(Rule.PROMISE, id, text, wait.fromMillis(), limitMillis));
+      find(Rule.PROMISE, id, text);
     }
   }
 
@@ -283,7 +281,7 @@ final class AlertRules {
   private boolean mayBeBlind(long fromMillis, long untilMillis) {
     long sinceMillis = fromMillis - Devices.RETURN_MILLIS - Checker.BOUND_MILLIS;
     return history.isLossy()
-        || !history.outages(sinceMillis, untilMillis).isEmpty()
+        || history.outages(sinceMillis, untilMillis).stream().anyMatch(Outage::disruptsNodes)
         || hasRestarted(sinceMillis - RESTART_MILLIS, untilMillis)
         || history.absences().stream().anyMatch(away -> away.overlaps(sinceMillis, untilMillis));
   }
@@ -304,7 +302,7 @@ final class AlertRules {
 
   private boolean hasRestarted(long fromMillis, long untilMillis) {
     return history.outages(fromMillis, untilMillis).stream()
-        .anyMatch(outage -> outage.fault().kind().isRestartOfAll());
+        .anyMatch(outage -> outage.isRestartOfAll());
   }
 
   private static boolean maySeemLost(Notice notice, Outage outage) {
@@ -313,8 +311,10 @@ final class AlertRules {
     return node.equals(Backend.name(fault.node())) != (fault.kind() == NodeFault.Kind.SHRINK)
         || fault.kind().isRestartOfAll()
         // The node that is cut off misses the others, and may reach the receivers.
-        || (fault.kind() == NodeFault.Kind.PARTITION && notice.atMillis() < outage.healedMillis())
-        || (fault.kind() == NodeFault.Kind.CUT && node.equals(Backend.name(fault.peer())));
+        || (fault.kind() == NodeFault.Kind.PARTITION
+            && notice.atMillis() < outage.healedMillis() + CROSSING_MILLIS)
+        || ((outage.is(NodeFault.Kind.CUT) || outage.is(NodeFault.Kind.PARTITION))
+            && node.equals(Backend.name(fault.peer())));
   }
 
   private static boolean isAboutBroker(Notice notice) {
@@ -331,8 +331,9 @@ final class AlertRules {
     List<Outage> outages = history.outages(fromMillis, fromMillis + boundMillis);
     long limitMillis = fromMillis + boundMillis + (outages.isEmpty() ? 0 : FAILOVER_MILLIS);
     // While no node runs, only the watchdog can tell.
-    for (Outage outage : history.outages(fromMillis, limitMillis)) {
-      if (outage.fault().kind().isRestartOfAll()) {
+    for (Outage outage : history.outages(fromMillis, Long.MAX_VALUE)) {
+      if (outage.beginMillis() <= limitMillis
+          && (outage.isRestartOfAll() || outage.extent() == History.Extent.ALL)) {
         limitMillis = Math.max(limitMillis, outage.endMillis() + boundMillis);
       }
     }
@@ -392,29 +393,9 @@ final class AlertRules {
     return "at " + seconds(notice.atMillis()) + " " + notice;
   }
 
-  /** Records a finding, unless the nodes have lost the verdict that they should have told. */
-  private void findUnlessLost(Rule rule, String id, String text, long fromMillis, long atMillis) {
-    List<Fate> clients =
-        fates.containsKey(id) ? List.of(fates.get(id)) : id.isEmpty() ? List.of() : members(id);
-    clients.stream()
-        .flatMap(fate -> fate.lostState(fromMillis, atMillis).stream())
-        .findFirst()
-        .ifPresentOrElse(why -> lose(rule, id, text, why), () -> find(rule, id, text));
-  }
-
-  /** Records an alert without a cause, unless its sender lacked what the nodes had stored. */
+  /** Records an alert without a cause. */
   private void findFalse(Rule rule, Notice notice, String text) {
-    if (notice.kind() == Kind.CLIENT) {
-      findUnlessLost(rule, idOf(notice), text, notice.atMillis(), notice.atMillis());
-    } else if (notice.kind() == Kind.GROUP && hasRestarted(notice.atMillis(), notice.atMillis())) {
-      lose(rule, idOf(notice), text, "a disk was still missing");
-    } else {
-      find(rule, idOf(notice), text);
-    }
-  }
-
-  private void lose(Rule rule, String id, String text, String why) {
-    losses.add(new Finding(rule, id, reader + ": " + text + "; " + why));
+    find(notice.kind() == Kind.BLIND ? Rule.CANNOT_TELL : rule, idOf(notice), text);
   }
 
   private void find(Rule rule, String id, String text) {

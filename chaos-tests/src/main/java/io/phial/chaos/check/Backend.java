@@ -1,7 +1,7 @@
 package io.phial.chaos.check;
 
 import java.util.Optional;
-import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.IntConsumer;
 
 /**
@@ -12,12 +12,6 @@ import java.util.function.IntConsumer;
  * snapshot of each node when the run is over.
  */
 public interface Backend {
-  /** The nodes are numbered from 0. All but the {@link #SPARE} run from the start. */
-  int NODES = 4;
-
-  /** The node that runs only during {@link NodeFault.Kind#JOIN}. */
-  int SPARE = NODES - 1;
-
   /** An MQTT broker, which runs from the start. */
   interface Broker {
     /** Ends it. It publishes no last wills. */
@@ -31,6 +25,12 @@ public interface Backend {
   static String name(int node) {
     return "n" + (node + 1);
   }
+
+  /**
+   * Returns how many regular nodes there are. They are numbered from 0. The next number is that of
+   * the spare node, which runs only during {@link NodeFault.Kind#JOIN}.
+   */
+  int nodes();
 
   /** Returns the time since the run began. */
   long nowMillis();
@@ -51,20 +51,15 @@ public interface Backend {
   /** Returns the API for the {@link Operator}. Without one, the run has none. */
   Optional<Api> api();
 
-  /** Copies a node's disk as it is now, for a later {@link NodeFault.Kind#OLD_DISK}. */
-  void copyDisk(int node);
-
-  /** Returns the node that is alone on its side of a partition now, if there is one. */
-  OptionalInt cutOffNode();
+  /** Returns the nodes that a partition has cut off now. */
+  Set<Integer> cutOffNodes();
 
   /** Asks a node which expected groups have enough members. Its answer goes to the history. */
   void count(int node);
 
-  /**
-   * Injects a fault and heals it when its time is up.
-   *
-   * @param onRecovered runs when the cluster is whole again, or the backend has given up on that
-   *     and {@linkplain History#clusterFailed said so}
-   */
-  void inject(NodeFault fault, Runnable onRecovered);
+  /** Returns the means to break the nodes. */
+  Machines machines();
+
+  /** Tells a person who watches the run what happens now. */
+  void log(Object line);
 }

@@ -59,15 +59,11 @@ public final class Checker {
   private final long endMillis;
   private final Deadlines deadlines;
   private final Delays delays;
-  private final LostState lostState;
 
   private final IdentityHashMap<Act, Long> limits = new IdentityHashMap<>();
 
   /** The first finding of each rule. */
   private final Map<Rule, String> findings = new EnumMap<>(Rule.class);
-
-  /** The first finding that lost state explains, if any. */
-  private final List<Finding> losses = new ArrayList<>(1);
 
   private final List<Detection> detections = new ArrayList<>();
 
@@ -79,16 +75,15 @@ public final class Checker {
     this.endMillis = endMillis;
     this.deadlines = new Deadlines(acts, history.beats(id));
     this.delays = delays;
-    this.lostState = new LostState(history, id, events);
   }
 
   /** Checks a finished run, which ends with its first snapshot. */
   public static Result check(History history) {
     List<Finding> findings = new ArrayList<>();
-    List<Finding> losses = new ArrayList<>();
+
     List<Detection> detections = new ArrayList<>();
     List<String> gaps = new ArrayList<>(history.gaps());
-    history.clusterFailures().forEach(what -> findings.add(new Finding(Rule.RECOVERY, "", what)));
+    findings.addAll(history.clusterFailures());
     List<Snapshot> snapshots = history.snapshots();
     if (snapshots.isEmpty()) {
       gaps.add("no node answered at the end");
@@ -113,25 +108,24 @@ public final class Checker {
         client.checkSnapshot(snapshots.get(i), lastEvents.get(i).get(id));
       }
       client.findings.forEach((rule, text) -> findings.add(new Finding(rule, id, text)));
-      losses.addAll(client.losses);
+
       detections.addAll(client.detections);
     }
     for (String group : groups) {
-      Groups.check(history, group, members.getOrDefault(group, List.of()), losses::add)
-          .ifPresent(findings::add);
+      Groups.check(history, group, members.getOrDefault(group, List.of())).ifPresent(findings::add);
     }
-    findings.addAll(AlertRules.check(history, fates, endMillis, losses));
+    findings.addAll(AlertRules.check(history, fates, endMillis));
     findings.addAll(MemoryRules.check(history));
+    findings.addAll(CannotTell.check(history));
     long lastMillis = history.overMillis() - BOUND_MILLIS;
     if (!groups.isEmpty()
-        && !history.isLossy()
-        && history.counts().stream().allMatch(c -> c.isPartial() || c.askedMillis() < lastMillis)) {
-      gaps.add("no node gave a complete count of the groups at the end");
+        && history.counts().stream().allMatch(c -> c.askedMillis() < lastMillis)) {
+      gaps.add("no node counted the groups at the end");
     }
-    if (detections.isEmpty()) {
-      gaps.add("no crash was reported, so there is no detection time");
+    if (history.ids().isEmpty() && history.operatedIds().isEmpty()) {
+      gaps.add("the run had no clients");
     }
-    return new Result(history, findings, losses, detections, gaps);
+    return new Result(history, findings, detections, gaps);
   }
 
   private static Map<String, Event> lastEvents(Snapshot snapshot) {
@@ -178,7 +172,7 @@ public final class Checker {
         && between(fromMillis, untilMillis + CROSSING_MILLIS, isOver).isEmpty()
         && !isTrue(DEAD, untilMillis)
         && !isTrue(LEFT, untilMillis)
-        && lostState(actAt(last.atMillis()), untilMillis).isEmpty();
+        && !FinePrint.isLostInCrash(history, last);
   }
 
   /** True if the client must not count for its group at any time in a period. */
@@ -196,9 +190,7 @@ public final class Checker {
         mustHold(act)
             && (act.action().isLeaving() || act.action() == Action.FAILURE)
             && !isCutOff(act.beginMillis(), act.endMillis());
-    return !act.action().isBeating()
-        && (isSaid ? act.endMillis() : limitMillis(act)) < fromMillis
-        && lostState(act, untilMillis).isEmpty();
+    return !act.action().isBeating() && (isSaid ? act.endMillis() : limitMillis(act)) < fromMillis;
   }
 
   /** Returns the client's latest own deadline for the silence that begins with an act. */
@@ -266,7 +258,8 @@ public final class Checker {
     return history.outages(act.endMillis(), act.endMillis()).stream()
         .filter(outage -> !act.isAcknowledged())
         .mapToLong(outage -> outage.endMillis() - act.endMillis())
-        .sum();
+        .max()
+        .orElse(0);
   }
 
   /** The wait begins again with each new owner. The client may be a device behind the broker. */
@@ -275,7 +268,7 @@ public final class Checker {
     long fromMillis = act.endMillis();
     for (Outage outage : history.outages(0, NEVER)) {
       if (outage.beginMillis() <= limitOfWaitMillis(fromMillis, waitMillis)) {
-        boolean isRestart = outage.fault().kind().isRestartOfAll();
+        boolean isRestart = outage.isRestartOfAll();
         fromMillis =
             Math.max(fromMillis, outage.endMillis() + (isRestart ? Delays.RESTART_MILLIS : 0));
       }
@@ -291,23 +284,13 @@ public final class Checker {
   /** A schedule follows the wall clock, so its next time is certain only once that is right. */
   private long limitOfCronMillis(Act act) {
     long waitMillis = deadlineMillis(act) - act.endMillis();
-    long limit = delays.limitMillis(deadlineMillis(act));
+    long limit = delays.limitMillis(deadlineMillis(act) + underWayMillis(act));
     for (Outage outage : history.outages(act.beginMillis(), NEVER)) {
       if (outage.fault().kind().isOfClock() && outage.beginMillis() <= limit) {
         limit = Math.max(limit, delays.limitMillis(outage.endMillis() + waitMillis));
       }
     }
     return limit;
-  }
-
-  /** Returns why the nodes no longer knew of an act at some time, if lost state explains that. */
-  Optional<String> lostState(Act act, long atMillis) {
-    return lostState.evidence(act, atMillis);
-  }
-
-  /** As above, for the alert that a long wait must open. */
-  Optional<String> lostWait(Act act, long atMillis) {
-    return lostState.evidenceOfWait(act, atMillis);
   }
 
   /** True if a partition kept the client from the majority at some time in a period. */
@@ -321,8 +304,7 @@ public final class Checker {
   }
 
   private boolean isByMinority(Event event) {
-    return partitions(event.atMillis(), event.atMillis())
-        .anyMatch(it -> event.isBy(it.fault().node()));
+    return partitions(event.atMillis(), event.atMillis()).anyMatch(it -> it.cutsOffJudgeOf(event));
   }
 
   private boolean isJob() {
@@ -417,7 +399,26 @@ public final class Checker {
 
   boolean isKnownAfter(int index) {
     return IntStream.rangeClosed(0, index)
-        .anyMatch(i -> acts.get(i).isAcknowledged() && !wasTurnedAway(i));
+            .anyMatch(i -> acts.get(i).isAcknowledged() && !wasTurnedAway(i))
+        && !isLostInCrash(index);
+  }
+
+  /** True if an act ends a service of whose last start the nodes need not know. */
+  private boolean isLostInCrash(int index) {
+    Act end = acts.get(index);
+    if (isJob() || end.action().isBeating() || mustHold(end)) {
+      return false;
+    }
+    long untilMillis = index + 1 < acts.size() ? acts.get(index + 1).beginMillis() : endMillis;
+    for (Act start : acts.subList(0, index)) {
+      Event before = lastBefore(start.beginMillis());
+      if (start.action().isBeating()
+          && (before == null || before.is(DEAD) || before.is(LEFT))
+          && FinePrint.isLostInCrash(history, id, start, end, untilMillis)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -433,8 +434,7 @@ public final class Checker {
         && act.step().protocol().isConnected()
         && between(act.beginMillis(), NEVER, e -> true).isEmpty()
         && history.outages(untilMillis - act.step().timing().intervalMillis(), untilMillis).stream()
-            .anyMatch(
-                it -> it.fault().kind().isRestartOfAll() && it.beginMillis() <= act.endMillis());
+            .anyMatch(it -> it.isRestartOfAll() && it.beginMillis() <= act.endMillis());
   }
 
   private Act actAt(long atMillis) {
@@ -450,11 +450,33 @@ public final class Checker {
     long atMillis = event.atMillis();
     // Once the nodes are together again, the client's next report may be an interval away.
     long allowedMillis = actAt(atMillis).step().timing().intervalMillis();
-    return partitions(atMillis - allowedMillis, atMillis)
-        .filter(it -> event.is(DEAD) && event.isPartial())
-        .filter(it -> event.isBy(it.fault().node()) != Story.isWithMinority(id))
-        .filter(it -> isJob() || Story.isWithMinority(id))
+    return history.outages(atMillis - allowedMillis, atMillis).stream()
+        .filter(
+            it ->
+                event.is(DEAD)
+                    && liesBetween(it, event)
+                    && (event.isPartial() || hasLeftBefore(it)))
         .findFirst();
+  }
+
+  /** The others cannot miss a node that has said goodbye, and comes back behind a partition. */
+  private boolean hasLeftBefore(Outage partition) {
+    return Story.isWithMinority(id)
+        && history.outages(partition.beginMillis(), partition.beginMillis()).stream()
+            .map(Outage::fault)
+            .anyMatch(it -> it.kind().isStop() && it.hits(partition.fault().node()));
+  }
+
+  private boolean liesBetween(Outage outage, Event death) {
+    if (outage.is(NodeFault.Kind.CUT)) {
+      // Without a third node for a detour, a broken link is a partition.
+      return isJob()
+          && outage.extent() != History.Extent.SINGLE
+          && !death.isBy(actAt(death.atMillis()).node());
+    }
+    return outage.is(NodeFault.Kind.PARTITION)
+        && outage.cutsOffJudgeOf(death) != Story.isWithMinority(id)
+        && (isJob() || Story.isWithMinority(id));
   }
 
   private void checkTakenBack(Event death, Outage partition) {
@@ -472,15 +494,14 @@ public final class Checker {
     long atMillis = event.atMillis();
     Act act = actAt(atMillis);
     Rule rule = mustHold(act) && act.endMillis() <= atMillis ? Rule.STATEMENTS : Rule.ACCURACY;
-    Optional<String> evidence =
-        act.action().isBeating() ? lostState.evidenceOfClock(atMillis) : lostState(act, atMillis);
-    find(rule, evidence, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
+    find(rule, event.verdict() + " at " + seconds(atMillis) + ", after: " + act);
   }
 
-  /** If the two sides of a partition each take a run of a job, the failure wins. */
+  /** If two nodes that cannot reach each other each take a run of a job, the failure wins. */
   private boolean isConcurrentWithFailure(Act run) {
     return isJob()
-        && partitions(run.beginMillis(), run.endMillis())
+        && history.outages(run.beginMillis(), run.endMillis()).stream()
+            .filter(it -> it.is(NodeFault.Kind.PARTITION) || it.extent() != History.Extent.SINGLE)
             .anyMatch(
                 it ->
                     acts.stream()
@@ -501,11 +522,7 @@ public final class Checker {
     } else if (last != null
         && (last.is(DEAD) || last.is(LEFT))
         && isTrue(last.verdict(), last.atMillis())) {
-      find(
-          Rule.ACCURACY,
-          actAt(last.atMillis()),
-          limitMillis,
-          "still " + last.verdict() + " at " + seconds(limitMillis));
+      find(Rule.ACCURACY, "still " + last.verdict() + " at " + seconds(limitMillis));
     }
   }
 
@@ -536,8 +553,7 @@ public final class Checker {
           // A minority cannot confirm a goodbye, so the client connects again to repeat it.
           .dropWhile(e -> !e.is(LEFT) || (e.isPartial() && isByMinority(e)))
           .filter(e -> !e.is(LEFT) && !e.isPartial())
-          .forEach(
-              e -> find(Rule.STATEMENTS, act, e.atMillis(), e.verdict() + " again after: " + act));
+          .forEach(e -> find(Rule.STATEMENTS, e.verdict() + " again after: " + act));
     } else if (isJob()) {
       checkResult(act, since);
     } else if (act.action() == Action.FAILURE) {
@@ -545,13 +561,7 @@ public final class Checker {
       since.stream()
           .filter(e -> e.is(DEAD) && !e.reason().contains(Link.FAILURE_REASON))
           .filter(e -> !isAboutPreviousRun(e, act) && partitionThatHid(e).isEmpty())
-          .forEach(
-              e ->
-                  find(
-                      Rule.STATEMENTS,
-                      act,
-                      e.atMillis(),
-                      "DEAD without the client's reason after: " + act));
+          .forEach(e -> find(Rule.STATEMENTS, "DEAD without the client's reason after: " + act));
       if (since.stream().noneMatch(e -> e.is(DEAD)) && !isNearFault(act) && !history.isLossy()) {
         find(Rule.STATEMENTS, "not DEAD before its restart, after: " + act);
       }
@@ -569,11 +579,12 @@ public final class Checker {
               before == null
                   || !before.is(DEAD)
                   || before.isPartial()
+                  || isConcurrentWithFailure(act)
                   || since.stream().anyMatch(e -> e.is(ALIVE));
           default -> true;
         };
     if (!hasShown) {
-      find(Rule.STATEMENTS, act, act.endMillis(), "no event for the result: " + act);
+      find(Rule.STATEMENTS, "no event for the result: " + act);
     }
   }
 
@@ -600,14 +611,18 @@ public final class Checker {
     Predicate<Event> isReport = e -> e.is(DEAD) || (isGoodbye && e.is(LEFT));
     List<Event> reports = between(act.beginMillis(), untilMillis, isReport);
     if (reports.isEmpty()) {
-      Event before = lastBefore(act.beginMillis());
       boolean isStillReported =
-          before != null
-              && isReport.test(before)
-              && between(act.beginMillis(), untilMillis, e -> true).isEmpty();
+          between(
+                  Long.MIN_VALUE,
+                  untilMillis,
+                  e -> isReport.test(e) || !FinePrint.isLostInCrash(history, e))
+              .stream()
+              .reduce((a, b) -> b)
+              .filter(isReport)
+              .isPresent();
       if (untilMillis > limitMillis(act) && !isStillReported) {
         Rule rule = isGoodbye && mustHold(act) ? Rule.STATEMENTS : Rule.COMPLETENESS;
-        find(rule, act, untilMillis, "not reported by " + seconds(untilMillis) + ": " + act);
+        find(rule, "not reported by " + seconds(untilMillis) + ": " + act);
       }
       return;
     }
@@ -615,7 +630,7 @@ public final class Checker {
     long tookMillis = seenMillis - act.dueMillis();
     if (seenMillis > limitMillis(act)) {
       String late = seconds(tookMillis) + ", not " + seconds(limitMillis(act) - act.dueMillis());
-      find(Rule.DETECTION_TIME, act, seenMillis, "reported after " + late + ": " + act);
+      find(Rule.DETECTION_TIME, "reported after " + late + ": " + act);
     }
     List<Outage> faults = history.outages(act.beginMillis(), seenMillis);
     if ((act.action() == Action.CRASH || act.action() == Action.HANG) && wasSteadyBefore(act)) {
@@ -630,12 +645,8 @@ public final class Checker {
             .filter(e -> !isFailedRun || e.reason().contains(Link.FAILURE_REASON))
             .filter(e -> !isAboutPreviousRun(e, act))
             .count();
-    if (ofThisRun > 1 + failuresUnderWay(act) && !wasPartitioned(deaths)) {
-      long lastMillis = deaths.get(deaths.size() - 1).atMillis();
-      find(
-          Rule.COMPLETENESS,
-          lostState(act, lastMillis).or(() -> lostState.evidenceOfUnsaved(deaths.get(0))),
-          "reported " + deaths.size() + " times: " + act);
+    if (ofThisRun > 1 + failuresUnderWay(act) && !mayBeToldTwice(deaths)) {
+      find(Rule.COMPLETENESS, "reported " + deaths.size() + " times: " + act);
     }
   }
 
@@ -668,13 +679,11 @@ public final class Checker {
         .count();
   }
 
-  private boolean wasPartitioned(List<Event> deaths) {
+  /** The fine print allows that, but only a fault gives a reason. */
+  private boolean mayBeToldTwice(List<Event> deaths) {
     long fromMillis = deaths.get(0).atMillis() - NEAR_MILLIS;
     return history.outages(fromMillis, deaths.get(deaths.size() - 1).atMillis()).stream()
-        .anyMatch(
-            outage ->
-                outage.fault().kind() == NodeFault.Kind.CUT
-                    || outage.fault().kind() == NodeFault.Kind.PARTITION);
+        .anyMatch(Outage::disruptsNodes);
   }
 
   private void checkSnapshot(Snapshot snapshot, @Nullable Event last) {
@@ -689,18 +698,14 @@ public final class Checker {
     }
     if (!listed.equals(last == null ? UNLISTED : last.verdict())) {
       String logged = last == null ? "no event" : last.verdict() + " as the last event";
-      Optional<String> unsaved =
-          events.stream().reduce((a, b) -> b).flatMap(lostState::evidenceOfUnsaved);
-      find(
-          Rule.AGREEMENT,
-          lostState(act, endMillis).or(() -> unsaved),
-          text + ", whose log has " + logged);
+      find(Rule.AGREEMENT, text + ", whose log has " + logged);
     }
     Set<String> expected = isKnownAfter(acts.size() - 1) ? finalVerdicts(act) : Set.of();
     if (!expected.isEmpty() && !expected.contains(listed)) {
       Rule otherwise = expected.contains(DEAD) ? Rule.COMPLETENESS : Rule.ACCURACY;
-      boolean isBroken = mustHold(act) && !expected.contains(DEAD);
-      find(isBroken ? Rule.STATEMENTS : otherwise, act, endMillis, text + ", after: " + act);
+      boolean isBroken =
+          mustHold(act) && (act.action() == Action.FAILURE || !expected.contains(DEAD));
+      find(isBroken ? Rule.STATEMENTS : otherwise, text + ", after: " + act);
     }
   }
 
@@ -718,7 +723,9 @@ public final class Checker {
     if (limitMillis(last) < endMillis) {
       return last.action() == Action.GOODBYE ? Set.of(LEFT, DEAD) : Set.of(DEAD);
     }
-    if (last.action() == Action.RUN || last.step().timing().isCron()) {
+    if (last.action() == Action.RUN
+        || last.step().timing().isCron()
+        || isConcurrentWithFailure(last)) {
       return Set.of();
     }
     // A job is SUSPECT well before its deadline.
@@ -735,19 +742,6 @@ public final class Checker {
 
   private @Nullable Event lastBefore(long atMillis) {
     return events.stream().filter(e -> e.atMillis() < atMillis).reduce((a, b) -> b).orElse(null);
-  }
-
-  /** Records a finding about an act, unless the nodes had lost their record of it by that time. */
-  private void find(Rule rule, Act act, long atMillis, String text) {
-    find(rule, lostState(act, atMillis), text);
-  }
-
-  private void find(Rule rule, Optional<String> evidence, String text) {
-    if (evidence.isEmpty()) {
-      find(rule, text);
-    } else if (losses.isEmpty()) {
-      losses.add(new Finding(rule, id, text + "; " + evidence.orElseThrow()));
-    }
   }
 
   private void find(Rule rule, String text) {

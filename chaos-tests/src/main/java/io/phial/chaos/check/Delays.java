@@ -24,7 +24,7 @@ final class Delays {
   /** After a restart of all nodes, clients have this long to come back. */
   static final long RESTART_MILLIS = 60_000;
 
-  /** What the fault of one node explains at most, however long it lasts. */
+  /** What a single fault of one node explains at most, however long it lasts. */
   private static final long TAKEOVER_MILLIS_MAX = 20_000;
 
   /** After a partition heals, the minority waits this long for services that it has not heard. */
@@ -79,14 +79,15 @@ final class Delays {
     long begin = outage.beginMillis();
     long end = outage.endMillis() + RETURN_MILLIS;
     long unlimited = Integer.MAX_VALUE;
+    long takeover = outage.extent() == History.Extent.SINGLE ? TAKEOVER_MILLIS_MAX : unlimited;
     return switch (outage.fault().kind()) {
-      case STOP, JOIN, CLOCK -> new Period(begin, end, TAKEOVER_MILLIS_MAX, false);
+      case STOP, JOIN, CLOCK -> new Period(begin, end, takeover, false);
       case PARTITION ->
           new Period(
               begin, end, Math.max(end, outage.healedMillis() + REJOIN_MILLIS), unlimited, true);
       case PAUSES, KILL_ALL, ONE_BY_ONE -> new Period(begin, end, unlimited, true);
       case STOP_ALL, SHRINK, WRONG_CLOCK -> new Period(begin, end, unlimited, false);
-      default -> new Period(begin, end, TAKEOVER_MILLIS_MAX, true);
+      default -> new Period(begin, end, takeover, true);
     };
   }
 
@@ -174,7 +175,7 @@ final class Delays {
                   .outages(
                       Math.max(outage.endMillis() + 1, fromMillis - RETURN_MILLIS), limitMillis)
                   .isEmpty();
-      if (outage.fault().kind().isRestartOfAll() && mayBeUnheard) {
+      if (outage.isRestartOfAll() && mayBeUnheard) {
         awaited = limitMillis(outage.endMillis() + RESTART_MILLIS);
       }
     }

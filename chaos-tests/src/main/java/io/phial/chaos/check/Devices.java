@@ -6,7 +6,6 @@ import io.phial.chaos.check.Story.Step;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -18,35 +17,18 @@ public final class Devices {
   /** A node connects again within a second, and gives the devices twelve more to do the same. */
   static final long RETURN_MILLIS = 13_000;
 
-  /** A node connects, and then the device's next message comes. */
-  private static final long HEARD_MILLIS = 2_500;
-
   private static final int STEADY = 3;
   private static final int MORTAL = 6;
 
   private Devices() {}
 
-  /** Starts the devices and the broker's faults. */
-  static void play(
-      Run.Plan plan,
-      Backend backend,
-      Backend.Broker broker,
-      History history,
-      SplittableRandom random) {
-    long endMillis = plan.durationMillis();
+  static List<Story> random(RandomGenerator random, long endMillis) {
+    List<Story> stories = new ArrayList<>();
     for (int i = 0; i < STEADY + MORTAL; i++) {
       List<Step> steps = i < STEADY ? List.of(step(Action.START, 0)) : mortal(random, endMillis);
-      Story story =
-          new Story(
-              PREFIX + "d" + i + plan.suffix(), random.nextLong(Story.INTERVAL_MILLIS), steps);
-      Player player = new Player(story, endMillis, backend, history, random.split());
-      backend.later(story.startMillis(), player::nextStep);
+      stories.add(new Story(PREFIX + "d" + i, random.nextLong(Story.INTERVAL_MILLIS), steps));
     }
-    for (Absence absence : BrokerFault.random(random, plan.brokerFaults(), endMillis)) {
-      history.add(absence);
-      backend.later(absence.beginMillis(), broker::kill);
-      backend.later(absence.endMillis(), broker::start);
-    }
+    return stories;
   }
 
   /** Returns when the last absence of the broker no longer holds up any verdict. */
@@ -70,15 +52,6 @@ public final class Devices {
 
   private static Step step(Action action, long lastsMillis) {
     return new Step(action, Protocol.BROKER, 0, 0, lastsMillis);
-  }
-
-  /** Returns when a device is next heard by a cluster that is whole at some time. */
-  static long heardMillis(History history, long wholeMillis) {
-    return history.absences().stream()
-            .filter(away -> away.overlaps(wholeMillis - HEARD_MILLIS, wholeMillis + HEARD_MILLIS))
-            .mapToLong(Absence::endMillis)
-            .reduce(wholeMillis, Math::max)
-        + HEARD_MILLIS;
   }
 
   static boolean isDevice(String id) {

@@ -6,7 +6,6 @@ import io.phial.chaos.check.History.Outage;
 import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -44,7 +43,10 @@ final class Fate {
     this.id = id;
     this.truth = truth;
     this.acts = history.acts(id);
-    this.events = history.events(id).stream().filter(e -> e.atMillis() <= endMillis).toList();
+    this.events =
+        history.events(id).stream()
+            .filter(e -> e.atMillis() <= endMillis && !FinePrint.isLostInCrash(history, e))
+            .toList();
     this.endMillis = endMillis;
   }
 
@@ -82,30 +84,18 @@ final class Fate {
   }
 
   /** Returns from when a node that reaches the receivers can know of an event. */
-  private long knownMillis(Event event) {
+  long knownMillis(Event event) {
     return history.outages(event.atMillis(), event.atMillis()).stream()
-        .filter(
-            it -> it.fault().kind() == NodeFault.Kind.PARTITION && event.isBy(it.fault().node()))
+        .filter(it -> it.cutsOffJudgeOf(event))
         .mapToLong(Outage::endMillis)
         .reduce(event.atMillis(), Math::max);
   }
 
-  /** Returns when a run has failed. That must be told even if the next run succeeds at once. */
-  List<Long> failedRunsMillis() {
+  /** Returns the failed runs. Each must be told even if the next run succeeds at once. */
+  List<Event> failedRuns() {
     return events.stream()
         .filter(event -> isJob() && event.is(DEAD) && event.reason().contains(Link.FAILURE_REASON))
-        .map(this::knownMillis)
         .toList();
-  }
-
-  /** Returns why the nodes had lost, by a later time, what was true of the client at one time. */
-  Optional<String> lostState(long fromMillis, long atMillis) {
-    return truth.lostState(actAt(fromMillis), atMillis).map(why -> id + ": " + why);
-  }
-
-  /** Returns why a node did not know how long it had waited for this client. */
-  Optional<String> lostWait(long atMillis) {
-    return truth.lostWait(actAt(atMillis), atMillis);
   }
 
   boolean isCutOff(long fromMillis, long untilMillis) {

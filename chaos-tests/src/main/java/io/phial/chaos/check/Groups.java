@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,14 +25,11 @@ final class Groups {
 
   /**
    * Returns the first wrong answer. One that is marked as partial may repeat the last complete one.
-   *
-   * @param onLoss gets the first wrong answer that {@linkplain LostState lost state} explains
    */
-  static Optional<Finding> check(
-      History history, String group, List<Checker> members, Consumer<Finding> onLoss) {
+  static Optional<Finding> check(History history, String group, List<Checker> members) {
     Act declared = history.acts(group).get(0);
     Map<Integer, Count> complete = new HashMap<>();
-    boolean hasLost = false;
+
     for (Count count : history.counts()) {
       if (!count.isPartial()) {
         complete.put(count.node(), count);
@@ -57,28 +53,10 @@ final class Groups {
       }
       if (!wrong.isEmpty()) {
         String where = " on " + Backend.name(count.node()) + " at " + seconds(untilMillis);
-        Optional<String> evidence =
-            Optional.of("a disk was still missing")
-                .filter(
-                    it ->
-                        Boolean.FALSE.equals(isMet)
-                            && isRestarting(history, fromMillis, untilMillis));
-        if (evidence.isEmpty()) {
-          return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
-        } else if (!hasLost) {
-          hasLost = true;
-          onLoss.accept(
-              new Finding(Rule.GROUPS, group, wrong + where + "; " + evidence.orElseThrow()));
-        }
+        return Optional.of(new Finding(Rule.GROUPS, group, wrong + where));
       }
     }
     return Optional.empty();
-  }
-
-  /** True if all nodes were restarting at some time from which a count may stem. */
-  private static boolean isRestarting(History history, long fromMillis, long untilMillis) {
-    return history.outages(fromMillis, untilMillis).stream()
-        .anyMatch(it -> it.fault().kind().isRestartOfAll());
   }
 
   private static boolean areEnough(List<Checker> members, Predicate<Checker> counts) {

@@ -2,6 +2,7 @@ package io.phial.chaos.check;
 
 import io.phial.chaos.check.BrokerFault.Absence;
 import io.phial.chaos.check.Link.Outcome;
+import io.phial.chaos.check.NodeFault.Kind;
 import io.phial.chaos.check.Notice.Reader;
 import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** What the clients really did, what happened to the nodes, and what those said. Thread-safe. */
 public final class History {
@@ -69,21 +71,108 @@ public final class History {
   /** A beat that a node has acknowledged. */
   record Beat(int node, long sentMillis, long answeredMillis) {}
 
-  /** A fault, from its injection until the cluster was whole again. */
-  public record Outage(NodeFault fault, long beginMillis, long endMillis) {
-    /** Returns when the fault itself ended. The cluster is whole some time later. */
-    long healedMillis() {
-      return beginMillis + fault.lastsMillis();
+  /** How much of the cluster a fault has hit, together with the others of its burst. */
+  public enum Extent {
+    /** It was the only fault, in a cluster of three or more. */
+    SINGLE,
+    /** A node was spared, but a takeover may have had to wait. */
+    SEVERAL,
+    /** No node was spared. */
+    ALL,
+    /** A node started while it may have reached none that had kept running. */
+    COLD_START
+  }
+
+  /**
+   * A fault, from its injection until the cluster was whole again.
+   *
+   * @param healedMillis when the fault itself ended
+   */
+  public record Outage(
+      NodeFault fault, long beginMillis, long healedMillis, long endMillis, Extent extent) {
+    /** Creates a single fault from which the cluster needed no time to recover. */
+    public Outage(NodeFault fault, long beginMillis, long endMillis) {
+      this(
+          fault,
+          beginMillis,
+          endMillis,
+          endMillis,
+          fault.kind().isRestartOfAll() ? Extent.COLD_START : Extent.SINGLE);
     }
 
-    /** Returns when the fault began, and when each further pause did. */
-    List<Long> onsetsMillis() {
-      List<Long> onsets = new ArrayList<>(List.of(beginMillis));
-      List<Long> turns = fault.kind() == NodeFault.Kind.PAUSES ? fault.pausesMillis() : List.of();
-      for (int i = 2; i < turns.size(); i += 2) {
-        onsets.add(onsets.get(onsets.size() - 1) + turns.get(i - 2) + turns.get(i - 1));
+    /** Returns the faults of a burst in the order of time, with their common end. */
+    static List<Outage> recovered(List<Outage> burst, int nodes, long endMillis) {
+      return burst.stream()
+          .sorted(Comparator.comparingLong(Outage::beginMillis))
+          .map(
+              it ->
+                  new Outage(
+                      it.fault,
+                      it.beginMillis,
+                      it.healedMillis,
+                      endMillis,
+                      it.extentIn(burst, nodes)))
+          .toList();
+    }
+
+    private Extent extentIn(List<Outage> burst, int nodes) {
+      List<Outage> near = burst.stream().filter(Outage::disruptsNodes).toList();
+      List<Integer> spared =
+          IntStream.range(0, nodes)
+              .boxed()
+              .filter(node -> near.stream().noneMatch(it -> it.takesOut(node)))
+              .toList();
+      boolean startsAlone =
+          IntStream.rangeClosed(0, nodes)
+              .filter(
+                  node ->
+                      fault.hits(node) && (node < nodes ? fault.kind().isRestart() : is(Kind.JOIN)))
+              .anyMatch(
+                  node ->
+                      spared.stream()
+                          .allMatch(
+                              other -> near.stream().anyMatch(it -> it.separates(node, other))));
+      if (startsAlone) {
+        return Extent.COLD_START;
+      } else if (!disruptsNodes() || (near.size() == 1 && nodes >= 3)) {
+        return Extent.SINGLE;
       }
-      return onsets;
+      return spared.stream().allMatch(node -> near.stream().anyMatch(it -> it.cutsOff(node)))
+          ? Extent.ALL
+          : Extent.SEVERAL;
+    }
+
+    boolean disruptsNodes() {
+      return !is(Kind.CLOCK) && !is(Kind.FULL_DISK);
+    }
+
+    private boolean takesOut(int node) {
+      return fault.hits(node) && !fault.kind().isOfNetwork();
+    }
+
+    private boolean cutsOff(int node) {
+      return is(Kind.PARTITION) && fault.hits(node);
+    }
+
+    private boolean separates(int node, int other) {
+      return is(Kind.STORE_AWAY)
+          || cutsOff(node) != cutsOff(other)
+          || (is(Kind.CUT)
+              && List.of(node, other).containsAll(List.of(fault.node(), fault.peer())));
+    }
+
+    /** True for a partition that has cut off the judge of an event. */
+    boolean cutsOffJudgeOf(Event event) {
+      return is(Kind.PARTITION) && (event.isBy(fault.node()) || event.isBy(fault.peer()));
+    }
+
+    /** True if the nodes, or some of them, could not tell it from a restart of all. */
+    boolean isRestartOfAll() {
+      return extent == Extent.COLD_START;
+    }
+
+    boolean is(Kind kind) {
+      return fault.kind() == kind;
     }
 
     boolean overlaps(long fromMillis, long untilMillis) {
@@ -95,6 +184,9 @@ public final class History {
       return fault + ", recovered at " + seconds(endMillis);
     }
   }
+
+  /** A node's process was killed, or has ended while it could not write to its disk. */
+  record Crash(int node, long atMillis) {}
 
   /**
    * A change of a client's verdict.
@@ -159,9 +251,10 @@ public final class History {
   private final Map<String, List<Event>> events = new HashMap<>();
   private final Set<String> eventKeys = new HashSet<>();
   private final List<Outage> outages = new ArrayList<>();
+  private final List<Crash> crashes = new ArrayList<>();
   private final List<Snapshot> snapshots = new ArrayList<>();
   private final List<Count> counts = new ArrayList<>();
-  private final List<String> clusterFailures = new ArrayList<>();
+  private final List<Result.Finding> clusterFailures = new ArrayList<>();
   private final List<String> gaps = new ArrayList<>();
   private final List<Absence> absences = new ArrayList<>();
   private final Map<Reader, List<Notice>> notices = new EnumMap<>(Reader.class);
@@ -248,6 +341,11 @@ public final class History {
     hasEarlierFaults = true;
   }
 
+  /** Returns whether {@link #followFaults} was called. */
+  public synchronized boolean followsEarlierRun() {
+    return hasEarlierFaults;
+  }
+
   private boolean isInherited(Notice notice) {
     return hasEarlierFaults && notice.isAboutThePast();
   }
@@ -292,9 +390,14 @@ public final class History {
     return List.copyOf(absences);
   }
 
-  /** Records that a node exited by itself, or that the cluster did not recover from a fault. */
+  /** Records that the cluster did not recover from a fault. */
   public synchronized void clusterFailed(String what) {
-    clusterFailures.add(what);
+    clusterFailures.add(new Result.Finding(Result.Rule.RECOVERY, "", what));
+  }
+
+  /** Records that a node has thrown an exception, or has exited by itself. */
+  public synchronized void nodeFailed(String what) {
+    clusterFailures.add(new Result.Finding(Result.Rule.ERRORS, "", what));
   }
 
   /** Records why a part of the run could not be played or observed. The run then cannot pass. */
@@ -333,8 +436,12 @@ public final class History {
     return isLossy;
   }
 
-  synchronized boolean isClusterWhole() {
-    return clusterFailures.isEmpty();
+  synchronized void crashed(int node, long atMillis) {
+    crashes.add(new Crash(node, atMillis));
+  }
+
+  synchronized List<Crash> crashes() {
+    return List.copyOf(crashes);
   }
 
   synchronized List<String> ids() {
@@ -381,7 +488,7 @@ public final class History {
     return List.copyOf(snapshots);
   }
 
-  synchronized List<String> clusterFailures() {
+  synchronized List<Result.Finding> clusterFailures() {
     return List.copyOf(clusterFailures);
   }
 

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 
 /**
  * Checks that every node keeps what was acknowledged about one id, and that nothing removed has
- * come back. No {@linkplain LostState lost state} excuses a finding.
+ * come back.
  *
  * <p>A job's schedule, its verdict and a mute are each a register. At the end it must hold the
  * value of a call that no acknowledged call has replaced. A call that was not confirmed may take
@@ -98,6 +98,9 @@ final class MemoryRules {
   private boolean isWithoutAnyDisk(Attempt call) {
     return call.verb() != Verb.FORGET
         && call.verb() != Verb.UNMUTE
+        // A new process has room again.
+        && history.outages(call.beginMillis(), call.endMillis()).stream()
+            .noneMatch(it -> it.fault().kind().isRestart() || it.is(NodeFault.Kind.JOIN))
         && history.outages(call.beginMillis(), call.endMillis()).stream()
             .filter(it -> it.fault().kind() == NodeFault.Kind.FULL_DISK)
             .anyMatch(

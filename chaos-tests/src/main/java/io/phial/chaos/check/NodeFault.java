@@ -3,29 +3,31 @@ package io.phial.chaos.check;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
  * One fault of the schedule.
  *
- * @param peer another node, to which {@link Kind#CUT} drops the packets
- * @param calmMillis from the cluster's recovery from the previous fault to this one
+ * @param peer the node to which {@link Kind#CUT} drops the packets, or that a {@link
+ *     Kind#PARTITION} cuts off too; the same node if there is no second one
+ * @param atMillis when it begins
  */
-public record NodeFault(Kind kind, int node, int peer, long calmMillis, long lastsMillis) {
+public record NodeFault(Kind kind, int node, int peer, long atMillis, long lastsMillis) {
   /** The share of packets that {@link Kind#LOSS} drops. */
   public static final double LOSS_SHARE = 0.3;
 
   private static final long CALM_MILLIS_MIN = 6_000;
   private static final long CALM_MILLIS_MAX = 14_000;
 
+  /** About how long a cluster needs to be whole again after a fault. */
+  private static final long RECOVERY_MILLIS = 6_000;
+
   /** What happens to the node. */
   public enum Kind {
     /** It is killed, and starts again with its data directory. */
-    KILL(1, 10),
+    KILL(1, 25),
     /** It stands still while its sockets fill, and then continues. */
     FREEZE(2, 15),
     /** It stops gracefully, and starts again. */
@@ -40,8 +42,10 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     STORE_AWAY(8, 20),
     /** It freezes again and again; see {@link #pausesMillis}. */
     PAUSES(20, 60),
-    /** It and {@linkplain Story#isWithMinority some clients} are cut off from all others. */
-    PARTITION(10, 75),
+    /**
+     * It, its peer and {@linkplain Story#isWithMinority some clients} are cut off from all others.
+     */
+    PARTITION(10, 120),
     /** All nodes stop gracefully at once, and start again. */
     STOP_ALL(1, 10),
     /** All nodes are killed at once, and start again with their data directories. */
@@ -52,7 +56,7 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     ONE_BY_ONE(3, 20),
     /** It is killed, and starts again with an empty data directory. */
     EMPTY_DISK(1, 10),
-    /** It is killed, and starts again with a copy of its disk from the start of the calm time. */
+    /** It is killed, and starts again with a copy of its disk from the end of the last fault. */
     OLD_DISK(1, 10),
     /** Its disk or that of all nodes refuses all writes. */
     FULL_DISK(10, 30),
@@ -73,20 +77,32 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
 
     /** Returns whether a node's process ends and starts again. */
     public boolean isRestart() {
-      return this == STOP || this == SHRINK || this == WRONG_CLOCK || isKill() || isRestartOfAll();
+      return isStop() || this == KILL || isLossOfDisk() || isRestartOfAll();
+    }
+
+    /** Returns whether a node says goodbye to others that stay. */
+    boolean isStop() {
+      return this == STOP || this == SHRINK || this == WRONG_CLOCK;
     }
 
     /** Returns whether the store begins anew. */
     public boolean isRestartOfAll() {
-      return this == STOP_ALL || isKillOfAll();
+      return this == STOP_ALL || this == KILL_ALL || this == ONE_BY_ONE;
     }
 
-    boolean isKill() {
-      return this == KILL || this == EMPTY_DISK || this == OLD_DISK;
+    boolean isLossOfDisk() {
+      return this == EMPTY_DISK || this == OLD_DISK;
     }
 
-    boolean isKillOfAll() {
-      return this == KILL_ALL || this == ONE_BY_ONE;
+    /** Returns whether packets between nodes are dropped. */
+    public boolean isOfNetwork() {
+      return this == CUT || this == LOSS || this == STORE_AWAY || this == PARTITION;
+    }
+
+    /** Returns false if it needs a second node, or a second disk, and there is none. */
+    public boolean isPossibleWith(int nodes) {
+      return nodes > 1
+          || !(isOfNetwork() || isLossOfDisk() || this == SHRINK || this == ONE_BY_ONE);
     }
 
     /** Returns whether a wall clock is wrong for a while. */
@@ -100,28 +116,64 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     }
   }
 
-  /** Returns more faults than fit into the duration. No kind repeats before all have occurred. */
-  public static List<NodeFault> random(
-      RandomGenerator random, Set<Kind> kinds, long durationMillis) {
+  /**
+   * Returns the faults of a run in the order of time. They come in bursts, with a calm time between
+   * them. In a burst, each further fault begins during those before it or during the recovery. No
+   * kind repeats before all have been drawn.
+   */
+  static List<NodeFault> random(RandomGenerator random, Plan plan) {
+    int nodes = plan.nodes();
+    List<Kind> kinds =
+        plan.faults().ofNodes().stream().filter(it -> it.isPossibleWith(nodes)).sorted().toList();
     List<NodeFault> faults = new ArrayList<>();
     List<Kind> unused = new ArrayList<>();
-    while (!kinds.isEmpty() && faults.size() * CALM_MILLIS_MIN < durationMillis) {
+    long atMillis = 0;
+    long wholeMillis = 0;
+    long mendedMillis = 0;
+    int node = 0;
+    while (!kinds.isEmpty()) {
       if (unused.isEmpty()) {
-        unused.addAll(new TreeSet<>(kinds));
+        unused.addAll(kinds);
       }
       Kind kind = unused.remove(random.nextInt(unused.size()));
-      int node = kind == Kind.JOIN ? Backend.SPARE : random.nextInt(Backend.SPARE);
-      int peer = (node + random.nextInt(1, Backend.SPARE)) % Backend.SPARE;
-      long calmMillis = random.nextLong(CALM_MILLIS_MIN, CALM_MILLIS_MAX);
-      long lastsMillis = random.nextLong(kind.secondsMin * 1_000L, kind.secondsMax * 1_000L);
-      faults.add(new NodeFault(kind, node, peer, calmMillis, lastsMillis));
+      boolean isFirst = faults.size() % plan.faults().overlap() == 0;
+      atMillis =
+          isFirst
+              ? wholeMillis + random.nextLong(CALM_MILLIS_MIN, CALM_MILLIS_MAX)
+              : 1 + random.nextLong(atMillis, Math.min(wholeMillis, plan.durationMillis()));
+      // The clients know only two sides, so a partition waits for the end of the last one.
+      atMillis = kind == Kind.PARTITION ? Math.max(atMillis, mendedMillis + 1_000) : atMillis;
+      if (atMillis >= plan.durationMillis()) {
+        break;
+      }
+      node = isFirst || random.nextBoolean() ? random.nextInt(nodes) : node;
+      NodeFault fault = random(random, kind, node, nodes, atMillis);
+      faults.add(fault);
+      mendedMillis = kind == Kind.PARTITION ? atMillis + fault.lastsMillis : mendedMillis;
+      wholeMillis = Math.max(wholeMillis, atMillis + fault.lengthMillis(nodes) + RECOVERY_MILLIS);
     }
     return faults;
   }
 
-  /** Returns the same fault after another calm time. */
-  NodeFault after(long otherCalmMillis) {
-    return new NodeFault(kind, node, peer, otherCalmMillis, lastsMillis);
+  private static NodeFault random(
+      RandomGenerator random, Kind kind, int node, int nodes, long atMillis) {
+    boolean hasPeer = kind == Kind.PARTITION ? nodes >= 5 && random.nextBoolean() : nodes > 1;
+    int peer = hasPeer ? (node + random.nextInt(1, nodes)) % nodes : node;
+    long lastsMillis = random.nextLong(kind.secondsMin * 1_000L, kind.secondsMax * 1_000L);
+    return new NodeFault(kind, kind == Kind.JOIN ? nodes : node, peer, atMillis, lastsMillis);
+  }
+
+  private long lengthMillis(int nodes) {
+    return switch (kind) {
+      case ONE_BY_ONE -> nodes * lastsMillis;
+      case JOIN -> Nemesis.JOIN_MILLIS + lastsMillis;
+      case PAUSES -> pausesMillis().stream().reduce(0L, Long::sum);
+      default -> lastsMillis;
+    };
+  }
+
+  NodeFault as(Kind other) {
+    return new NodeFault(other, node, peer, atMillis, lastsMillis);
   }
 
   /**
@@ -138,9 +190,9 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
     return turns;
   }
 
-  /** Returns the regular nodes: this one, its peer, and the third. */
-  public List<Integer> order() {
-    return IntStream.concat(IntStream.of(node, peer), IntStream.range(0, Backend.SPARE))
+  /** Returns the regular nodes: this one, its peer, and the rest. */
+  public List<Integer> order(int nodes) {
+    return IntStream.concat(IntStream.of(node, peer), IntStream.range(0, nodes))
         .distinct()
         .boxed()
         .toList();
@@ -157,7 +209,9 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
 
   /** Returns whether the fault hits a node itself, be it alone or with the others. */
   public boolean hits(int any) {
-    return kind == Kind.SHRINK ? any != node : any == node || isOfAllNodes();
+    return kind == Kind.SHRINK
+        ? any != node
+        : any == node || (kind == Kind.PARTITION && any == peer) || isOfAllNodes();
   }
 
   boolean isOfAllNodes() {
@@ -170,7 +224,8 @@ public record NodeFault(Kind kind, int node, int peer, long calmMillis, long las
   public String toString() {
     String subject =
         isOfAllNodes() ? "" : (kind == Kind.SHRINK ? " to " : " ") + Backend.name(node);
-    subject += kind == Kind.ONE_BY_ONE ? " " + order().stream().map(Backend::name).toList() : "";
+    subject += kind == Kind.ONE_BY_ONE ? " from " + Backend.name(node) : "";
+    subject += kind == Kind.PARTITION && peer != node ? " and " + Backend.name(peer) : "";
     subject += kind.isOfClock() ? " by " + stepMillis() / 1_000 + " s" : "";
     String target = kind == Kind.CUT ? " to " + Backend.name(peer) : "";
     return kind + subject + target + " for " + History.seconds(lastsMillis);

@@ -4,11 +4,13 @@ import io.phial.chaos.check.Api.Answer;
 import io.phial.chaos.check.Api.Call;
 import io.phial.chaos.check.Api.Status;
 import io.phial.chaos.check.Api.Verb;
+import java.util.List;
 import java.util.Locale;
-import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 
 /**
  * Looks after one job or one mute. It makes one call at a time, at any node and so on both sides of
@@ -18,8 +20,7 @@ public final class Operator {
   /** All its jobs and mutes begin with this. It is muted, so no receiver may hear of those jobs. */
   public static final String PREFIX = "ops/";
 
-  private static final int JOBS = 60;
-  private static final int MUTES = 30;
+  private static final int OPERATORS_MAX = 90;
   private static final int STEPS_MAX = 12;
   private static final int ATTEMPTS_MAX = 3;
 
@@ -80,24 +81,33 @@ public final class Operator {
     this.random = random;
   }
 
+  /** Returns the ids of the jobs and mutes of a run. Every third is that of a mute. */
+  static List<String> ids(Plan plan) {
+    long count = Math.min(OPERATORS_MAX, 1 + plan.durationMillis() / plan.clients().gapMillis());
+    return LongStream.range(0, count).mapToObj(i -> PREFIX + (i % 3 == 2 ? "m" : "j") + i).toList();
+  }
+
   /** Mutes the {@link #PREFIX}, and then starts all operators at random times. */
-  static void play(
-      Run.Plan plan, Backend backend, Api api, History history, SplittableRandom random) {
-    long endMillis = plan.durationMillis();
-    Operator first = new Operator(PREFIX, endMillis, backend, api, history, random.split());
+  static void play(Script script, Backend backend, Api api, History history) {
+    long endMillis = script.plan().durationMillis();
+    Function<String, Operator> of =
+        id -> new Operator(id, endMillis, backend, api, history, Script.random(script.plan(), id));
     Consumer<Answer> then =
         muted -> {
-          for (int i = 0; i < JOBS + MUTES && muted.status() == Status.DONE; i++) {
-            String id = PREFIX + (i < JOBS ? "j" : "m") + i + plan.suffix();
-            Operator one = new Operator(id, endMillis, backend, api, history, random.split());
-            int count = random.nextInt(2, STEPS_MAX + 1);
-            backend.later(random.nextLong(endMillis), () -> one.nextStep(count));
-          }
-          if (muted.status() != Status.DONE) {
+          if (muted.status() == Status.DONE) {
+            script.operated().stream().map(of).forEach(Operator::start);
+          } else {
             history.couldNotCheck("no node took the operator's first mute");
           }
         };
-    first.attempt(new Call(Verb.MUTE, PREFIX, 0, ""), 0, 1, then);
+    if (!script.operated().isEmpty()) {
+      of.apply(PREFIX).attempt(new Call(Verb.MUTE, PREFIX, 0, ""), 0, 1, then);
+    }
+  }
+
+  private void start() {
+    int count = random.nextInt(2, STEPS_MAX + 1);
+    backend.later(random.nextLong(endMillis), () -> nextStep(count));
   }
 
   /** Returns whether an id is that of a mute. */
@@ -113,7 +123,7 @@ public final class Operator {
     long pauseMillis = random.nextLong(random.nextInt(4) == 0 ? 50 : endMillis / 15);
     attempt(
         nextCall(),
-        random.nextInt(Backend.SPARE),
+        random.nextInt(backend.nodes()),
         1,
         answer -> backend.later(pauseMillis, () -> nextStep(count)));
   }
@@ -149,7 +159,7 @@ public final class Operator {
           secret = answer.secret().isEmpty() ? secret : answer.secret();
           boolean isRepeated = attempt.isUnsure() || attempt.is(Status.NOT_SENT);
           if (isRepeated && number < ATTEMPTS_MAX && backend.nowMillis() < endMillis) {
-            attempt(call, (node + 1) % Backend.SPARE, number + 1, then);
+            attempt(call, (node + 1) % backend.nodes(), number + 1, then);
           } else {
             then.accept(answer);
           }

@@ -28,6 +28,10 @@ final class Player {
   private final long endMillis;
   private final Backend backend;
   private final History history;
+
+  /** Those of the regular nodes, and of the spare one. */
+  private final int addresses;
+
   private final RandomGenerator random;
 
   private @Nullable Link link;
@@ -61,6 +65,7 @@ final class Player {
     this.endMillis = endMillis;
     this.backend = backend;
     this.history = history;
+    this.addresses = backend.nodes() + 1;
     this.random = random;
   }
 
@@ -150,7 +155,7 @@ final class Player {
     if (linkNumber == links && from == node) {
       node = after(from);
       // A node that acknowledges a beat and then refuses the client must not make it spin.
-      if (isBeating && awaited == 0 && ++hurried < Backend.NODES) {
+      if (isBeating && awaited == 0 && ++hurried < addresses) {
         beat(++rhythm);
       }
     }
@@ -193,8 +198,8 @@ final class Player {
     new Delivery(message, backend.nowMillis() + REPEAT_MILLIS, then).attempt(node);
   }
 
-  private static int after(int node) {
-    return (node + 1) % Backend.NODES;
+  private int after(int node) {
+    return (node + 1) % addresses;
   }
 
   /** Offers one message to one node after the other, until one takes it or the time is up. */
@@ -252,7 +257,7 @@ final class Player {
       if (!hasFailed || backend.nowMillis() >= untilMillis) {
         then.accept(outcome);
       } else {
-        boolean isRoundOver = ++failures % Backend.NODES == 0;
+        boolean isRoundOver = ++failures % addresses == 0;
         backend.later(isRoundOver ? random.nextLong(500) : 0, () -> attempt(after(target)));
       }
     }

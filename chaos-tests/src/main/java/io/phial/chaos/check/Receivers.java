@@ -11,6 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,6 +34,7 @@ public final class Receivers {
   private static final Pattern FOLD = Pattern.compile("([0-9]+) clients? ha(?:s|ve) failed");
 
   private final History history;
+  private final Set<String> openFolds = ConcurrentHashMap.newKeySet();
 
   /** From now on, the history's rules demand that both are told of all that fails. */
   public Receivers(History history) {
@@ -97,9 +100,14 @@ public final class Receivers {
         };
     String title = parts.group(2);
     String reason = Objects.requireNonNullElse(parts.group(3), "");
-    Kind kind = kindOf(title);
+    // A fold of a group's members has the same title as the group, and closes without a count.
+    boolean isFold = count(reason) > 0 || (news == News.CLOSED && openFolds.remove(title));
+    if (isFold && news == News.OPEN) {
+      openFolds.add(title);
+    }
+    Kind kind = isFold ? Kind.MANY : kindOf(title);
     String subject = title.replaceFirst("^(clients$|Phial )", "");
-    String key = kind == Kind.PHIAL ? "" : title;
+    String key = kind == Kind.PHIAL ? "" : kind + " " + title;
     history.add(
         new Notice(
             Reader.CHAT, atMillis, news, key, kind, subject, count(reason), List.of(), reason));

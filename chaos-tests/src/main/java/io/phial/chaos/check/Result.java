@@ -16,15 +16,11 @@ import java.util.stream.Stream;
 /**
  * What the {@link Checker} found.
  *
- * @param losses findings that a known loss of stored state explains; they do not fail the run
  * @param gaps why parts of the run could not be checked
  */
 public record Result(
-    History history,
-    List<Finding> findings,
-    List<Finding> losses,
-    List<Detection> detections,
-    List<String> gaps) {
+    History history, List<Finding> findings, List<Detection> detections, List<String> gaps) {
+
   /** How long before a client's first act a fault may still explain a finding. */
   private static final long BEFORE_MILLIS = 10_000;
 
@@ -32,7 +28,7 @@ public record Result(
   public enum Rule {
     /** No client is DEAD or LEFT while it runs, or before its deadline. */
     ACCURACY,
-    /** Every death that outlasts its limit is reported, and once unless there was a partition. */
+    /** Every death that outlasts its limit is reported, and once unless there was a fault. */
     COMPLETENESS,
     /** A death is reported by the client's own deadline, plus the time that faults explain. */
     DETECTION_TIME,
@@ -46,6 +42,10 @@ public record Result(
     DELIVERY,
     /** A minute after a deadline, there is the DEAD or an alert that says why Phial cannot tell. */
     PROMISE,
+    /**
+     * Phial says that it cannot tell, or that an answer is partial, only if a fault explains it.
+     */
+    CANNOT_TELL,
     /** No message says that something healthy has failed. */
     FALSE_ALARMS,
     /** What has recovered is resolved in the end, and nothing else is. */
@@ -55,7 +55,9 @@ public record Result(
     /** No job, ping URL or mute comes back after its removal was acknowledged. */
     REMOVALS,
     /** The cluster is whole again after each fault, and answers its clients. */
-    RECOVERY;
+    RECOVERY,
+    /** No node throws an exception or exits by itself. */
+    ERRORS;
 
     @Override
     public String toString() {
@@ -63,12 +65,32 @@ public record Result(
     }
   }
 
+  /** What a finding is about. A rule may hold for jobs although it fails for services. */
+  private enum Subject {
+    SERVICES,
+    JOBS,
+    GROUPS,
+    OPERATORS,
+    NODES;
+
+    String nameOf(Rule rule) {
+      return rule + " for " + name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private record Line(long atMillis, String source, Object what) {}
+
   /**
    * A broken rule.
    *
    * @param id the client, or empty if it is about the cluster
    */
   public record Finding(Rule rule, String id, String text) {
+    /** Returns whether another finding is about the same rule and client. */
+    public boolean isLike(Finding other) {
+      return rule == other.rule && id.equals(other.id);
+    }
+
     @Override
     public String toString() {
       return (id.isEmpty() ? "cluster" : id) + ", " + rule + ": " + text;
@@ -81,6 +103,29 @@ public record Result(
    * @param isDuringFault true if a node's fault overlapped that time
    */
   public record Detection(long millis, boolean isDuringFault) {}
+
+  /**
+   * Returns the name under which {@link FailingRules} lists a finding, such as "memory for jobs".
+   */
+  public String nameOf(Finding finding) {
+    String id = finding.id();
+    boolean isJob = history.acts(id).stream().anyMatch(act -> act.step().timing().isJob());
+    if (id.isEmpty()) {
+      return Subject.NODES.nameOf(finding.rule());
+    } else if (id.startsWith(Operator.PREFIX)) {
+      return Subject.OPERATORS.nameOf(finding.rule());
+    } else if (history.groups().contains(id)) {
+      return Subject.GROUPS.nameOf(finding.rule());
+    }
+    return (isJob ? Subject.JOBS : Subject.SERVICES).nameOf(finding.rule());
+  }
+
+  /** Returns whether {@link #nameOf} can give a text. */
+  public static boolean isName(String text) {
+    return Stream.of(Subject.values())
+        .flatMap(subject -> Stream.of(Rule.values()).map(subject::nameOf))
+        .anyMatch(text::equals);
+  }
 
   /** True if everything was checked and nothing was found. */
   public boolean hasPassed() {
@@ -108,13 +153,7 @@ public record Result(
 
   /** Lists all that the receivers were told, in the order of time. */
   public String messages() {
-    return notices()
-        .sorted(Comparator.comparingLong(Notice::atMillis))
-        .map(
-            n ->
-                String.format(
-                    Locale.ROOT, "%11s  %-6s  %s\n", seconds(n.atMillis()), n.reader(), n))
-        .collect(Collectors.joining());
+    return inOrder(notices().map(Result::line));
   }
 
   private Stream<Notice> notices() {
@@ -123,22 +162,47 @@ public record Result(
 
   /** Lists a client's acts, its events and the faults since its start in the order of time. */
   public String trace(String id) {
-    record Line(long atMillis, String source, Object what) {}
-    List<Line> lines = new ArrayList<>();
-    history.acts(id).forEach(act -> lines.add(new Line(act.beginMillis(), "client", act)));
-    history.attempts(id).forEach(call -> lines.add(new Line(call.beginMillis(), "call", call)));
-    history.events(id).forEach(event -> lines.add(new Line(event.atMillis(), "event", event)));
-    long fromMillis = lines.get(0).atMillis() - BEFORE_MILLIS;
-    history
-        .outages(fromMillis, Long.MAX_VALUE)
-        .forEach(outage -> lines.add(new Line(outage.beginMillis(), "fault", outage)));
-    if (Devices.isDevice(id)) {
-      history.absences().forEach(away -> lines.add(new Line(away.beginMillis(), "fault", away)));
-    }
+    List<Line> lines = lines(id, "");
+    lines.addAll(faults(lines.get(0).atMillis() - BEFORE_MILLIS, Devices.isDevice(id)));
     notices()
         .filter(notice -> notice.subject().equals(id) || notice.subject().equals(id + "/"))
-        .forEach(notice -> lines.add(new Line(notice.atMillis(), "" + notice.reader(), notice)));
-    return lines.stream()
+        .forEach(notice -> lines.add(line(notice)));
+    return inOrder(lines.stream());
+  }
+
+  /** Lists all that happened in the order of time. Only a small run is readable like this. */
+  public String story() {
+    List<Line> lines = faults(0, true);
+    Stream.concat(history.ids().stream(), history.operatedIds().stream())
+        .forEach(id -> lines.addAll(lines(id, id + ": ")));
+    return inOrder(Stream.concat(lines.stream(), notices().map(Result::line)));
+  }
+
+  private List<Line> lines(String id, String prefix) {
+    List<Line> lines = new ArrayList<>();
+    history.acts(id).forEach(it -> lines.add(new Line(it.beginMillis(), "client", prefix + it)));
+    history.attempts(id).forEach(it -> lines.add(new Line(it.beginMillis(), "call", prefix + it)));
+    history.events(id).forEach(it -> lines.add(new Line(it.atMillis(), "event", prefix + it)));
+    return lines;
+  }
+
+  private List<Line> faults(long fromMillis, boolean withBroker) {
+    List<Line> lines = new ArrayList<>();
+    history
+        .outages(fromMillis, Long.MAX_VALUE)
+        .forEach(it -> lines.add(new Line(it.beginMillis(), "fault", it)));
+    if (withBroker) {
+      history.absences().forEach(it -> lines.add(new Line(it.beginMillis(), "fault", it)));
+    }
+    return lines;
+  }
+
+  private static Line line(Notice notice) {
+    return new Line(notice.atMillis(), notice.reader().toString(), notice);
+  }
+
+  private static String inOrder(Stream<Line> lines) {
+    return lines
         .sorted(Comparator.comparingLong(Line::atMillis))
         .map(
             l ->
@@ -178,13 +242,12 @@ public record Result(
     for (Notice.Reader reader : history.readers()) {
       lines.add(history.notices(reader).size() + " notices to the " + reader);
     }
-    lines.add("crashes and hangs without a fault: " + times(false));
-    lines.add("crashes and hangs during a fault: " + times(true));
+    lines.addAll(describe(detections));
     for (Rule rule : Rule.values()) {
       long count = findings.stream().filter(finding -> finding.rule() == rule).count();
       lines.add("findings, " + rule + ": " + count);
     }
-    losses.forEach(loss -> lines.add("lost state: " + loss));
+
     gaps.forEach(why -> lines.add("not checked: " + why));
     lines.add(hasPassed() ? "passed" : findings.isEmpty() ? "INCOMPLETE" : "FAILED");
     return String.join("\n", lines);
@@ -194,7 +257,14 @@ public record Result(
     return counts.toString().toLowerCase(Locale.ROOT).replaceAll("[{}]", "").replace('_', ' ');
   }
 
-  private String times(boolean isDuringFault) {
+  /** Says how fast crashes and hangs were reported. */
+  public static List<String> describe(List<Detection> detections) {
+    return List.of(
+        "crashes and hangs without a fault: " + times(detections, false),
+        "crashes and hangs during a fault: " + times(detections, true));
+  }
+
+  private static String times(List<Detection> detections, boolean isDuringFault) {
     long[] millis =
         detections.stream()
             .filter(detection -> detection.isDuringFault() == isDuringFault)

@@ -1,75 +1,17 @@
 package io.phial.chaos.check;
 
-import java.util.EnumSet;
-import java.util.Iterator;
-import java.util.List;
-import java.util.Set;
-import java.util.SplittableRandom;
+import io.phial.chaos.check.BrokerFault.Absence;
+import io.phial.chaos.check.History.Outage;
 import java.util.random.RandomGenerator;
 
-/** Plays the stories and the faults of one seed on a backend whose cluster is ready. */
+/** Plays a script on a backend whose cluster is ready. */
 public final class Run {
   /** Time for the last statement, the silence that it announces, and most of the bound. */
   private static final long SETTLE_MILLIS = 30_000;
 
   private static final long COUNT_MILLIS = 250;
 
-  /**
-   * What to play.
-   *
-   * @param durationMillis after this time, no fault and no step of a story begins
-   * @param gapMillis between the starts of two stories
-   * @param round of a soak, from 1; 0 for a run on new nodes
-   */
-  public record Plan(
-      long seed,
-      long durationMillis,
-      long gapMillis,
-      Set<NodeFault.Kind> faults,
-      Set<BrokerFault> brokerFaults,
-      int round) {
-    /** Creates a plan for new nodes. */
-    public Plan(
-        long seed,
-        long durationMillis,
-        long gapMillis,
-        Set<NodeFault.Kind> faults,
-        Set<BrokerFault> brokerFaults) {
-      this(seed, durationMillis, gapMillis, faults, brokerFaults, 0);
-    }
-
-    /** Creates a plan in which anything may happen to the broker. */
-    public Plan(long seed, long durationMillis, long gapMillis, Set<NodeFault.Kind> faults) {
-      this(seed, durationMillis, gapMillis, faults, EnumSet.allOf(BrokerFault.class));
-    }
-
-    /** Returns the same plan for another seed. */
-    public Plan withSeed(long other) {
-      return new Plan(other, durationMillis, gapMillis, faults, brokerFaults, round);
-    }
-
-    /**
-     * Returns what the names of this round end in. A table that never forgets a name then grows.
-     */
-    public String suffix() {
-      return round == 0 ? "" : "r" + round;
-    }
-
-    /**
-     * A round of a soak has one fault. It never restarts the first node, which would hide a leak.
-     */
-    private List<NodeFault> nodeFaults(RandomGenerator random) {
-      List<NodeFault> all = NodeFault.random(random, faults, durationMillis);
-      return round == 0
-          ? all
-          : all.stream()
-              .filter(fault -> !fault.kind().isRestart() || !fault.hits(0))
-              .limit(1)
-              .map(fault -> fault.after(durationMillis / 3))
-              .toList();
-    }
-  }
-
+  private final Script script;
   private final Plan plan;
   private final Backend backend;
   private final History history;
@@ -80,8 +22,9 @@ public final class Run {
    *
    * @param onOver runs when it is time for the snapshots; the living clients go on beating
    */
-  public Run(Plan plan, Backend backend, History history, Runnable onOver) {
-    this.plan = plan;
+  public Run(Script script, Backend backend, History history, Runnable onOver) {
+    this.script = script;
+    this.plan = script.plan();
     this.backend = backend;
     this.history = history;
     this.onOver = onOver;
@@ -89,56 +32,47 @@ public final class Run {
 
   /** Starts the run. Call it on the backend's thread, at time 0. */
   public void start() {
-    SplittableRandom random = new SplittableRandom(plan.seed());
-    long endMillis = plan.durationMillis();
-    injectNext(plan.nodeFaults(random.split()).iterator());
-    for (Story story : Story.random(random.split(), endMillis, plan.gapMillis())) {
-      Player player =
-          new Player(story.withSuffix(plan.suffix()), endMillis, backend, history, random.split());
-      backend.later(story.startMillis(), player::nextStep);
+    for (Story story : script.stories()) {
+      if (!Devices.isDevice(story.id()) || backend.broker().isPresent()) {
+        RandomGenerator random = Script.random(plan, story.id());
+        Player player = new Player(story, plan.durationMillis(), backend, history, random);
+        backend.later(story.startMillis(), player::nextStep);
+      }
     }
-    backend.broker().ifPresent(broker -> Devices.play(plan, backend, broker, history, random));
-    backend.api().ifPresent(api -> Operator.play(plan, backend, api, history, random.split()));
+    backend.broker().ifPresent(this::planAbsences);
+    backend.api().ifPresent(api -> Operator.play(script, backend, api, history));
+    new Nemesis(script.faults().values(), backend, history, this::settle).start();
     count(0);
+  }
+
+  private void planAbsences(Backend.Broker broker) {
+    for (Absence absence : script.absences().values()) {
+      history.add(absence);
+      backend.later(absence.beginMillis(), broker::kill);
+      backend.later(absence.endMillis(), broker::start);
+    }
   }
 
   private void count(int node) {
     if (history.overMillis() == 0) {
       backend.count(node);
-      backend.later(COUNT_MILLIS, () -> count((node + 1) % Backend.SPARE));
+      backend.later(COUNT_MILLIS, () -> count((node + 1) % plan.nodes()));
     }
   }
 
-  private void end() {
-    long waitMillis = Devices.settledMillis(history) - backend.nowMillis();
-    if (waitMillis > 0) {
-      backend.later(waitMillis, this::end);
-      return;
-    }
-    history.over(backend.nowMillis());
-    onOver.run();
-  }
-
-  private void injectNext(Iterator<NodeFault> faults) {
-    long leftMillis = Math.max(0, plan.durationMillis() - backend.nowMillis());
-    NodeFault fault = faults.hasNext() && history.isClusterWhole() ? faults.next() : null;
-    if (fault == null || fault.calmMillis() >= leftMillis) {
-      backend.later(leftMillis + SETTLE_MILLIS, this::end);
-      return;
-    }
-    if (fault.kind() == NodeFault.Kind.OLD_DISK) {
-      backend.copyDisk(fault.node());
-    }
+  /** Ends the run when no fault postpones a verdict any more. An earlier end would hide them. */
+  private void settle() {
+    long nowMillis = backend.nowMillis();
+    long endMillis =
+        history.outages(0, nowMillis).stream()
+            .filter(Outage::isRestartOfAll)
+            .mapToLong(it -> it.endMillis() + Delays.RESTART_MILLIS + Delays.RETURN_MILLIS)
+            .reduce(Math.max(nowMillis, plan.durationMillis()) + SETTLE_MILLIS, Math::max);
     backend.later(
-        fault.calmMillis(),
+        Math.max(endMillis, Devices.settledMillis(history)) - nowMillis,
         () -> {
-          long beginMillis = backend.nowMillis();
-          backend.inject(
-              fault,
-              () -> {
-                history.add(new History.Outage(fault, beginMillis, backend.nowMillis()));
-                injectNext(faults);
-              });
+          history.over(backend.nowMillis());
+          onOver.run();
         });
   }
 }

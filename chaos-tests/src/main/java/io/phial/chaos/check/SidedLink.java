@@ -76,7 +76,7 @@ final class SidedLink implements Link {
     // A device talks only to the broker, which is with the majority.
     return from != NO_NODE
         && protocol != Protocol.BROKER
-        && backend.cutOffNode().isPresent()
-        && (backend.cutOffNode().orElse(NO_NODE) == from) != isWithMinority;
+        && !backend.cutOffNodes().isEmpty()
+        && backend.cutOffNodes().contains(from) != isWithMinority;
   }
 }

@@ -1,11 +1,12 @@
 package io.phial.chaos.check;
 
 import java.util.ArrayList;
-import java.util.EnumSet;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** What one client is going to do. It stays in the state of its last step. */
 public record Story(String id, long startMillis, List<Step> steps) {
@@ -27,13 +28,19 @@ public record Story(String id, long startMillis, List<Step> steps) {
   /** So many that each of three nodes has more than 20, and more of them than of all others. */
   private static final int FLEET = 150;
 
-  /** A run has one fleet, or none, in each period of this length. */
+  /** A run has one fleet in each period of this length. */
   private static final long FLEET_GAP_MILLIS = 90_000;
 
   private static final int GROUPS = 20;
   private static final int GROUP_SIZE = 4;
-  private static final List<Protocol> PROTOCOLS =
-      List.copyOf(EnumSet.complementOf(EnumSet.of(Protocol.BROKER)));
+
+  /** The kinds of the stories that begin at each gap, in their proportions. */
+  private static final List<ClientKind> PLOTS =
+      Stream.concat(
+              Stream.of(
+                  ClientKind.CRASH_LOOPS, ClientKind.EXPECTED, ClientKind.JOBS, ClientKind.JOBS),
+              Collections.nCopies(8, ClientKind.SERVICES).stream())
+          .toList();
 
   /** What a client does in a step. */
   public enum Action {
@@ -109,53 +116,69 @@ public record Story(String id, long startMillis, List<Step> steps) {
    * in groups that cannot spare a member. Some of the latter are in groups that come and go. Now
    * and then a fleet starts, of which a third or nearly all die together.
    */
-  public static List<Story> random(RandomGenerator random, long durationMillis, long gapMillis) {
+  static List<Story> random(RandomGenerator random, Plan plan) {
+    long durationMillis = plan.durationMillis();
+    long gapMillis = plan.clients().gapMillis();
+    List<Protocol> protocols = plan.clients().protocols();
     List<Story> stories = new ArrayList<>();
-    for (int i = 0; i < STEADY_CLIENTS; i++) {
-      Protocol protocol = PROTOCOLS.get(i % PROTOCOLS.size());
-      Step beat = new Step(Action.START, protocol, random.nextInt(Backend.NODES), 0, 0);
+    for (int i = 0; i < STEADY_CLIENTS && plan.has(ClientKind.STEADY); i++) {
+      Protocol protocol = protocols.get(i % protocols.size());
+      Step beat = new Step(Action.START, protocol, random.nextInt(plan.nodes() + 1), 0, 0);
       String id = "steady" + i / GROUP_MIN + "/c" + i;
       stories.add(new Story(id, random.nextLong(INTERVAL_MILLIS), List.of(beat)));
     }
+    List<ClientKind> plots = PLOTS.stream().filter(plan::has).toList();
     long stride = Math.max(GROUP_SIZE, durationMillis / gapMillis / GROUPS);
-    for (long i = 0; i * gapMillis < durationMillis; i++) {
+    for (long i = 0; i * gapMillis < durationMillis && !plots.isEmpty(); i++) {
       String group = i % stride < GROUP_SIZE ? "g" + i / stride + "/" : "";
-      stories.add(
-          new Story(group + "c" + stories.size(), i * gapMillis, new Author(random).write()));
+      List<Step> steps = new Author(random, plan).write(plots.get(random.nextInt(plots.size())));
+      stories.add(new Story(group + "c" + stories.size(), i * gapMillis, steps));
     }
-    for (int i = 0; i < VETERANS && durationMillis > Deadlines.KNOWN_MILLIS; i++) {
-      stories.add(new Story("c" + stories.size(), 0, new Author(random).hangOnceKnown()));
+    for (int i = 0;
+        i < VETERANS && durationMillis > Deadlines.KNOWN_MILLIS && plan.has(ClientKind.SERVICES);
+        i++) {
+      stories.add(new Story("c" + stories.size(), 0, new Author(random, plan).hangOnceKnown()));
     }
-    for (long from = 0; from + FLEET_GAP_MILLIS / 3 < durationMillis; from += FLEET_GAP_MILLIS) {
-      addFleet(stories, random, from, Math.min(durationMillis, from + FLEET_GAP_MILLIS));
+    for (long from = 0;
+        from + FLEET_GAP_MILLIS / 3 < durationMillis && plan.has(ClientKind.FLEETS);
+        from += FLEET_GAP_MILLIS) {
+      addFleet(stories, random, plan, from);
     }
+    if (plan.has(ClientKind.GROUPS)) {
+      addGroups(stories);
+    }
+    return stories;
+  }
+
+  private static void addGroups(List<Story> stories) {
     Map<String, Long> groups = new LinkedHashMap<>();
     stories.forEach(story -> groups.putIfAbsent(groupOf(story.id), story.startMillis));
     groups.remove("");
     Step declare = new Step(Action.GROUP, Protocol.HTTP, 0, 0, 0);
     groups.forEach((id, atMillis) -> stories.add(new Story(id, atMillis, List.of(declare))));
-    return stories;
   }
 
   private static void addFleet(
-      List<Story> stories, RandomGenerator random, long fromMillis, long untilMillis) {
-    int dying = List.of(0, FLEET / 3, FLEET - 5).get(random.nextInt(3));
+      List<Story> stories, RandomGenerator random, Plan plan, long fromMillis) {
+    long untilMillis = Math.min(plan.durationMillis(), fromMillis + FLEET_GAP_MILLIS);
+    int dying = random.nextBoolean() ? FLEET / 3 : FLEET - 5;
     long beatsMillis = random.nextLong(8_000, 15_000);
     long startMillis = random.nextLong(fromMillis, untilMillis - beatsMillis - 5_000);
     String group = random.nextBoolean() ? "fleet" + fromMillis / FLEET_GAP_MILLIS + "/" : "";
-    for (int i = 0; i < FLEET && dying > 0; i++) {
+    for (int i = 0; i < FLEET; i++) {
       long lateMillis = random.nextLong(3_000);
-      List<Step> steps = new Author(random).serveInFleet(beatsMillis - lateMillis, i < dying);
+      List<Step> steps = new Author(random, plan).serveInFleet(beatsMillis - lateMillis, i < dying);
       stories.add(new Story(group + "c" + stories.size(), startMillis + lateMillis, steps));
     }
   }
 
   /** Returns the same story with a text after the names of its client and its group. */
   Story withSuffix(String suffix) {
-    return new Story(id.replace("/", suffix + "/") + suffix, startMillis, steps);
+    String grouped = Devices.isDevice(id) ? id : id.replace("/", suffix + "/");
+    return new Story(grouped + suffix, startMillis, steps);
   }
 
-  /** Returns whether a client is on the side of the single node in each partition. */
+  /** Returns whether a client is with the nodes that are cut off in each partition. */
   public static boolean isWithMinority(String id) {
     return Math.floorMod(id.hashCode(), 4) == 0 && !Devices.isDevice(id);
   }
@@ -168,25 +191,26 @@ public record Story(String id, long startMillis, List<Step> steps) {
   /** Draws the steps of one story. */
   private static final class Author {
     private final RandomGenerator random;
+    private final Plan plan;
     private final List<Step> steps = new ArrayList<>();
     private Protocol protocol;
     private Timing timing = Timing.USUAL;
 
-    Author(RandomGenerator random) {
+    Author(RandomGenerator random, Plan plan) {
+      this.plan = plan;
       this.random = random;
       this.protocol = anyProtocol();
     }
 
-    List<Step> write() {
-      int plot = random.nextInt(12);
-      if (plot == 0) {
+    List<Step> write(ClientKind plot) {
+      if (plot == ClientKind.CRASH_LOOPS) {
         crashAgainAndAgain();
         return steps;
       }
-      if (plot == 1 && !expect()) {
+      if (plot == ClientKind.EXPECTED && !expect()) {
         return steps;
       }
-      if (random.nextInt(6) == 0) {
+      if (plot == ClientKind.JOBS || (plot == ClientKind.EXPECTED && random.nextInt(6) == 0)) {
         runAsJob();
         return steps;
       }
@@ -245,10 +269,10 @@ public record Story(String id, long startMillis, List<Step> steps) {
     private boolean expect() {
       boolean comes = random.nextInt(3) == 0;
       long waitMillis = comes ? random.nextLong(15_000) : random.nextLong(10_000, 35_000);
-      int node = random.nextInt(Backend.NODES);
+      int node = random.nextInt(plan.nodes() + 1);
       steps.add(new Step(Action.EXPECT, Protocol.HTTP, node, WITHIN_MILLIS, waitMillis));
       if (!comes && random.nextBoolean()) {
-        steps.add(new Step(Action.FORGET, Protocol.HTTP, random.nextInt(Backend.NODES), 0, 0));
+        steps.add(new Step(Action.FORGET, Protocol.HTTP, random.nextInt(plan.nodes() + 1), 0, 0));
       }
       return comes;
     }
@@ -306,13 +330,14 @@ public record Story(String id, long startMillis, List<Step> steps) {
     }
 
     private void add(Action action, long silenceMillis, long lastsMillis) {
-      int node = random.nextInt(Backend.NODES);
+      int node = random.nextInt(plan.nodes() + 1);
       steps.add(new Step(action, protocol, node, silenceMillis, lastsMillis, timing));
     }
 
     /** MQTT 3.1.1 cannot declare a timeout. */
     private Protocol anyProtocol() {
-      Protocol any = PROTOCOLS.get(random.nextInt(PROTOCOLS.size()));
+      List<Protocol> protocols = plan.clients().protocols();
+      Protocol any = protocols.get(random.nextInt(protocols.size()));
       return any == Protocol.MQTT && timing.hasTimeout() ? Protocol.TCP : any;
     }
   }

@@ -18,7 +18,7 @@ record Findings(long deadline, long memory, long other, List<String> gaps) {
 
   private static final Set<Rule> DEADLINE =
       Set.of(Rule.COMPLETENESS, Rule.DETECTION_TIME, Rule.DELIVERY, Rule.PROMISE);
-  private static final Set<Rule> MEMORY = Set.of(Rule.MEMORY, Rule.REMOVALS);
+  private static final Set<Rule> MEMORY = Set.of(Rule.STATEMENTS, Rule.MEMORY, Rule.REMOVALS);
 
   /**
    * Reads what {@code phial-chaos check} prints.
@@ -27,12 +27,7 @@ record Findings(long deadline, long memory, long other, List<String> gaps) {
    */
   static Findings parse(String report) {
     List<String> gaps = report.lines().filter(line -> line.startsWith("not checked: ")).toList();
-    // The checker excuses a silent minute if lost state explains it. The promise does not.
-    long deadline =
-        report
-            .lines()
-            .filter(it -> it.matches("lost state: \\S+, " + Rule.PROMISE + ": .*"))
-            .count();
+    long deadline = 0;
     long memory = 0;
     long other = 0;
     for (Rule rule : Rule.values()) {

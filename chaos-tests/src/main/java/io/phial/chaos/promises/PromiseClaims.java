@@ -3,19 +3,20 @@ package io.phial.chaos.promises;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.phial.chaos.check.NodeFault;
-import io.phial.chaos.check.Result;
-import io.phial.chaos.check.Run;
+import io.phial.chaos.check.FailingRules;
+import io.phial.chaos.check.Plan;
+import io.phial.chaos.check.Script;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
-import io.phial.chaos.sim.SimCheck;
+import io.phial.chaos.sim.SimChecks;
 import io.phial.demo.JavaCommand;
 import io.phial.harness.Tool;
 import io.phial.node.config.LogLevel;
 import io.phial.node.logging.Logging;
 import java.time.Duration;
-import java.util.EnumSet;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -35,17 +36,18 @@ final class PromiseClaims {
   void shouldHoldInTheSimulator(Claims claims) {
     Logging.setLevel(LogLevel.ERROR);
     int seeds = claims.isQuick() ? QUICK_SEEDS : SEEDS;
-    Findings all = Findings.NONE;
-    for (long seed = claims.seed(); seed < claims.seed() + seeds; seed++) {
-      var plan = new Run.Plan(seed, 90_000, 1_000, EnumSet.allOf(NodeFault.Kind.class));
-      Result result = new SimCheck(plan, 0).play();
-      Findings found = Findings.parse(result.summary());
-      if (!found.equals(Findings.NONE)) {
-        claims.note("seed " + seed + ":\n" + result.summary());
-      }
-      all = all.plus(found);
-    }
-    publish(claims, all, seeds + " simulated runs with all faults");
+    SimChecks checks = new SimChecks();
+    List<Findings> found = new ArrayList<>();
+    SimChecks.play(
+        LongStream.range(0, seeds).mapToObj(i -> Script.of(Plan.swarm(claims.seed() + i, 90_000))),
+        0,
+        (script, result) -> {
+          checks.add(script, result);
+          found.add(Findings.parse(result.summary()));
+        });
+    claims.note(checks.summary(FailingRules.NONE));
+    Findings all = found.stream().reduce(Findings.NONE, Findings::plus);
+    publish(claims, all, seeds + " simulated runs with overlapping faults");
   }
 
   /** One fault at a time, because Phial does not promise to survive the loss of two disks. */
@@ -58,7 +60,7 @@ final class PromiseClaims {
 
   @Test
   void shouldHoldInRealTakeovers(Claims claims) throws Exception {
-    Findings found = check(claims, "60s", 2, "kill,freeze,store-away,broker-away");
+    Findings found = check(claims, "60s", 3, "kill,freeze,store-away,broker-away");
     publish(claims, found, "real takeovers, Hazelcast or broker away");
   }
 
@@ -77,6 +79,7 @@ final class PromiseClaims {
             "--duration=" + (claims.isQuick() ? QUICK_DURATION : duration),
             "--nodes=3",
             "--clients=all",
+            "--gap=250ms",
             "--overlap=" + overlap,
             "--faults=" + faults);
     String report =

@@ -43,8 +43,11 @@ final class Inbox {
 
     /** Runs the tasks that have waited. */
     void drain() {
-      while (!hasEnded && !tasks.isEmpty()) {
+      while (isRunning() && !tasks.isEmpty()) {
         tasks.remove().run();
+      }
+      if (isFrozen && !tasks.isEmpty()) {
+        unread.add(this);
       }
     }
   }

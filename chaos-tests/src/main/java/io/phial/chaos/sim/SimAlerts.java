@@ -93,8 +93,7 @@ final class SimAlerts implements AlertEvaluator.Port {
         .onFailure(
             cause -> {
               if (cause instanceof RuntimeException) {
-                process.run.history.clusterFailed(
-                    process.id + " cannot update the alerts: " + cause);
+                process.run.history.nodeFailed(process.id + " cannot update the alerts: " + cause);
               }
             });
   }

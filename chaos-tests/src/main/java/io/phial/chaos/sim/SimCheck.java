@@ -10,20 +10,20 @@ import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.Link;
+import io.phial.chaos.check.Machines;
 import io.phial.chaos.check.NodeFault;
 import io.phial.chaos.check.Protocol;
 import io.phial.chaos.check.Receivers;
 import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
+import io.phial.chaos.check.Script;
 import io.phial.chaos.check.Timing;
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.core.placement.Slots;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.membership.gossip.GossipOptions;
-import io.vertx.core.Future;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -32,16 +32,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Plays a run of the {@link Checker} on simulated nodes. The same plan gives the same result. */
-public final class SimCheck implements Backend {
+/** Plays a run of the {@link Checker} on simulated nodes. The same script gives the same result. */
+public final class SimCheck implements Backend, Machines {
   private static final long EPOCH_MILLIS_AT_START = 1_700_000_000_000L;
   private static final long RECOVERY_NANOS = 120 * SECOND;
   private static final long POLL_NANOS = 400 * MILLI;
@@ -56,17 +57,22 @@ public final class SimCheck implements Backend {
   final SimBroker broker = new SimBroker(this);
 
   private final SimApi api = new SimApi(this);
-  private final Run.Plan plan;
+  final Set<String> storyIds;
+  private final Script script;
   private final double lossShare;
   private final Scheduler time;
   private final Map<String, SimDisk> disks = new HashMap<>();
   private final List<Long> pastStepsMillis = new ArrayList<>(List.of(0L));
-  private final long[] clockStepsMillis = new long[NODES];
+  private final long[] clockStepsMillis;
   private final Map<String, SimProcess> processes = new TreeMap<>();
   private final Set<String> clients = new LinkedHashSet<>();
-  private SimStore.Shared store;
+  final long storeLatencyNanos;
+
+  /** How many faults block the port of the store. */
+  int storeBlocks;
+
   private SimDisk oldDisk = new SimDisk();
-  private OptionalInt cutOffNode = OptionalInt.empty();
+  private Set<Integer> cutOffNodes = Set.of();
   private @Nullable Consumer<String> out;
   private int tracedSlot = -1;
   private long originNanos;
@@ -77,15 +83,17 @@ public final class SimCheck implements Backend {
    *
    * @param lossShare of the packets between nodes, throughout; 0 to below 1
    */
-  public SimCheck(Run.Plan plan, double lossShare) {
-    this.plan = plan;
+  public SimCheck(Script script, double lossShare) {
+    this.script = script;
+    storyIds = Set.copyOf(script.clientNames());
+    clockStepsMillis = new long[nodes() + 1];
     this.lossShare = lossShare;
-    cluster = new SimCluster(~plan.seed(), GossipOptions.defaults(), Network.Profile.LAN, 1);
+    cluster =
+        new SimCluster(~script.plan().seed(), GossipOptions.defaults(), Network.Profile.LAN, 1);
     time = cluster.time;
     history = new History(lossShare > 0);
     receivers = new Receivers(history);
-    store =
-        new SimStore.Shared(STORE_LATENCIES.get(cluster.random.nextInt(STORE_LATENCIES.size())));
+    storeLatencyNanos = STORE_LATENCIES.get(cluster.random.nextInt(STORE_LATENCIES.size()));
   }
 
   /** Prints what the nodes do, and the way of the reports of one client's slot. */
@@ -96,17 +104,32 @@ public final class SimCheck implements Backend {
 
   /** Plays the run and checks it. Call it once. */
   public Result play() {
-    cluster.add(NODES);
+    cluster.add(nodes() + 1);
+    cluster.seeds.clear();
+    cluster.nodes.subList(0, nodes()).forEach(node -> cluster.seeds.add(node.info.gossip()));
     cluster.afterInput = node -> processOf(node).afterGossip();
     cluster.listeners.add(
         verdict -> {
           log(verdict);
           processOf(verdict.observer()).onMemberEvent(verdict.event());
         });
-    cluster.nodes.subList(0, SPARE).forEach(this::start);
+    IntStream.range(0, nodes()).forEach(this::start);
     awaitWhole("the start", () -> time.later(10 * SECOND - time.now() % MILLI, this::begin));
-    while (!isOver) {
-      cluster.run(1);
+    try {
+      while (!isOver) {
+        cluster.run(1);
+      }
+    } catch (RuntimeException e) {
+      // As a finding, it shrinks like any other, and the remaining seeds are still played.
+      String text =
+          "at "
+              + History.seconds(nowMillis())
+              + ": "
+              + e
+              + " "
+              + Stream.of(e.getStackTrace()).limit(5).toList();
+      var error = new Result.Finding(Result.Rule.ERRORS, "", text);
+      return new Result(history, List.of(error), List.of(), List.of());
     }
     return Checker.check(history);
   }
@@ -116,7 +139,7 @@ public final class SimCheck implements Backend {
     if (lossShare > 0) {
       cluster.network.rules.add(Rule.loss(lossShare, (from, to) -> from.index != to.index));
     }
-    new Run(plan, this, history, this::end).start();
+    new Run(script, this, history, this::end).start();
   }
 
   private void end() {
@@ -147,11 +170,8 @@ public final class SimCheck implements Backend {
     isOver = true;
   }
 
-  private void start(SimNode node) {
-    log(node + " starts");
-    processes.put(
-        node.id,
-        new SimProcess(this, node, store, disks.computeIfAbsent(node.id, id -> new SimDisk())));
+  private SimProcess processOf(int node) {
+    return processOf(cluster.nodes.get(node));
   }
 
   private SimProcess processOf(SimNode node) {
@@ -176,8 +196,7 @@ public final class SimCheck implements Backend {
     time.later(
         POLL_NANOS,
         () -> {
-          List<String> ids = processes().stream().map(process -> process.id).toList();
-          if (processes().stream().allMatch(process -> process.isWhole(ids))) {
+          if (isWhole()) {
             then.run();
           } else if (time.now() < endNanos) {
             awaitWhole(after, endNanos, then);
@@ -188,122 +207,99 @@ public final class SimCheck implements Backend {
         });
   }
 
+  private boolean isWhole() {
+    List<String> ids = processes().stream().map(process -> process.id).toList();
+    return processes().stream().allMatch(process -> process.isWhole(ids));
+  }
+
   @Override
-  public void inject(NodeFault fault, Runnable onRecovered) {
-    log("fault: " + fault);
-    SimNode node = cluster.nodes.get(fault.node());
-    SimNode peer = cluster.nodes.get(fault.peer());
-    Runnable recover = () -> awaitWhole(fault, onRecovered);
-    Consumer<Runnable> healLater =
-        heal ->
-            later(
-                fault.lastsMillis(),
-                () -> {
-                  log("healed: " + fault);
-                  heal.run();
-                  recover.run();
-                });
-    switch (fault.kind()) {
-      case KILL -> {
-        processOf(node).kill();
-        healLater.accept(() -> start(node));
-      }
-      case EMPTY_DISK, OLD_DISK -> {
-        processOf(node).kill();
-        disks.put(node.id, fault.kind() == NodeFault.Kind.OLD_DISK ? oldDisk : new SimDisk());
-        healLater.accept(() -> start(node));
-      }
-      case FULL_DISK -> {
-        processes().forEach(process -> process.disk.isFull = fault.hits(process.node.index));
-        healLater.accept(() -> processes().forEach(process -> process.disk.isFull = false));
-      }
-      case ONE_BY_ONE -> {
-        processes().forEach(SimProcess::kill);
-        store = store.afterRestart();
-        long atMillis = 0;
-        for (int next : fault.order()) {
-          atMillis += fault.lastsMillis();
-          later(atMillis, () -> start(cluster.nodes.get(next)));
-        }
-        later(atMillis, recover);
-      }
-      case SHRINK -> {
-        SimNode third = cluster.nodes.get(fault.order().get(2));
-        processOf(peer)
-            .stop()
-            .compose(ended -> processOf(third).stop())
-            .onSuccess(ended -> healLater.accept(() -> List.of(peer, third).forEach(this::start)));
-      }
-      case WRONG_CLOCK ->
-          processOf(node)
-              .stop()
-              .onSuccess(
-                  ended -> {
-                    healLater.accept(stepClocks(fault));
-                    start(node);
-                  });
-      case FREEZE -> {
-        processOf(node).freeze();
-        healLater.accept(processOf(node)::thaw);
-      }
-      case PAUSES -> {
-        long atMillis = 0;
-        List<Long> turns = fault.pausesMillis();
-        for (int i = 0; i < turns.size(); i += 2) {
-          later(atMillis, processOf(node)::freeze);
-          later(atMillis + turns.get(i), processOf(node)::thaw);
-          atMillis += turns.get(i) + (i + 1 < turns.size() ? turns.get(i + 1) : 0);
-        }
-        later(atMillis, recover);
-      }
-      case STOP -> processOf(node).stop().onSuccess(ended -> healLater.accept(() -> start(node)));
-      case JOIN -> {
-        start(node);
-        Runnable leave = () -> processOf(node).stop().onSuccess(ended -> recover.run());
-        awaitWhole(fault, () -> later(fault.lastsMillis(), leave));
-      }
-      case CUT ->
-          healLater.accept(apply(Rule.cut((from, to) -> from.equals(node) && to.equals(peer))));
-      case LOSS ->
-          healLater.accept(
-              apply(
-                  Rule.loss(
-                      NodeFault.LOSS_SHARE, (from, to) -> from.equals(node) != to.equals(node))));
-      case PARTITION -> {
-        Runnable mend = apply(Rule.cut((from, to) -> from.equals(node) != to.equals(node)));
-        cutOffNode = OptionalInt.of(node.index);
-        healLater.accept(
-            () -> {
-              mend.run();
-              cutOffNode = OptionalInt.empty();
-            });
-      }
-      case KILL_ALL -> {
-        processes().forEach(SimProcess::kill);
-        healLater.accept(this::startAllAgain);
-      }
-      case STOP_ALL ->
-          Future.all(processes().stream().map(SimProcess::stop).toList())
-              .onSuccess(ended -> healLater.accept(this::startAllAgain));
-      case CLOCK -> healLater.accept(stepClocks(fault));
-      case STORE_AWAY -> {
-        store.isAway = true;
-        // TCP has backed off, so the store needs a while to notice.
-        healLater.accept(() -> later(cluster.random.nextLong(3_000), () -> store.isAway = false));
-      }
+  public void askIfWhole(Consumer<Boolean> onAnswer) {
+    later(0, () -> onAnswer.accept(isWhole()));
+  }
+
+  @Override
+  public int nodes() {
+    return script.plan().nodes();
+  }
+
+  @Override
+  public Machines machines() {
+    return this;
+  }
+
+  @Override
+  public void start(int index) {
+    SimNode node = cluster.nodes.get(index);
+    log(node + " starts");
+    SimDisk disk = disks.computeIfAbsent(node.id, id -> new SimDisk());
+    disk.isFull = false;
+    processes.put(node.id, new SimProcess(this, node, disk));
+  }
+
+  @Override
+  public void kill(int node) {
+    processOf(node).kill();
+  }
+
+  @Override
+  public void stop(int node, Runnable onEnded) {
+    SimProcess process = processOf(node);
+    process.inbox.later(0, () -> process.stop().onSuccess(ended -> onEnded.run()));
+  }
+
+  @Override
+  public void setFrozen(int node, boolean isFrozen) {
+    if (isFrozen) {
+      processOf(node).freeze();
+    } else {
+      processOf(node).thaw();
     }
   }
 
-  /** Makes wall clocks wrong, and returns how to correct them. */
-  private Runnable stepClocks(NodeFault fault) {
-    pastStepsMillis.add(fault.stepMillis());
-    Arrays.setAll(clockStepsMillis, each -> fault.hits(each) ? fault.stepMillis() : 0);
-    return () -> Arrays.fill(clockStepsMillis, 0);
+  @Override
+  public void setDiskFull(int node, boolean isFull) {
+    processOf(node).disk.isFull = isFull;
+  }
+
+  @Override
+  public void replaceDisk(int node, boolean withCopy) {
+    disks.put(Backend.name(node), withCopy ? oldDisk : new SimDisk());
+  }
+
+  @Override
+  public void setClock(int node, long aheadMillis) {
+    pastStepsMillis.add(aheadMillis);
+    clockStepsMillis[node] = aheadMillis;
+  }
+
+  @Override
+  public Runnable disturbNetwork(NodeFault fault) {
+    BiPredicate<Network.Host, Network.Host> crosses =
+        (from, to) -> fault.hits(from.index) != fault.hits(to.index);
+    return switch (fault.kind()) {
+      case CUT ->
+          apply(Rule.cut((from, to) -> from.index == fault.node() && to.index == fault.peer()));
+      case LOSS -> apply(Rule.loss(NodeFault.LOSS_SHARE, crosses));
+      case PARTITION -> {
+        Runnable mend = apply(Rule.cut(crosses));
+        cutOffNodes = Set.copyOf(List.of(fault.node(), fault.peer()));
+        yield () -> {
+          mend.run();
+          cutOffNodes = Set.of();
+        };
+      }
+      case STORE_AWAY -> {
+        storeBlocks++;
+        // TCP has backed off, so the store needs a while to notice.
+        yield () -> later(cluster.random.nextLong(3_000), () -> storeBlocks--);
+      }
+      default -> throw new IllegalArgumentException("fault must be of the network, was " + fault);
+    };
   }
 
   @Override
   public void copyDisk(int node) {
-    oldDisk = processOf(cluster.nodes.get(node)).disk.copy();
+    oldDisk = processOf(node).disk.copy();
   }
 
   @Override
@@ -311,14 +307,9 @@ public final class SimCheck implements Backend {
     return Optional.of(api);
   }
 
-  private void startAllAgain() {
-    store = store.afterRestart();
-    cluster.nodes.subList(0, SPARE).forEach(this::start);
-  }
-
   @Override
-  public OptionalInt cutOffNode() {
-    return cutOffNode;
+  public Set<Integer> cutOffNodes() {
+    return cutOffNodes;
   }
 
   @Override
@@ -409,7 +400,8 @@ public final class SimCheck implements Backend {
     return slot == tracedSlot;
   }
 
-  void log(Object line) {
+  @Override
+  public void log(Object line) {
     if (out != null && originNanos > 0) {
       out.accept(String.format(Locale.ROOT, "%9.3f s  %s", nowMillis() / 1e3, line));
     }
@@ -417,6 +409,6 @@ public final class SimCheck implements Backend {
 
   /** In every other run, a node that is cut off still reaches the receivers, as a real one does. */
   boolean areReceiversOnBothSides() {
-    return plan.seed() % 2 == 0;
+    return script.plan().seed() % 2 == 0;
   }
 }

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** One node's database, as {@code SavedMemory} and {@code WarmRestart} use it. */
 final class SimDisk {
@@ -26,8 +25,8 @@ final class SimDisk {
   private final Map<Long, List<Span>> expired = new TreeMap<>();
   private final Map<String, ClientRecord> records = new TreeMap<>();
 
-  /** The store that the node used at its last checkpoint. */
-  private SimStore.@Nullable Shared era;
+  /** The era of the store that the node used at its last checkpoint. */
+  private long era;
 
   boolean isFull;
 
@@ -108,17 +107,17 @@ final class SimDisk {
   }
 
   /** Replaces all records. */
-  void snapshot(SimStore.Shared store, Collection<ClientRecord> all) {
+  void snapshot(long storeEra, Collection<ClientRecord> all) {
     if (isFull) {
       return;
     }
-    era = store;
+    era = storeEra;
     records.clear();
     all.forEach(record -> records.put(record.spec().id(), record));
   }
 
   /** Returns the records to restore: none if the store has outlived the node's last checkpoint. */
-  List<ClientRecord> recordsFor(SimStore.Shared store) {
-    return store.equals(era) ? List.of() : List.copyOf(records.values());
+  List<ClientRecord> recordsFor(long storeEra) {
+    return storeEra == era ? List.of() : List.copyOf(records.values());
   }
 }

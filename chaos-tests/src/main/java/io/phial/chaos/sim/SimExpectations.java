@@ -95,12 +95,12 @@ final class SimExpectations {
       for (SimShard each : other.shards) {
         isPartial |= each.owner.isLoading();
         Shard shard = each.owner.shard();
-        shard.forEachRow(
-            row -> {
-              String id = shard.id(row);
-              boolean isLive = each.health.isLiveMember(row, id, other.clock());
-              live.merge(Story.groupOf(id), isLive ? 1 : 0, Integer::sum);
-            });
+        for (String id : each.groupMembers) {
+          int row = shard.rowOf(id);
+          if (row != Shard.NONE && each.health.isLiveMember(row, id, other.clock())) {
+            live.merge(Story.groupOf(id), 1, Integer::sum);
+          }
+        }
       }
     }
     isPartial |= slots != Slots.COUNT;

@@ -20,6 +20,7 @@ import io.phial.node.expect.Mutes;
 import io.phial.node.gossip.SoleSurvivorCheck;
 import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
+import io.phial.node.routing.StoreMergeWatch;
 import io.phial.node.view.SlotOwners;
 import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Future;
@@ -72,6 +73,7 @@ final class SimProcess {
   private final long clockOffsetNanos;
   private final SlotOwners slots;
   private final SimConnector connector;
+  private final StoreMergeWatch mergeWatch;
   private final ViewCoordinator views;
   private final Inbox.Source viewLoop;
   final ServiceCounts services = ServiceCounts.ofOneThread();
@@ -88,7 +90,7 @@ final class SimProcess {
   private boolean isPaused = true;
 
   /** Starts a node. */
-  SimProcess(SimCheck run, SimNode node, SimStore.Shared shared, SimDisk disk) {
+  SimProcess(SimCheck run, SimNode node, SimDisk disk) {
     this.run = run;
     this.cluster = run.cluster;
     this.node = node;
@@ -100,7 +102,7 @@ final class SimProcess {
     inbox = new Inbox(cluster.time);
     datagrams = inbox.source();
     viewLoop = inbox.source();
-    store = new SimStore(this, shared);
+    store = new SimStore(this);
     bus = new SimBus(this);
     slots = new SlotOwners(id);
     memory = new SimMemory(this).memory;
@@ -110,6 +112,9 @@ final class SimProcess {
     routing = new SimRouting(this);
     shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
     expectations = new SimExpectations(this);
+    mergeWatch =
+        new StoreMergeWatch(
+            (task, millis) -> inbox.later(millis * MILLI, task), store, routing::reload);
     survivor = new SoleSurvivorCheck(id, store::members, () -> heard);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
@@ -152,7 +157,7 @@ final class SimProcess {
     memory.start(id);
     events.service.start(this::offerToOwner);
     node.start(birth);
-    store.restore(disk.recordsFor(store.shared()));
+    store.restore(disk.recordsFor(store.era()));
     alerts.start();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
@@ -189,7 +194,7 @@ final class SimProcess {
 
   /** Whether the node reaches the clients' side, where the broker and the receivers are too. */
   boolean reachesClients() {
-    return run.cutOffNode().orElse(-1) != node.index;
+    return !run.cutOffNodes().contains(node.index);
   }
 
   SimShard shardOf(int slot) {
@@ -229,6 +234,7 @@ final class SimProcess {
   private void onView(@Nullable View previous, View next) {
     log("adopts " + next + (slots.isOwnSide() ? " without the store" : ""));
     routing.onView(next);
+    mergeWatch.onView(previous, next);
   }
 
   void onMemberEvent(PeerEvent event) {
@@ -324,7 +330,9 @@ final class SimProcess {
         && !isPaused
         && !isPartial(false)
         && store.isUsable()
+        && store.members() == nodes.size()
         && memory.nodes().isCaughtUp()
+        && !routing.router.isRefusing(clock())
         && routing.takeover.isIdle();
   }
 
@@ -368,7 +376,8 @@ final class SimProcess {
     log("continues");
     long withinNanos = (random.nextBoolean() ? 20 : 400) * MILLI;
     inbox.thaw(random, withinNanos);
-    inbox.later(random.nextLong(withinNanos), node::resume);
+    int paused = node.generation;
+    inbox.later(random.nextLong(withinNanos), () -> node.resume(paused));
   }
 
   /** Like SIGKILL. */
@@ -385,6 +394,10 @@ final class SimProcess {
 
   /** Like SIGTERM. Completes when the process has ended. */
   Future<Void> stop() {
+    if (!node.up) {
+      end(); // it has not joined yet
+      return Future.succeededFuture();
+    }
     memory.beginToStop();
     Future<?> alertsSaved = alerts.stop();
     snapshot();

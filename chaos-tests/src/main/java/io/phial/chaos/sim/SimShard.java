@@ -3,6 +3,7 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
+import io.phial.chaos.check.Story;
 import io.phial.core.alert.FailureScan;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.limits.SharedCapacity;
@@ -28,8 +29,10 @@ import io.phial.protocol.SessionMasterSecret;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +41,8 @@ final class SimShard implements Owner.Actions {
   /** The checker expects every client in the final list, however long the run. */
   static final long RETENTION_NANOS = Long.MAX_VALUE / 8;
 
-  /** The defaults, but with a fifth of the ticks. */
-  private static final ShardOptions OPTIONS = withTick(ShardOptions.defaults(), 50 * MILLI);
+  /** A fifth of the real ticks, to save time. */
+  private static final long TICK_NANOS = 50 * MILLI;
 
   private static final SessionMasterSecret SECRET =
       SessionMasterSecret.of(new byte[SessionMasterSecret.BYTES]);
@@ -47,6 +50,9 @@ final class SimShard implements Owner.Actions {
   final Owner owner;
   final ClientHealth health;
   final FailureScan failures;
+
+  /** Those that this shard has ever listed. Looking them up is quicker than a scan of all rows. */
+  final Set<String> groupMembers = new HashSet<>();
 
   private final SimProcess process;
   private final Inbox.Source queue;
@@ -60,19 +66,20 @@ final class SimShard implements Owner.Actions {
     horizonNanos = process.clock();
     owner =
         new Owner(
-            process.id, OPTIONS, SharedCapacity.OWN, process.random.split(), this, horizonNanos);
+            process.id, options(), SharedCapacity.OWN, process.random.split(), this, horizonNanos);
     owner.shard().blind().shareCounts(process.services);
     health = new ClientHealth(owner.shard(), lastVerdicts::get, this::payloadOf, dropped -> {});
     failures = new FailureScan(owner.shard(), health, SimProcess.SHARDS);
     owner.impaired(true, horizonNanos);
-    process.inbox.every(OPTIONS.tickNanos(), this::tick);
+    process.inbox.every(TICK_NANOS, this::tick);
     process.inbox.every(SECOND, () -> run((own, now) -> health.sweep(now)));
   }
 
-  private static ShardOptions withTick(ShardOptions options, long tickNanos) {
+  private static ShardOptions options() {
+    ShardOptions options = ShardOptions.defaults();
     return new ShardOptions(
         10_000,
-        tickNanos,
+        TICK_NANOS,
         options.stallNanos(),
         options.suspectPhi(),
         options.deadPhi(),
@@ -140,6 +147,12 @@ final class SimShard implements Owner.Actions {
     return records;
   }
 
+  private void noteListed(String id) {
+    if (process.run.storyIds.contains(Story.groupOf(id))) {
+      groupMembers.add(id);
+    }
+  }
+
   private ClientRecord withLast(ClientRecord record) {
     return record.withLast(lastVerdicts.get(record.spec().id()));
   }
@@ -159,6 +172,7 @@ final class SimShard implements Owner.Actions {
     if (process.run.isTraced(Slots.slotOf(change.id()))) {
       process.log("decides " + change.id() + " " + change.to() + ": " + change.reason());
     }
+    noteListed(change.id());
     if (change.isHandover()) {
       return;
     }
@@ -184,6 +198,7 @@ final class SimShard implements Owner.Actions {
     if (process.run.isTraced(Slots.slotOf(id))) {
       process.log("restores " + record);
     }
+    noteListed(id);
     if (!wasListed) {
       lastVerdicts.compute(id, (same, before) -> record.last());
       health.onRestored(record, process.memory.loop().nowNanos());
@@ -231,6 +246,7 @@ final class SimShard implements Owner.Actions {
   @Override
   public Reply.@Nullable Refused register(
       ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    noteListed(spec.id());
     health.onRegistering(spec, nowNanos);
     int row = owner.shard().register(spec, nowNanos);
     return row == Shard.NONE ? new Reply.Refused("full", 1_000) : null;

@@ -13,6 +13,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One node's access to a model of Hazelcast. An operation needs all members, so it hangs while one
- * of them is frozen, dead or cut off and not yet evicted. A node that reaches no other for 30 s
- * goes on with a copy, which it drops when it rejoins. A restart of all nodes empties the store.
+ * of them is frozen, dead or cut off and not yet evicted. Members that evict each other go on with
+ * a copy each, and a node that starts without reaching any member founds an empty store. Two stores
+ * merge when they reach each other again.
  */
 final class SimStore implements ClusterStore {
   private static final long TIMEOUT_NANOS = 8 * SECOND;
@@ -34,35 +37,45 @@ final class SimStore implements ClusterStore {
   private static final long PROBE_NANOS = 1_500 * MILLI;
   private static final long USABLE_SILENCE_NANOS = 3 * SECOND;
 
-  private static final long SPLIT_NANOS = 30 * SECOND;
+  private static final long HEARTBEAT_TIMEOUT_NANOS = 30 * SECOND;
+  private static final long MERGE_NANOS = 5 * SECOND;
 
-  /** What all nodes share. */
-  static final class Shared {
-    boolean isAway;
+  /** Each node waits this much longer than the one before it, until it founds a store. */
+  private static final long TURN_NANOS = 4 * SECOND;
 
-    private final long latencyNanos;
-    private final Map<String, byte[]> records = new TreeMap<>();
-    private final Map<String, SimStore> members = new TreeMap<>();
-    private @Nullable View view;
+  private static final int TURNS_MAX = 3;
+
+  /** What the members of one store share. */
+  private static final class Shared {
+    /** Drawn by the founder. */
+    final long era;
+
+    final Map<String, byte[]> records = new TreeMap<>();
+
+    /** Includes those that have ended or split off, until they are evicted. */
+    final TreeMap<String, SimStore> members = new TreeMap<>();
+
+    @Nullable View view;
 
     /** When a node last restored records from its disk, or -1. */
-    private long restoredNanos = -1;
+    long restoredNanos = -1;
 
-    /** Creates a store whose operations take up to the given time on each way. */
-    Shared(long latencyNanos) {
-      this.latencyNanos = latencyNanos;
+    Shared(long era) {
+      this.era = era;
     }
 
-    /** Returns the empty store that follows a restart of all nodes. */
-    Shared afterRestart() {
-      return new Shared(latencyNanos);
+    long epoch() {
+      return view == null ? 0 : view.epoch();
     }
 
-    private Shared copy() {
-      Shared copy = afterRestart();
-      copy.records.putAll(records);
-      copy.view = view;
-      return copy;
+    /** The higher version wins, as by the node's merge policies. */
+    void addAll(Shared other) {
+      other.records.forEach(
+          (id, bytes) ->
+              records.merge(id, bytes, (held, it) -> version(it) > version(held) ? it : held));
+      view = other.epoch() > epoch() ? other.view : view;
+      restoredNanos = Math.max(restoredNanos, other.restoredNanos);
+      members.putAll(other.members);
     }
   }
 
@@ -74,11 +87,12 @@ final class SimStore implements ClusterStore {
   }
 
   private final SimProcess process;
-  private final Shared common;
+
   private final Scheduler time;
 
-  /** The common store, or this node's own copy. */
-  private Shared shared;
+  private final Map<SimStore, Long> silentNanos = new HashMap<>();
+
+  private Shared shared = new Shared(0);
 
   private Batch waiting = new Batch();
   private Batch underWay = new Batch();
@@ -90,21 +104,16 @@ final class SimStore implements ClusterStore {
   private long answeredNanos;
   private long probedEpoch = EPOCH_UNKNOWN;
 
-  SimStore(SimProcess process, Shared shared) {
+  SimStore(SimProcess process) {
     this.process = process;
-    this.common = shared;
-    this.shared = shared;
+
     this.time = process.cluster.time;
     process.inbox.every(PROBE_NANOS, this::probe);
+    process.inbox.every(MERGE_NANOS, this::mergeIntoLargest);
   }
 
-  /** Returns the store that all nodes have shared since they last started together. */
-  Shared era() {
-    return common;
-  }
-
-  Shared shared() {
-    return shared;
+  long era() {
+    return shared.era;
   }
 
   private boolean isMember() {
@@ -113,17 +122,79 @@ final class SimStore implements ClusterStore {
 
   /** Whether two nodes find each other on the event bus. */
   boolean isSharedWith(SimStore other) {
-    return isMember() && other.isMember() && shared.equals(other.shared) && !shared.isAway;
+    return isMember()
+        && other.isMember()
+        && shared.equals(other.shared)
+        && process.run.storeBlocks == 0;
   }
 
-  private boolean reachesAll() {
-    return !shared.isAway
-        && shared.members.values().stream()
-            .map(member -> member.process)
-            .allMatch(
-                other ->
-                    other.inbox.isRunning()
-                        && !process.cluster.network.isBlocked(process.node, other.node));
+  private boolean hasLinkTo(SimStore other) {
+    return process.run.storeBlocks == 0
+        && !process.cluster.network.isBlocked(process.node, other.process.node);
+  }
+
+  private boolean reaches(SimStore other) {
+    return other.process.inbox.isRunning() && (equals(other) || hasLinkTo(other));
+  }
+
+  private boolean reachesAll(Shared store) {
+    return store.members.values().stream().allMatch(it -> it.shared.equals(store) && reaches(it));
+  }
+
+  private boolean isOnSameSide(SimStore other) {
+    return process.reachesClients() == other.process.reachesClients();
+  }
+
+  private Optional<Shared> largestInReach() {
+    return process.run.processes().stream()
+        .map(other -> other.store)
+        .filter(other -> other.isJoined && reaches(other))
+        .map(other -> other.shared)
+        .max(Comparator.comparingInt(store -> store.members.size()));
+  }
+
+  private void mergeIntoLargest() {
+    Shared own = shared;
+    Shared largest = largestInReach().orElse(own);
+    if (isJoined && !largest.equals(own) && reachesAll(own) && reachesAll(largest)) {
+      process.log(
+          "merges the store of "
+              + own.members.keySet()
+              + " into that of "
+              + largest.members.keySet());
+      largest.addAll(own);
+      own.members.values().forEach(member -> member.shared = largest);
+    }
+  }
+
+  /** Hazelcast soon notices a closed port or a member that has left it, and silence after 30 s. */
+  private void evictSilentMembers() {
+    for (SimStore member : List.copyOf(shared.members.values())) {
+      Inbox inbox = member.process.inbox;
+      if (member.shared.equals(shared) && inbox.isRunning() && isOnSameSide(member)) {
+        silentNanos.remove(member);
+        continue;
+      }
+      boolean refuses = hasLinkTo(member) && (inbox.hasEnded() || inbox.isRunning());
+      if (silentNanos.merge(member, PROBE_NANOS, Long::sum)
+          > (refuses ? PROBE_NANOS : HEARTBEAT_TIMEOUT_NANOS)) {
+        evict(member);
+      }
+    }
+  }
+
+  /** This side goes on with a copy. The other keeps the old store, in which this side is silent. */
+  private void evict(SimStore member) {
+    Shared old = shared;
+    Shared copy = new Shared(old.era);
+    copy.addAll(old);
+    if (copy.members.remove(member.process.id, member)) {
+      process.log("has evicted " + member.process.id + " from the store");
+      silentNanos.remove(member);
+      copy.members.values().stream()
+          .filter(other -> other.shared.equals(old) && isOnSameSide(other))
+          .forEach(other -> other.shared = copy);
+    }
   }
 
   private long wayNanos() {
@@ -133,7 +204,8 @@ final class SimStore implements ClusterStore {
           Math.max(nanos, process.cluster.network.segmentNanos(process.node, member.process.node));
     }
     // Operations are independent here, so a longer backoff would hold up just one of them.
-    return Math.min(nanos, USABLE_SILENCE_NANOS) + process.random.nextLong(shared.latencyNanos);
+    return Math.min(nanos, USABLE_SILENCE_NANOS)
+        + process.random.nextLong(process.run.storeLatencyNanos);
   }
 
   /** Runs an operation as soon as the store can. Never completes if this session ends first. */
@@ -147,10 +219,10 @@ final class SimStore implements ClusterStore {
   }
 
   private <T> void attempt(int ofSession, Supplier<T> operation, Promise<T> result) {
-    if (ofSession != session || (process.inbox.hasEnded() && !isMember())) {
+    if (ofSession != session || process.inbox.hasEnded()) {
       return;
     }
-    if (!isMember() || !reachesAll()) {
+    if (!reachesAll(shared)) {
       time.later(RETRY_NANOS, () -> attempt(ofSession, operation, result));
       return;
     }
@@ -177,18 +249,11 @@ final class SimStore implements ClusterStore {
   }
 
   private long epoch() {
-    return shared.view == null ? 0 : shared.view.epoch();
+    return shared.epoch();
   }
 
   private void probe() {
-    if (isJoined
-        && shared.equals(common)
-        && process.run.cutOffNode().orElse(-1) == process.node.index
-        && time.now() - answeredNanos >= SPLIT_NANOS) {
-      process.log("goes on with a store of its own");
-      shared = common.copy();
-      shared.members.put(process.id, this);
-    }
+    evictSilentMembers();
     if (!isProbing) {
       isProbing = true;
       callInTime(this::epoch)
@@ -204,24 +269,29 @@ final class SimStore implements ClusterStore {
   public Future<Void> start() {
     Promise<Void> joined = Promise.promise();
     int ofSession = session;
-    process.inbox.later(process.random.nextLong(SECOND, 5 * SECOND), () -> join(ofSession, joined));
+    long startNanos = process.random.nextLong(SECOND, 5 * SECOND);
+    long foundNanos =
+        time.now() + startNanos + Math.min(process.node.index, TURNS_MAX) * TURN_NANOS;
+    process.inbox.later(startNanos, () -> join(ofSession, foundNanos, joined));
     return joined.future();
   }
 
-  private void join(int ofSession, Promise<Void> joined) {
+  private void join(int ofSession, long foundNanos, Promise<Void> joined) {
     if (ofSession != session) {
       return;
     }
-    shared.members.remove(process.id);
-    if (!reachesAll()) {
-      process.inbox.later(RETRY_NANOS, () -> join(ofSession, joined));
+    Optional<Shared> found = largestInReach();
+    found.ifPresent(store -> store.members.remove(process.id));
+    if (!found.map(this::reachesAll).orElse(time.now() >= foundNanos)) {
+      process.inbox.later(RETRY_NANOS, () -> join(ofSession, foundNanos, joined));
       return;
     }
+    shared = found.orElseGet(() -> new Shared(process.random.nextLong()));
     shared.members.put(process.id, this);
     isJoined = true;
     incarnation = process.node.up ? process.node.membership.incarnation() : process.birth;
     answeredNanos = time.now();
-    process.log("has joined the store");
+    process.log(found.isPresent() ? "has joined the store" : "founds an empty store");
     write();
     joined.complete();
   }
@@ -268,7 +338,7 @@ final class SimStore implements ClusterStore {
 
   private void leave() {
     shared.members.remove(process.id, this);
-    shared = common;
+    shared = new Shared(shared.era);
     isJoined = false;
     session++;
   }
@@ -284,13 +354,13 @@ final class SimStore implements ClusterStore {
   @Override
   public void memberDead(String nodeId, long lastIncarnation) {
     SimStore member = shared.members.get(nodeId);
-    if (member != null && member.incarnation <= lastIncarnation && process.gossip().majority()) {
+    if (member != null && member.incarnation <= lastIncarnation && !equals(member)) {
       int ofSession = member.session;
-      time.later(
+      process.inbox.later(
           process.random.nextLong(50 * MILLI, SECOND),
           () -> {
-            if (member.session == ofSession && shared.members.remove(nodeId, member)) {
-              process.log("has evicted " + nodeId + " from the store");
+            if (member.session == ofSession) {
+              evict(member);
             }
           });
     }
@@ -414,6 +484,11 @@ final class SimStore implements ClusterStore {
     Map<String, ClientRecord> all = new TreeMap<>(underWay.records);
     all.putAll(waiting.records);
     return all;
+  }
+
+  private static long version(byte[] bytes) {
+    ClientRecord record = decode(bytes);
+    return Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
   }
 
   private static ClientRecord decode(byte[] bytes) {

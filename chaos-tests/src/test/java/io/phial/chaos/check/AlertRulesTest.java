@@ -83,7 +83,11 @@ class AlertRulesTest {
     new Play().lives("c1").opensAndCloses(Kind.CLIENT, "c1").breaks(FALSE_ALARMS);
     new Play().lives("c1").opensAndCloses(Kind.MANY, "").breaks(FALSE_ALARMS);
     new Play().opensAndCloses(Kind.PHIAL, "n1").breaks(FALSE_ALARMS);
-    new Play().opensAndCloses(Kind.BLIND, "stall").breaks(FALSE_ALARMS);
+    new Play().opensAndCloses(Kind.BLIND, "stall").breaks(Rule.CANNOT_TELL);
+    new Play()
+        .fault(NodeFault.Kind.FULL_DISK, 0, 50, 99)
+        .opensAndCloses(Kind.BLIND, "stall")
+        .breaks(Rule.CANNOT_TELL);
     Play group = new Play().lives("g/c1").lives("g/c2").does("g", 0, GROUP);
     group.opensAndCloses(Kind.GROUP, "g/").breaks(FALSE_ALARMS);
   }
@@ -160,7 +164,7 @@ class AlertRulesTest {
     }
 
     Play fault(NodeFault.Kind kind, int node, int from, int until) {
-      NodeFault fault = new NodeFault(kind, node, node + 1, 0, (until - from) * 1_000L);
+      NodeFault fault = new NodeFault(kind, node, node, 0, (until - from) * 1_000L);
       history.add(new History.Outage(fault, from * 1_000L, until * 1_000L));
       return this;
     }
@@ -188,7 +192,10 @@ class AlertRulesTest {
     void breaks(Rule... rules) {
       List<Finding> findings =
           Checker.check(history).findings().stream()
-              .filter(it -> Set.of(DELIVERY, PROMISE, FALSE_ALARMS, RESOLUTION).contains(it.rule()))
+              .filter(
+                  it ->
+                      Set.of(DELIVERY, PROMISE, Rule.CANNOT_TELL, FALSE_ALARMS, RESOLUTION)
+                          .contains(it.rule()))
               .toList();
       assertThat(findings).extracting(Finding::rule).as("%s", findings).containsExactly(rules);
     }

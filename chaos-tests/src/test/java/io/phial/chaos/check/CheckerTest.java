@@ -5,7 +5,6 @@ import static io.phial.chaos.check.Link.Outcome.SENT;
 import static io.phial.chaos.check.Link.Outcome.UNANSWERED;
 import static io.phial.chaos.check.NodeFault.Kind.CUT;
 import static io.phial.chaos.check.NodeFault.Kind.FREEZE;
-import static io.phial.chaos.check.NodeFault.Kind.KILL_ALL;
 import static io.phial.chaos.check.NodeFault.Kind.PAUSES;
 import static io.phial.chaos.check.Result.Rule.ACCURACY;
 import static io.phial.chaos.check.Result.Rule.AGREEMENT;
@@ -75,7 +74,7 @@ class CheckerTest {
         .event(15, "DEAD")
         .event(16, "ALIVE")
         .failed(17)
-        .breaks(COMPLETENESS, STATEMENTS);
+        .breaks(STATEMENTS);
   }
 
   private static Client failingAtOnce() {
@@ -188,14 +187,51 @@ class CheckerTest {
   }
 
   @Test
-  void shouldNameLostStateOnlyWithEvidence() {
-    Client saved = running().does(40, CRASH).fault(KILL_ALL, 41, 50);
-    assertThat(saved.check("not listed").findings()).isNotEmpty();
+  void shouldLetACrashLoseOnlyAServiceOfTheLastTwoSeconds() {
+    assertThat(forgotten(39, CRASH).check("not listed").findings()).isEmpty();
+    assertThat(forgotten(38, CRASH).check("not listed").findings())
+        .extracting(Finding::rule)
+        .containsExactly(COMPLETENESS);
+    assertThat(forgotten(39, GOODBYE).check("not listed").findings())
+        .extracting(Finding::rule)
+        .containsExactly(STATEMENTS);
+  }
 
-    Client unsaved = new Client().starts(35).event(35, "ALIVE").does(40, CRASH);
-    Result result = unsaved.fault(KILL_ALL, 41, 50).check("not listed");
-    assertThat(result.findings()).isEmpty();
-    assertThat(result.summary()).containsPattern("lost state: c1, .*after the last snapshot");
+  @Test
+  void shouldWantAServiceListedIfTheHistoryHasKeptItsStart() {
+    assertThat(forgotten(39, CRASH).event(39, "ALIVE").check("not listed").findings())
+        .extracting(Finding::rule)
+        .containsExactly(COMPLETENESS, AGREEMENT);
+  }
+
+  /** A service that ends at 40 s, a second before its owner crashes. */
+  private static Client forgotten(int startsAt, Action ending) {
+    Client client =
+        new Client()
+            .starts(startsAt)
+            .says(40, ending, 0, ending == CRASH ? UNANSWERED : ACKNOWLEDGED);
+    client.history.crashed(0, 41_000);
+    return client.fault(NodeFault.Kind.KILL, 41, 50);
+  }
+
+  @Test
+  void shouldFindAPartialVerdictThatNoFaultExplains() {
+    running().does(10, CRASH).partial(16, "DEAD").breaks(Rule.CANNOT_TELL);
+    running().fault(FREEZE, 9, 12).does(10, CRASH).partial(16, "DEAD").breaks();
+    running()
+        .fault(FREEZE, 9, 12)
+        .beats(0, 60)
+        .does(60, CRASH)
+        .partial(66, "DEAD")
+        .breaks(Rule.CANNOT_TELL);
+  }
+
+  @Test
+  void shouldFindPartialAnswersThatLastWithoutAFault() {
+    assertThat(group(count(40, true, true), count(44, true, true)))
+        .containsExactly(Rule.CANNOT_TELL);
+    assertThat(group(count(40, true, true), count(42, false, true), count(44, true, true)))
+        .isEmpty();
   }
 
   @Test
@@ -216,14 +252,9 @@ class CheckerTest {
   }
 
   @Test
-  void shouldAllowASecondReportOnlyAroundAPartition() {
-    running().fault(CUT, 9, 30).does(10, CRASH).event(16, "DEAD").event(25, "DEAD").breaks();
-    running()
-        .fault(FREEZE, 9, 30)
-        .does(10, CRASH)
-        .event(16, "DEAD")
-        .event(25, "DEAD")
-        .breaks(COMPLETENESS);
+  void shouldAllowASecondReportOnlyAroundAFault() {
+    running().fault(FREEZE, 9, 30).does(10, CRASH).event(16, "DEAD").event(25, "DEAD").breaks();
+    running().does(10, CRASH).event(16, "DEAD").event(25, "DEAD").breaks(COMPLETENESS);
   }
 
   @Test
@@ -283,7 +314,7 @@ class CheckerTest {
   @Test
   void shouldFindAClusterThatDoesNotRecover() {
     Client client = running();
-    client.history.clusterFailed("n2 has exited by itself");
+    client.history.clusterFailed("not whole again");
     client.breaks(RECOVERY);
     new Client().says(0, START, 0, UNANSWERED).event(0, "ALIVE").breaks(RECOVERY);
   }
@@ -291,7 +322,7 @@ class CheckerTest {
   @Test
   void shouldNotPassWhatWasNotChecked() {
     assertThat(Checker.check(running().history).hasPassed()).as("no snapshot").isFalse();
-    assertThat(running().check("ALIVE").hasPassed()).as("no crash").isFalse();
+    assertThat(new Client().check("ALIVE").hasPassed()).as("no client").isFalse();
     Client client = running().does(10, CRASH).event(16, "DEAD");
     client.history.couldNotCheck("the clients stood still");
     assertThat(client.check("DEAD").summary()).endsWith("the clients stood still\nINCOMPLETE");
@@ -422,7 +453,7 @@ class CheckerTest {
 
     /** Cuts a node off from 10 to 30 s. */
     Client partition(int node) {
-      NodeFault fault = new NodeFault(NodeFault.Kind.PARTITION, node, 2, 0, 20_000);
+      NodeFault fault = new NodeFault(NodeFault.Kind.PARTITION, node, node, 0, 20_000);
       history.add(new History.Outage(fault, 10_000, 30_000));
       return this;
     }

@@ -16,27 +16,26 @@ class FindingsTest {
     return Stream.of(rules).map(rule -> new Finding(rule, "web/1", "wrong")).toList();
   }
 
-  private static Findings read(List<Finding> findings, List<Finding> losses, String... gaps) {
+  private static Findings read(List<Finding> findings, String... gaps) {
     return Findings.parse(
-        new Result(new History(false), findings, losses, List.of(), List.of(gaps)).summary());
+        new Result(new History(false), findings, List.of(), List.of(gaps)).summary());
   }
 
   @Test
   void shouldCountEveryRuleOnce() {
-    assertThat(read(of(), of())).isEqualTo(Findings.NONE);
-    assertThat(read(of(Rule.values()), of()))
-        .isEqualTo(new Findings(4, 2, Rule.values().length - 6, List.of()));
+    assertThat(read(of())).isEqualTo(Findings.NONE);
+    assertThat(read(of(Rule.values())))
+        .isEqualTo(new Findings(4, 3, Rule.values().length - 7, List.of()));
   }
 
   @Test
-  void shouldNotLetLostStateExcuseASilentMinute() {
-    assertThat(read(of(), of(Rule.PROMISE, Rule.AGREEMENT)))
-        .isEqualTo(new Findings(1, 0, 0, List.of()));
+  void shouldCountALostGoodbyeAgainstTheMemory() {
+    assertThat(read(of(Rule.STATEMENTS))).isEqualTo(new Findings(0, 1, 0, List.of()));
   }
 
   @Test
   void shouldNotTakeAnUnfinishedRunForAPass() {
-    assertThat(read(of(), of(), "a stall").gaps()).containsExactly("not checked: a stall");
+    assertThat(read(of(), "a stall").gaps()).containsExactly("not checked: a stall");
     assertThat(Findings.parse("not checked: no root").gaps()).hasSize(1);
     assertThatIllegalArgumentException().isThrownBy(() -> Findings.parse("seed 1"));
   }

@@ -11,9 +11,13 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Removes one safeguard from the core, and expects a shipped scenario or the checker to notice. */
 class BrokenCoreTest {
   private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final String CHECK = "check --sim --duration 90s --nodes 3 --overlap 1 ";
 
   @ParameterizedTest(name = "{0}")
   @CsvSource(
@@ -51,19 +56,19 @@ class BrokenCoreTest {
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 1 --faults kill --loss 30 | statements
-          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 1 --faults freeze | '(agreement|statements)'
-          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 2 --faults none --loss 30 | accuracy
-          misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --gap 1s --faults none | completeness
-          counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --gap 1s --faults kill | groups
-          counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --gap 1s --faults none | groups
-          ignores blind time | shard/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutCrowds() | none | --seed 1 --gap 5s --faults freeze,broker-away | accuracy
-          gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | --seed 4 --gap 5s --faults freeze | accuracy
-          never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --gap 5s --faults broker-down | promise
-          alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 2 --gap 20s --faults broker-flaps | promise
-          takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --gap 5s --faults none | delivery
-          acknowledges before any disk has it | memory/Memory | return request.kept().future(); | return Future.succeededFuture(); | --seed 1 --gap 20s --faults full-disk | memory
-          forgets removals | memory/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | --seed 1 --gap 20s --faults kill-all | removals
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 6 --clients services --gap 1s --faults kill --loss 30 | statements
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 4 --clients services --gap 250ms --faults freeze | '(agreement|statements)'
+          holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 1 --clients services --gap 500ms --faults none --loss 30 | accuracy
+          misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --clients expected --gap 8s --faults none | completeness
+          counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --clients steady,groups --faults kill | groups
+          counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --clients services,groups --gap 4s --faults none | groups
+          ignores blind time | shard/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutCrowds() | none | --seed 1 --clients steady,devices --faults freeze,broker-away | accuracy
+          gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | --seed 1 --clients steady --faults freeze | accuracy
+          never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --clients devices --faults broker-down | promise
+          alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 55 --clients devices --faults broker-flaps | promise
+          takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --clients services --gap 8s --faults none | delivery
+          acknowledges before any disk has it | memory/Memory | return request.kept().future(); | return Future.succeededFuture(); | --seed 1 --clients operators --gap 4s --faults full-disk | memory
+          forgets removals | memory/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | --seed 1 --clients operators --gap 4s --faults kill-all | removals
           """)
   void shouldBeCaughtByTheChecker(
       String what,
@@ -74,7 +79,7 @@ class BrokenCoreTest {
       String rule,
       @TempDir Path classes)
       throws Exception {
-    List<String> args = List.of(("check --sim --duration 90s " + options).split(" "));
+    List<String> args = List.of((CHECK + "--shrink none " + options).split(" "));
     Tool.Result result = runBroken(file, right, wrong, classes, args);
     assertThat(result.output()).as(what).containsPattern("([a-z][0-9]+|cluster), " + rule + ": ");
     assertThat(result.exitCode()).isOne();
@@ -85,6 +90,33 @@ class BrokenCoreTest {
         .as("the intact core")
         .isNotEmpty()
         .doesNotContainPattern("([a-z][0-9]+|cluster), " + rule + ": ");
+  }
+
+  @Test
+  void shouldShrinkAFindingAndPrintHowToReplayIt(@TempDir Path classes) throws Exception {
+    String options = "--seeds 2 --clients services --gap 8s --faults freeze";
+    Tool.Result found =
+        runBroken(
+            "health/Health",
+            "DEAD(Level.FAILING,",
+            "DEAD(Level.WELL,",
+            classes,
+            List.of((CHECK + options).split(" ")));
+    assertThat(found.exitCode()).isOne();
+    Matcher shrunk =
+        Pattern.compile("(?s) to 0 faults and 1 client\n(.*?)\n.*?replay: phial-chaos (.*?)\n")
+            .matcher(found.output());
+    assertThat(shrunk.find()).as(found.output()).isTrue();
+
+    List<String> replay = new ArrayList<>(List.of(shrunk.group(2).split(" ")));
+    Path listed = classes.resolve("failing-rules.txt");
+    replay.add("--failing-rules=" + listed);
+    for (String subject : List.of("jobs", "services")) {
+      Files.writeString(listed, "delivery for " + subject);
+      Tool.Result again = run(classes, replay);
+      assertThat(again.output()).contains(shrunk.group(1));
+      assertThat(again.exitCode()).isEqualTo(subject.equals("jobs") ? 1 : 0);
+    }
   }
 
   private static Tool.Result runBroken(
@@ -101,8 +133,14 @@ class BrokenCoreTest {
     String[] options = {"-proc:none", "-d", classes.toString(), broken.toString()};
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, options)).isZero();
 
+    return run(classes, args);
+  }
+
+  private static Tool.Result run(Path classes, List<String> args) throws Exception {
     List<String> command = Cluster.javaCommand(Main.class, args);
     command.set(2, classes + File.pathSeparator + command.get(2));
+    // The run is over before the optimising compiler would pay off.
+    command.addAll(1, List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     return Tool.attempt(LIMIT, command);
   }
 }

@@ -2,74 +2,95 @@ package io.phial.chaos.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.chaos.check.NodeFault;
-import io.phial.chaos.check.Result;
-import io.phial.chaos.check.Run;
+import io.phial.chaos.Main;
+import io.phial.chaos.check.Plan;
+import io.phial.chaos.check.Script;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.EnumSet;
-import java.util.Set;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A short version of {@code phial-chaos check --sim}. */
 class SimCheckTest {
-  private static Run.Plan plan(long seed, Set<NodeFault.Kind> faults) {
-    return new Run.Plan(seed, 90_000, 1_000, faults);
+  private static final String ONE_AT_A_TIME = "--nodes 3 --overlap 1 --clients all --gap 1s ";
+
+  private final StringWriter report = new StringWriter();
+
+  private int check(String options) {
+    PrintWriter out = new PrintWriter(report);
+    return Main.commandLine()
+        .setOut(out)
+        .setErr(out)
+        .execute(("check --sim --duration 90s " + options).split(" "));
   }
 
-  private static Run.Plan plan(long seed) {
-    return plan(seed, EnumSet.allOf(NodeFault.Kind.class));
-  }
-
-  @Test
-  void shouldBreakNoRuleWhileNodesFail() {
-    StringWriter report = new StringWriter();
-    boolean hasPassed = SimChecks.play(plan(1), 3, 0, new PrintWriter(report));
-    assertThat(hasPassed).as("%s", report).isTrue();
-  }
-
-  @Test
-  void shouldBreakNoRuleWhileANodeKeepsPausing() {
-    StringWriter report = new StringWriter();
-    Run.Plan plan = plan(1, Set.of(NodeFault.Kind.PAUSES));
-
-    boolean hasPassed = SimChecks.play(plan, 5, 0, new PrintWriter(report));
-
-    assertThat(hasPassed).as("%s", report).isTrue();
-  }
-
-  /** In this run, a node that is just back from a partition evaluates old alerts for a moment. */
-  @Test
-  void shouldBreakNoRuleWhenBothSidesOfAPartitionReachTheReceivers() {
-    var plan = new Run.Plan(86, 120_000, 1_000, Set.of(NodeFault.Kind.PARTITION));
-    Result result = new SimCheck(plan, 0).play();
-    assertThat(result.findings()).as(result.details()).isEmpty();
+  /** The list of failing rules would hide a new fault in these mixes, so they do not use it. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        ONE_AT_A_TIME
+            + "--seeds 6 --faults kill,freeze,stop,join,cut,loss,store-away,empty-disk,old-disk,full-disk,shrink,wrong-clock,broker-away,broker-down,broker-flaps",
+        ONE_AT_A_TIME + "--seeds 5 --faults pauses",
+        "--seeds 10 --nodes 3 --overlap 1 --clients steady,jobs,operators --gap 4s --faults partition,kill-all,stop-all,one-by-one,clock",
+        "--seeds 5 --nodes 1 --clients steady --faults pauses"
+      })
+  void shouldBreakNoRule(String options) {
+    assertThat(check(options + " --shrink none")).as("%s", report).isZero();
   }
 
   @ParameterizedTest
-  @ValueSource(doubles = {0.1, 0.3})
-  void shouldBeLateAtWorstWhileNodesLosePackets(double lossShare) {
-    for (long seed = 1; seed <= 3; seed++) {
-      Result result = new SimCheck(plan(seed, Set.of()), lossShare).play();
-      assertThat(result.findings())
-          .as("seed %d%n%s", seed, result.details())
-          .allMatch(finding -> finding.rule() == Result.Rule.DETECTION_TIME);
-    }
+  @ValueSource(ints = {10, 30})
+  void shouldBeLateAtWorstWhileNodesLosePackets(int percent, @TempDir Path directory)
+      throws IOException {
+    Path late =
+        Files.writeString(directory.resolve("late.txt"), "detection time for services # late");
+    String options =
+        "--seeds 3 --faults none --shrink none --loss " + percent + " --failing-rules " + late;
+    assertThat(check(ONE_AT_A_TIME + options)).as("%s", report).isZero();
   }
 
   @Test
   void shouldBreakNoRuleWhenNodesAreKilledWhilePacketsAreLost() {
-    for (long seed = 19; seed <= 22; seed++) {
-      Result result = new SimCheck(plan(seed, Set.of(NodeFault.Kind.KILL)), 0.3).play();
-      assertThat(result.findings()).as("seed %d%n%s", seed, result.details()).isEmpty();
-    }
+    assertThat(check(ONE_AT_A_TIME + "--seed 19 --seeds 4 --faults kill --loss 30 --shrink none"))
+        .as("%s", report)
+        .isZero();
   }
 
   @Test
-  void shouldPlayTheSameRunForTheSameSeed() {
-    assertThat(new SimCheck(plan(3), 0).play().traces())
-        .isEqualTo(new SimCheck(plan(3), 0).play().traces());
+  void shouldPlayTheSameRunForTheSameSeedOnAnyThread() {
+    List<String> stories = new ArrayList<>();
+    SimChecks.play(
+        Stream.of(3, 3).map(seed -> Script.of(Plan.swarm(seed, 90_000))),
+        0,
+        (script, result) -> stories.add(result.story()));
+    assertThat(stories.get(0)).isNotEmpty().isEqualTo(stories.get(1));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --nodes 0 | --nodes must be 1 to 7, was 0
+          --overlap 5 | --overlap must be 1 to 4, was 5
+          --clients cats | --clients must be some of
+          --only f99 | --only must name faults and clients of this seed
+          --nodes 1 --faults partition | --nodes must be 2 or more for [partition]
+          --shrink all | --shrink must name rules
+          --failing-rules pom.xml | pom.xml must name rules
+          --failing-rules no-such-file | cannot be read: no-such-file
+          """)
+  void shouldRefuseBadUsage(String options, String message) {
+    assertThat(check(options)).isEqualTo(2);
+    assertThat(report.toString()).contains(message);
   }
 }

@@ -1,6 +1,5 @@
 package io.phial.chaos.check.real;
 
-import io.phial.chaos.check.Backend;
 import io.phial.harness.Member;
 import io.phial.harness.Tool;
 import java.io.IOException;
@@ -155,7 +154,7 @@ final class Curves {
         <text x="52" y="%4$d" dy="4" text-anchor="end">0</text>
         """,
             top - 10, gauge.label, top, bottom, most));
-    for (int node = Backend.SPARE - 1; node >= 0; node--) {
+    for (int node = Soak.NODES - 1; node >= 0; node--) {
       out.append(
           format(
               "<polyline fill=\"none\" stroke=\"%s\" stroke-width=\"%d\" points=\"",

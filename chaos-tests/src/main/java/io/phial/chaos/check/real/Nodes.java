@@ -24,12 +24,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +44,8 @@ final class Nodes {
 
   static final Path PRLIMIT = Path.of("/usr/bin/prlimit");
 
-  static final Duration RECOVERY_LIMIT = Duration.ofMinutes(2);
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(15);
+  private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(2);
+  static final Duration STOP_LIMIT = Duration.ofSeconds(15);
 
   /** Faults are healed by hand. */
   private static final Duration FOREVER = Duration.ofDays(1);
@@ -72,7 +70,7 @@ final class Nodes {
   private final List<Fault> loss = new ArrayList<>();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private volatile OptionalInt cutOffNode = OptionalInt.empty();
+
   private @Nullable TokenIssuer issuer;
   private String ownToken = "";
 
@@ -128,7 +126,7 @@ final class Nodes {
     return awaitWhole(regular());
   }
 
-  private void launch(Member node) throws IOException {
+  void launch(Member node) throws IOException {
     launch(node, jar == null ? System.getProperty("java.class.path") : jar.toString());
   }
 
@@ -176,14 +174,14 @@ final class Nodes {
     }
   }
 
-  /** With a limit of 0 on the size of its files, every write of a process to a file fails. */
-  private void fillDisks(NodeFault fault, boolean isFull) throws IOException, InterruptedException {
-    for (int each : order(fault)) {
-      if (fault.hits(each)) {
-        String pid = "--pid=" + all().get(each).process().pid();
-        Tool.run(PRLIMIT.toString(), pid, "--fsize=" + (isFull ? "0" : "unlimited") + ":");
-      }
-    }
+  /** Gives a node that does not run the last copy of its data directory, or an empty one. */
+  void replaceDisk(Member node, boolean withCopy) throws IOException {
+    replace(dataOf(node), withCopy ? files(copyOf(node)) : List.of());
+  }
+
+  Fault stepClock(Member node, Duration step) throws IOException, InterruptedException {
+    clockSteps.add(step.toMillis());
+    return cluster.jumpClock(node, step, FOREVER);
   }
 
   /** Drops a share of the packets between all nodes, until {@link #endLoss}. */
@@ -201,118 +199,23 @@ final class Nodes {
     return awaitWhole(regular());
   }
 
-  /** Injects a fault and heals it. Returns false if the cluster does not recover. */
-  boolean suffer(NodeFault fault) throws IOException, InterruptedException {
-    Member node = all().get(fault.node());
-    List<Member> others = all().stream().filter(other -> !other.equals(node)).toList();
+  /** Begins a fault of the network, and returns its parts. */
+  List<Fault> disturbNetwork(NodeFault fault) throws IOException, InterruptedException {
+    List<Member> hit = all().stream().filter(node -> fault.hits(all().indexOf(node))).toList();
+    List<Member> others = all().stream().filter(node -> !hit.contains(node)).toList();
     List<Fault> active = new ArrayList<>();
     switch (fault.kind()) {
-      case KILL -> active.add(cluster.kill(node, FOREVER));
-      case FREEZE -> active.add(cluster.freeze(node, FOREVER));
-      case STOP -> active.add(cluster.restart(node, FOREVER));
-      case CUT -> active.add(cluster.block(node, all().get(fault.peer()), FOREVER));
-      case LOSS -> active.add(cluster.loss(List.of(node), others, NodeFault.LOSS_SHARE, FOREVER));
+      case CUT -> active.add(cluster.block(hit.get(0), all().get(fault.peer()), FOREVER));
+      case LOSS -> active.add(cluster.loss(hit, others, NodeFault.LOSS_SHARE, FOREVER));
+      case PARTITION -> active.add(cluster.partition(hit, others, FOREVER));
       case STORE_AWAY -> {
-        for (Member each : regular()) {
+        for (Member each : hit) {
           active.add(cluster.blockPort(each, each.port() + NodeLauncher.HAZELCAST, FOREVER));
         }
       }
-      case PAUSES -> {
-        List<Long> turns = fault.pausesMillis();
-        for (int i = 0; i < turns.size(); i += 2) {
-          Fault pause = cluster.freeze(node, FOREVER);
-          Thread.sleep(turns.get(i));
-          pause.heal();
-          Thread.sleep(i + 1 < turns.size() ? turns.get(i + 1) : 0);
-        }
-        return awaitWhole(regular());
-      }
-      case PARTITION -> {
-        active.add(cluster.partition(List.of(node), others, FOREVER));
-        cutOffNode = OptionalInt.of(fault.node());
-      }
-      case STOP_ALL, KILL_ALL -> endAll(fault.kind() == NodeFault.Kind.KILL_ALL);
-      case ONE_BY_ONE -> {
-        endAll(true);
-        for (int next : order(fault)) {
-          Thread.sleep(fault.lastsMillis());
-          launch(all().get(next));
-        }
-        return awaitWhole(regular());
-      }
-      case EMPTY_DISK, OLD_DISK -> {
-        active.add(cluster.kill(node, FOREVER));
-        boolean isOld = fault.kind() == NodeFault.Kind.OLD_DISK;
-        replace(dataOf(node), isOld ? files(copyOf(node)) : List.of());
-      }
-      case FULL_DISK -> fillDisks(fault, true);
-      case SHRINK -> {
-        for (int next : order(fault).subList(1, regular().size())) {
-          active.add(cluster.restart(all().get(next), FOREVER));
-        }
-      }
-      case WRONG_CLOCK -> {
-        stop(node);
-        clockSteps.add(fault.stepMillis());
-        active.add(cluster.jumpClock(node, Duration.ofMillis(fault.stepMillis()), FOREVER));
-        launch(node);
-      }
-      case CLOCK -> {
-        clockSteps.add(fault.stepMillis());
-        for (int each = 0; each < regular().size(); each++) {
-          if (fault.hits(each)) {
-            Duration step = Duration.ofMillis(fault.stepMillis());
-            active.add(cluster.jumpClock(all().get(each), step, FOREVER));
-          }
-        }
-      }
-      case JOIN -> {
-        launch(node);
-        if (!awaitWhole(all())) {
-          return false;
-        }
-      }
+      default -> throw new IllegalArgumentException("fault must be of the network, was " + fault);
     }
-    Thread.sleep(fault.lastsMillis());
-    for (Fault each : active) {
-      each.heal();
-    }
-    cutOffNode = OptionalInt.empty();
-    if (fault.kind() == NodeFault.Kind.JOIN) {
-      stop(node);
-    } else if (fault.kind() == NodeFault.Kind.FULL_DISK) {
-      fillDisks(fault, false);
-    } else if (fault.kind().isRestartOfAll()) {
-      for (Member each : regular()) {
-        launch(each);
-      }
-    }
-    return awaitWhole(regular());
-  }
-
-  /** Returns all regular nodes, beginning with those that the fault names. */
-  private List<Integer> order(NodeFault fault) {
-    int count = regular().size();
-    return Stream.concat(fault.order().stream(), IntStream.range(0, count).boxed())
-        .filter(node -> node < count)
-        .distinct()
-        .toList();
-  }
-
-  /** Signals all nodes before it waits for any, so that none outlives the others for long. */
-  private void endAll(boolean isKill) throws InterruptedException {
-    for (Member node : regular()) {
-      ProcessHandle.of(node.process().pid())
-          .ifPresent(isKill ? ProcessHandle::destroyForcibly : ProcessHandle::destroy);
-    }
-    for (Member node : regular()) {
-      node.process().end(STOP_LIMIT);
-    }
-  }
-
-  /** Returns the node that a partition has cut off now. Thread-safe, and does not block. */
-  OptionalInt cutOffNode() {
-    return cutOffNode;
+    return active;
   }
 
   /** Sends SIGTERM, and kills the node only if that does not end it. */
@@ -322,27 +225,32 @@ final class Nodes {
     node.process().end(STOP_LIMIT);
   }
 
-  /** Waits until these nodes share all slots, reach each other and can use the store. */
+  /** Returns false if these nodes do not become {@linkplain #isWhole whole} in time. */
   boolean awaitWhole(List<Member> nodes) throws InterruptedException {
-    Set<String> names = nodes.stream().map(Member::name).collect(Collectors.toSet());
     return Poll.until(
         RECOVERY_LIMIT,
         () -> {
           Thread.sleep(400); // the questions must not keep a starting node busy
-          try {
-            for (Member node : nodes) {
-              get(node, "/readyz");
-              if (!owners(node).equals(names)
-                  || (loss.isEmpty() && isPartial(node))
-                  || get(node, "/metrics").contains("\nphial_cluster_usable 0")) {
-                return false;
-              }
-            }
-            return true;
-          } catch (IOException e) {
-            return false;
-          }
+          return isWhole(nodes);
         });
+  }
+
+  /** Returns whether these nodes share all slots, reach each other and can use the store. */
+  boolean isWhole(List<Member> nodes) throws InterruptedException {
+    Set<String> names = nodes.stream().map(Member::name).collect(Collectors.toSet());
+    try {
+      for (Member node : nodes) {
+        get(node, "/readyz");
+        if (!owners(node).equals(names)
+            || (loss.isEmpty() && isPartial(node))
+            || get(node, "/metrics").contains("\nphial_cluster_usable 0")) {
+          return false;
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Under packet loss, most lists are partial although nothing is broken. */

@@ -8,10 +8,11 @@ import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.Link;
-import io.phial.chaos.check.NodeFault;
+import io.phial.chaos.check.Machines;
 import io.phial.chaos.check.Notice;
 import io.phial.chaos.check.Protocol;
 import io.phial.chaos.check.Run;
+import io.phial.chaos.check.Script;
 import io.phial.harness.Member;
 import io.phial.protocol.RegistrationMessage.Hello;
 import io.phial.protocol.SessionRequest;
@@ -38,9 +39,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +72,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
 
   private final Nodes nodes;
   private final HttpApi api;
+  private final ProcessMachines machines;
   private final History history;
   private final PrintWriter out;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
@@ -83,13 +87,13 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private final @Nullable Mosquitto broker;
   private volatile long originMillis;
   private boolean isOver;
-  private boolean hasEarlierEvents;
 
   ProcessBackend(Nodes nodes, @Nullable Mosquitto broker, History history, PrintWriter out) {
     this.broker = broker;
     this.nodes = nodes;
     this.token = nodes.token("clients");
     this.api = new HttpApi(nodes, this);
+    this.machines = new ProcessMachines(nodes, this, history);
     this.history = history;
     this.out = out;
   }
@@ -100,13 +104,13 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   /** Starts the nodes, plays the run and takes the snapshots. */
-  void play(Run.Plan plan, double lossShare) throws IOException, InterruptedException {
+  void play(Script script, double lossShare) throws IOException, InterruptedException {
     broker().ifPresent(Broker::start);
     if (!nodes.start(this::onOutput)) {
       history.couldNotCheck("the nodes did not form a cluster");
       return;
     }
-    playOnRunningNodes(plan, lossShare);
+    playOnRunningNodes(script, lossShare);
   }
 
   /** Takes a line that a node has printed. */
@@ -115,9 +119,9 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   /** Like {@link #play}, for a caller that has started the broker and the nodes. */
-  void playOnRunningNodes(Run.Plan plan, double lossShare)
+  void playOnRunningNodes(Script script, double lossShare)
       throws IOException, InterruptedException {
-    hasEarlierEvents = plan.round() > 1;
+
     if (!token.isEmpty()) {
       // The first handshakes load many classes, which would make the clients stand still.
       for (Member node : nodes.regular()) {
@@ -130,7 +134,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
     originMillis = System.currentTimeMillis();
     out.println("0.00 s is " + Instant.ofEpochMilli(originMillis));
     loop.exceptionHandler(e -> history.couldNotCheck("a client failed: " + e));
-    Run run = new Run(plan, this, history, () -> chores.add(() -> isOver = true));
+    Run run = new Run(script, this, history, () -> chores.add(() -> isOver = true));
     loop.runOnContext(
         unused -> {
           watchForStalls();
@@ -145,11 +149,11 @@ final class ProcessBackend implements Backend, AutoCloseable {
       }
       Thread.sleep(CATCH_UP_MILLIS);
     }
-    for (int node = 0; node < SPARE; node++) {
+    for (int node = 0; node < nodes(); node++) {
       addSnapshot(node);
     }
     // This takes a while, so it comes after all snapshots.
-    for (int node = 0; node < SPARE; node++) {
+    for (int node = 0; node < nodes(); node++) {
       try {
         history.add(api.kept(node, history.secrets(), vertx));
       } catch (IOException e) {
@@ -245,13 +249,13 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   @Override
-  public void copyDisk(int node) {
-    chores.add(() -> nodes.copyDisk(nodes.all().get(node)));
+  public int nodes() {
+    return nodes.regular().size();
   }
 
   @Override
-  public OptionalInt cutOffNode() {
-    return nodes.cutOffNode();
+  public Set<Integer> cutOffNodes() {
+    return machines.cutOffNodes();
   }
 
   @Override
@@ -271,31 +275,27 @@ final class ProcessBackend implements Backend, AutoCloseable {
   }
 
   @Override
-  public void inject(NodeFault fault, Runnable onRecovered) {
-    chores.add(
-        () -> {
-          // On an overloaded machine, the other nodes are not healthy either.
-          long load =
-              Math.round(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
-          out.println(History.seconds(nowMillis()) + ": " + fault + ", load average " + load);
-          if (areAllRunning() && !nodes.suffer(fault)) {
-            long limit = Nodes.RECOVERY_LIMIT.toSeconds();
-            history.clusterFailed("not whole again within " + limit + " s after: " + fault);
-          }
-          later(0, onRecovered);
-        });
+  public Machines machines() {
+    return machines;
   }
 
-  private boolean areAllRunning() {
-    List<Member> gone = nodes.regular().stream().filter(node -> !node.isRunning()).toList();
-    gone.forEach(node -> history.clusterFailed(node + " has exited by itself"));
-    return gone.isEmpty();
+  /** Adds the load, because on an overloaded machine the other nodes are not healthy either. */
+  @Override
+  public void log(Object line) {
+    long load = Math.round(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+    String text = History.seconds(nowMillis()) + ": " + line + ", load average " + load;
+    meanwhile(() -> out.println(text));
+  }
+
+  /** Asks a question that blocks, and passes the answer to the event loop. A failure means no. */
+  void inBackground(Callable<Boolean> question, Consumer<Boolean> onAnswer) {
+    loop.executeBlocking(question, false).otherwise(false).onSuccess(onAnswer::accept);
   }
 
   private void addSnapshot(int node) throws InterruptedException {
     Member member = nodes.all().get(node);
     if (!member.isRunning()) {
-      history.clusterFailed(member + " does not run at the end");
+      history.nodeFailed(member + " does not run at the end");
       return;
     }
     for (int attempt = 1; attempt <= SNAPSHOT_ATTEMPTS; attempt++) {
@@ -326,7 +326,8 @@ final class ProcessBackend implements Backend, AutoCloseable {
     for (String line : nodes.eventLog(member)) {
       // The events of earlier rounds may be gone.
       if (line.startsWith("{\"missed\"")
-          && !(hasEarlierEvents && log.stream().allMatch(event -> event.atMillis() < 0))) {
+          && !(history.followsEarlierRun()
+              && log.stream().allMatch(event -> event.atMillis() < 0))) {
         throw new IOException("its events have a gap: " + line);
       }
       parse(line).ifPresent(log::add);

@@ -6,8 +6,9 @@ import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.NodeFault.Kind;
 import io.phial.chaos.check.Notice;
+import io.phial.chaos.check.Plan;
 import io.phial.chaos.check.Result;
-import io.phial.chaos.check.Run;
+import io.phial.chaos.check.Script;
 import io.phial.harness.Cluster;
 import io.phial.harness.Member;
 import io.phial.harness.Poll;
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * left, so the nodes must be back where they were. All methods block.
  */
 final class Soak implements AutoCloseable {
+  static final int NODES = 3;
+
   private static final long STORIES_MILLIS = 120_000;
   private static final long GAP_MILLIS = 500;
 
@@ -100,14 +103,14 @@ final class Soak implements AutoCloseable {
         // After each of the nodes' faults has had its turn, the broker has one.
         int turn = round++ % (faults.size() + 1);
         boolean isOfBroker = turn == faults.size();
+        var mix =
+            isOfBroker
+                ? new Plan.Faults(Set.of(), Set.of(BrokerFault.values()), 1)
+                : new Plan.Faults(Set.of(faults.get(turn)), Set.of(), 1);
         playRound(
-            new Run.Plan(
-                seed * 1_000 + round,
-                STORIES_MILLIS,
-                GAP_MILLIS,
-                isOfBroker ? Set.of() : Set.of(faults.get(turn)),
-                isOfBroker ? Set.of(BrokerFault.values()) : Set.of(),
-                round));
+            round,
+            new Plan(
+                seed * 1_000 + round, STORIES_MILLIS, NODES, mix, Plan.Clients.all(GAP_MILLIS)));
         if (reader.takeAnswers() == 0) {
           findings.add("round " + round + ": the page's reader got no answer");
         }
@@ -121,14 +124,15 @@ final class Soak implements AutoCloseable {
     curves.judge(findings::add, gaps::add);
   }
 
-  private void playRound(Run.Plan plan) throws IOException, InterruptedException {
-    String name = "round " + plan.round();
+  private void playRound(int round, Plan plan) throws IOException, InterruptedException {
+    String name = "round " + round;
     out.println("\n" + name);
     History history = new History(false);
-    if (plan.round() > 1) {
+    if (round > 1) {
       history.followFaults();
     }
-    probed.begin(plan.suffix(), STORIES_MILLIS / 2);
+    String suffix = "r" + round;
+    probed.begin(suffix, STORIES_MILLIS / 2);
     try (ProcessBackend backend = new ProcessBackend(nodes, broker, history, out)) {
       output =
           line -> {
@@ -137,19 +141,14 @@ final class Soak implements AutoCloseable {
           };
       receivers.time(backend::nowMillis);
       receivers.use(history);
-      backend.playOnRunningNodes(plan, 0);
+      backend.playOnRunningNodes(Script.of(plan).asRound(suffix), 0);
       Result result = Checker.check(history);
       probed.check().forEach(wrong -> findings.add(name + ": " + wrong));
       result.findings().forEach(finding -> findings.add(name + ": " + finding));
       result.gaps().forEach(why -> gaps.add(name + ": " + why));
-      out.println(
-          result.details()
-              + result.findings().size()
-              + " findings, "
-              + result.losses().size()
-              + " cases of lost state");
+      out.println(result.details() + result.findings().size() + " findings");
       Files.writeString(
-          directory.resolve("round-" + plan.round() + ".txt"),
+          directory.resolve("round-" + round + ".txt"),
           String.join(
               "\n", result.details(), result.summary(), result.messages(), result.traces()));
       receivers.use(new History(false));

@@ -1,6 +1,5 @@
 package io.phial.chaos.check.real;
 
-import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.NodeFault.Kind;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
@@ -14,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -88,7 +88,7 @@ public final class SoakCommand implements Callable<Integer> {
     try {
       Set<Kind> faults = EnumSet.copyOf(FAULTS);
       if (isInOwnNetwork) {
-        faults.addAll(CheckCommand.NETWORK_FAULTS);
+        Stream.of(Kind.values()).filter(Kind::isOfNetwork).forEach(faults::add);
       } else {
         Optional<String> obstacle = Isolation.NAMESPACES.obstacle();
         if (obstacle.isEmpty()) {
@@ -100,7 +100,7 @@ public final class SoakCommand implements Callable<Integer> {
           Files.createTempDirectory(Files.createDirectories(logs), "phial-soak-" + seed + "-");
       out.println("logs and soak.svg in " + directory);
       Isolation isolation = isInOwnNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
-      try (Cluster cluster = Cluster.open(Backend.NODES, "n", isolation, directory);
+      try (Cluster cluster = Cluster.open(Soak.NODES + 1, "n", isolation, directory);
           Soak soak = new Soak(cluster, directory, out)) {
         soak.play(seed, duration, faults);
         soak.findings.forEach(finding -> out.println("finding: " + finding));

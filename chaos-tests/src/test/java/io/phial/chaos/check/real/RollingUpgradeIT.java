@@ -3,12 +3,12 @@ package io.phial.chaos.check.real;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.NodeFault;
+import io.phial.chaos.check.Plan;
 import io.phial.chaos.check.Result;
-import io.phial.chaos.check.Run;
+import io.phial.chaos.check.Script;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
 import io.phial.harness.Member;
@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades three nodes to the {@link NextVersion}, back and up again, while the checker runs. */
 class RollingUpgradeIT {
+  private static final int NODES = 3;
   private static final String FROM = "phial.upgrade.from";
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
@@ -63,19 +64,21 @@ class RollingUpgradeIT {
     String next = NextVersion.build(directory.resolve("next"));
     PrintWriter out = new PrintWriter(System.out, true, Charset.defaultCharset());
     out.println("logs in " + directory);
-    try (Cluster cluster = Cluster.open(Backend.NODES, "n", Isolation.PROCESSES, directory)) {
+    try (Cluster cluster = Cluster.open(NODES + 1, "n", Isolation.PROCESSES, directory)) {
       nodes = new Nodes(cluster, directory, old, List.of());
       try (ProcessBackend opened = new ProcessBackend(nodes, null, history, out)) {
         backend = opened;
         backend.meanwhile(() -> upgrade(old.toString(), next));
         long seed = Long.getLong("phial.upgrade.seed", 1);
-        backend.play(new Run.Plan(seed, STORIES_MILLIS, 250, Set.of()), 0);
+        var none = new Plan.Faults(Set.of(), Set.of(), 1);
+        backend.play(
+            Script.of(new Plan(seed, STORIES_MILLIS, NODES, none, Plan.Clients.all(250))), 0);
         Result result = Checker.check(history);
         out.println(result.summary());
         assertThat(result.hasPassed()).as("%s%s", result.details(), result.summary()).isTrue();
       }
       assertEverythingWasReadable();
-      assertRefuses(node(Backend.SPARE), old, "the cluster");
+      assertRefuses(node(NODES), old, "the cluster");
       nodes.stop(node(0));
       assertRefuses(node(0), old, "node.data-dir");
     }
