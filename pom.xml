@@ -127,8 +127,8 @@
     <nullaway.arg>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*,org.openjdk.jmh.annotations.Param</nullaway.arg>
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR ${nullaway.arg}</errorprone.arg>
     <surefire.jvm/>
-    <!-- Short tests do not repay the optimising compiler. -->
-    <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2</tests.jvm>
+    <!-- Short tests do not repay the optimising compiler. With a small metaspace, loading classes causes full collections. -->
+    <tests.jvm>${jvm.opens} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -Djava.util.concurrent.ForkJoinPool.common.parallelism=2</tests.jvm>
     <!-- A module's further options for its slow tests. -->
     <slow.jvm/>
     <!-- Otherwise a second build shades the shaded jar, which keeps old classes of other modules. -->
