@@ -67,9 +67,10 @@ final class PodCluster implements AutoCloseable {
     Charts charts = new Charts(dir.resolve("charts"));
     // The tests reach the nodes by address, so the certificate must name them.
     String names = "tls: {extraNames: " + NODES.stream().map(this::address).toList() + "}";
-    manifests =
-        Manifests.of(renderNodes(charts, PodTokens.values(), names, "image: {tag: " + tag + "}"))
-            .withKeys();
+    String image = "image: {tag: " + tag + "}";
+    // These nodes do not repay the optimising compiler. The node of EveryPort runs with it.
+    String jvm = "node: {jvmOptions: '-XX:TieredStopAtLevel=1'}";
+    manifests = Manifests.of(renderNodes(charts, PodTokens.values(), names, image, jvm)).withKeys();
     JsonNode ca =
         Manifests.named(manifests.every("ConfigMap"), "phial-ca").requiredAt("/data/ca.crt");
     Files.writeString(dir.resolve("ca.crt"), ca.asText());
@@ -181,12 +182,11 @@ final class PodCluster implements AutoCloseable {
     await(Duration.ofMinutes(1), what, condition);
   }
 
-  /** Polls more often than {@code Poll}, because claims time this wait. */
   static void await(Duration limit, String what, Callable<Boolean> condition) throws Exception {
     long startNanos = System.nanoTime();
     while (!condition.call()) {
       assertTrue(System.nanoTime() - startNanos < limit.toNanos(), "timed out waiting for " + what);
-      Thread.sleep(20);
+      Thread.sleep(100);
     }
   }
 

@@ -136,8 +136,10 @@ public final class NodeFixture {
   static void until(String what, int seconds, Callable<Boolean> condition) throws Exception {
     long begun = System.nanoTime();
     while (!condition.call()) {
-      assertThat(System.nanoTime() - begun).as(what).isLessThan(TimeUnit.SECONDS.toNanos(seconds));
-      LockSupport.parkNanos(10_000_000);
+      long waitedNanos = System.nanoTime() - begun;
+      assertThat(waitedNanos).as(what).isLessThan(TimeUnit.SECONDS.toNanos(seconds));
+      // Most conditions send a request, so a long wait slows from 100 to 10 tries a second.
+      LockSupport.parkNanos(Math.min(10_000_000 + waitedNanos / 20, 100_000_000));
     }
   }
 

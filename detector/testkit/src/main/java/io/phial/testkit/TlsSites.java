@@ -90,6 +90,7 @@ public final class TlsSites implements AutoCloseable {
     List<String> command =
         new ArrayList<>(
             List.of(Path.of(System.getProperty("java.home"), "bin", "keytool").toString()));
+    command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
     command.addAll(
         List.of(("-keystore sites.p12 -storepass " + PASSWORD + " " + arguments).split(" ", -1)));
     Process process =
