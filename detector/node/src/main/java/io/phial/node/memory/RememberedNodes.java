@@ -82,12 +82,11 @@ public final class RememberedNodes {
 
   /** Adds this node. A disk counts once, so the node that had it before no longer does. */
   void join(String previousId) {
-    Row before = memory.fact(KIND, previousId);
-    boolean hasLeft = before != null && before.isRemoval();
+    boolean hasCounted = memory.present(KIND, previousId) != null;
     if (!previousId.equals(selfId)) {
       memory.remove(KIND, previousId, "");
     }
-    if (!hasLeft) {
+    if (hasCounted) {
       add();
     }
     onCompared(selfId);
@@ -95,7 +94,7 @@ public final class RememberedNodes {
   }
 
   /**
-   * Adds this node again after it has left or was declared gone. Nodes that return together could
+   * Adds this node if it is new, has left or was declared gone. Nodes that return together could
    * otherwise outvote the one that stayed, although only that one has the latest facts.
    */
   void addOnceCaughtUp() {
