@@ -507,6 +507,11 @@ public final class Checker {
                     acts.stream()
                         .filter(act -> act.action() == Action.FAILURE)
                         .filter(act -> act.beginMillis() < run.beginMillis())
+                        .filter(
+                            act ->
+                                it.is(NodeFault.Kind.PARTITION)
+                                    || !act.isAcknowledged()
+                                    || act.node() != run.node())
                         .anyMatch(act -> it.overlaps(act.beginMillis(), act.endMillis())));
   }
 
@@ -679,11 +684,14 @@ public final class Checker {
         .count();
   }
 
-  /** The fine print allows that, but only a fault gives a reason. */
+  /** The fine print allows that, but each repetition needs a fault as its reason. */
   private boolean mayBeToldTwice(List<Event> deaths) {
-    long fromMillis = deaths.get(0).atMillis() - NEAR_MILLIS;
-    return history.outages(fromMillis, deaths.get(deaths.size() - 1).atMillis()).stream()
-        .anyMatch(Outage::disruptsNodes);
+    return IntStream.range(1, deaths.size())
+        .mapToObj(
+            i ->
+                history.outages(
+                    deaths.get(i - 1).atMillis() - NEAR_MILLIS, deaths.get(i).atMillis()))
+        .allMatch(faults -> faults.stream().anyMatch(Outage::disruptsNodes));
   }
 
   private void checkSnapshot(Snapshot snapshot, @Nullable Event last) {

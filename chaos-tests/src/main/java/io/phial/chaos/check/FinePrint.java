@@ -30,11 +30,24 @@ final class FinePrint {
    */
   static boolean isLostInCrash(History history, String id, Act start, Act end, long untilMillis) {
     return crashesAfter(history, start.beginMillis(), start.endMillis())
+            .filter(crash -> !hasKeptBeating(history, id, crash.atMillis(), end.beginMillis()))
             .flatMap(crash -> history.outages(crash.atMillis(), crash.atMillis()).stream())
             .anyMatch(it -> end.beginMillis() <= it.endMillis() + Delays.RETURN_MILLIS)
         && history.events(id).stream()
             .filter(it -> it.atMillis() >= start.beginMillis() && it.atMillis() < untilMillis)
             .allMatch(it -> isLostInCrash(history, it));
+  }
+
+  /** Beats get lost during a takeover. Those that a node answers for longer must count. */
+  private static boolean hasKeptBeating(
+      History history, String id, long fromMillis, long untilMillis) {
+    long[] answered =
+        history.beats(id).stream()
+            .mapToLong(History.Beat::answeredMillis)
+            .filter(at -> at > fromMillis + UNSAVED_MILLIS && at <= untilMillis)
+            .toArray();
+    return answered.length > 0
+        && answered[answered.length - 1] - answered[0] > Delays.RETURN_MILLIS;
   }
 
   /** Returns the crashes that came before something that happened in a period had to be saved. */

@@ -116,11 +116,11 @@ public final class History {
     }
 
     private Extent extentIn(List<Outage> burst, int nodes) {
-      List<Outage> near = burst.stream().filter(Outage::disruptsNodes).toList();
+
       List<Integer> spared =
           IntStream.range(0, nodes)
               .boxed()
-              .filter(node -> near.stream().noneMatch(it -> it.takesOut(node)))
+              .filter(node -> burst.stream().noneMatch(it -> it.takesOut(node)))
               .toList();
       boolean startsAlone =
           IntStream.rangeClosed(0, nodes)
@@ -131,19 +131,19 @@ public final class History {
                   node ->
                       spared.stream()
                           .allMatch(
-                              other -> near.stream().anyMatch(it -> it.separates(node, other))));
+                              other -> burst.stream().anyMatch(it -> it.separates(node, other))));
       if (startsAlone) {
         return Extent.COLD_START;
-      } else if (!disruptsNodes() || (near.size() == 1 && nodes >= 3)) {
+      } else if (burst.size() == 1 && nodes >= 3) {
         return Extent.SINGLE;
       }
-      return spared.stream().allMatch(node -> near.stream().anyMatch(it -> it.cutsOff(node)))
+      return spared.stream().allMatch(node -> burst.stream().anyMatch(it -> it.cutsOff(node)))
           ? Extent.ALL
           : Extent.SEVERAL;
     }
 
     boolean disruptsNodes() {
-      return !is(Kind.CLOCK) && !is(Kind.FULL_DISK);
+      return fault.kind().disruptsNodes();
     }
 
     private boolean takesOut(int node) {
@@ -327,6 +327,7 @@ public final class History {
   /** Adds a fault that is over. */
   public synchronized void add(Outage outage) {
     outages.add(outage);
+    outages.sort(Comparator.comparingLong(Outage::beginMillis));
   }
 
   /** Adds what a receiver has got. */

@@ -98,16 +98,20 @@ final class MemoryRules {
   private boolean isWithoutAnyDisk(Attempt call) {
     return call.verb() != Verb.FORGET
         && call.verb() != Verb.UNMUTE
-        // A new process has room again.
-        && history.outages(call.beginMillis(), call.endMillis()).stream()
-            .noneMatch(it -> it.fault().kind().isRestart() || it.is(NodeFault.Kind.JOIN))
         && history.outages(call.beginMillis(), call.endMillis()).stream()
             .filter(it -> it.fault().kind() == NodeFault.Kind.FULL_DISK)
             .anyMatch(
                 it ->
                     it.fault().isOfAllNodes()
+                        && !hasNewProcess(it.beginMillis(), call.endMillis())
                         && call.beginMillis() > it.beginMillis() + FILL_MILLIS
                         && call.endMillis() < it.beginMillis() + it.fault().lastsMillis());
+  }
+
+  /** A new process has room again, and so has the spare node. */
+  private boolean hasNewProcess(long fromMillis, long untilMillis) {
+    return history.outages(fromMillis, untilMillis).stream()
+        .anyMatch(it -> it.fault().kind().isRestart() || it.is(NodeFault.Kind.JOIN));
   }
 
   private void checkMute(Kept kept) {

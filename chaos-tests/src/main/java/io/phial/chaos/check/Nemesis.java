@@ -4,6 +4,7 @@ import io.phial.chaos.check.History.Outage;
 import io.phial.chaos.check.NodeFault.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -14,18 +15,22 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node is down, frozen or short of space for as long as any fault wants that. A freeze and a
  * full disk end with the process. The faults between two moments in which the cluster is whole are
- * a burst, and recover together.
+ * a burst, and recover together. A fault that cannot begin yet waits, and so do those after it.
  */
 final class Nemesis {
   private static final long RECOVERY_MILLIS = 120_000;
   private static final long POLL_MILLIS = 400;
 
-  /** A node that has not stopped by then is killed, as by systemd or Kubernetes. */
+  /** Nodes notice within this time that a disk has room again, or a clock is right. */
+  private static final long NOTICE_MILLIS = 1_000;
+
+  /** A node that has not stopped by then is killed, as by systemd. That excuses no loss. */
   private static final long STOP_MILLIS = 15_000;
 
   /** The spare node has this long to join, before its stay begins. */
   static final long JOIN_MILLIS = 10_000;
 
+  private final Plan plan;
   private final Backend backend;
   private final Machines machines;
   private final History history;
@@ -37,14 +42,19 @@ final class Nemesis {
   /** The faults of the present burst that have healed. */
   private final List<Outage> healed = new ArrayList<>();
 
-  private int active;
+  private final List<NodeFault> active = new ArrayList<>();
+  private @Nullable NodeFault copiedFor;
+  private int begun;
+  private boolean isDone;
 
   /**
    * Creates it without injecting anything.
    *
    * @param onDone runs when the cluster has recovered from the last fault, or has failed to recover
    */
-  Nemesis(Collection<NodeFault> faults, Backend backend, History history, Runnable onDone) {
+  Nemesis(
+      Plan plan, Collection<NodeFault> faults, Backend backend, History history, Runnable onDone) {
+    this.plan = plan;
     this.backend = backend;
     this.machines = backend.machines();
     this.history = history;
@@ -58,53 +68,89 @@ final class Nemesis {
 
   /** Call it at time 0, while the cluster is whole. */
   void start() {
+    onChange();
     beginWhenDue();
-    onWhole();
   }
 
-  private void onWhole() {
-    if (coming.isEmpty()) {
+  private boolean isCalm() {
+    return active.isEmpty() && healed.isEmpty();
+  }
+
+  private void onChange() {
+    if (!isCalm() || isDone) {
+      return;
+    }
+    NodeFault oldDisk =
+        coming.stream().filter(it -> it.kind() == Kind.OLD_DISK).findFirst().orElse(null);
+    if (oldDisk != null && !oldDisk.equals(copiedFor)) {
+      copiedFor = oldDisk;
+      machines.copyDisk(oldDisk.node());
+    } else if (coming.isEmpty()) {
+      isDone = true;
       onDone.run();
-    } else if (coming.get(0).kind() == Kind.OLD_DISK) {
-      machines.copyDisk(coming.get(0).node());
     }
   }
 
   private void beginWhenDue() {
-    while (!coming.isEmpty()) {
-      NodeFault next = coming.get(0);
-      long waitMillis = next.atMillis() - backend.nowMillis();
-      boolean isSpareLeaving = spare.heldDown > 0 && spare.process != null;
-      // The clients know only two sides.
-      boolean isSecondPartition = next.kind() == Kind.PARTITION && !backend.cutOffNodes().isEmpty();
-      if (waitMillis > 0 || isSpareLeaving || isSecondPartition) {
-        backend.later(waitMillis > 0 ? waitMillis : POLL_MILLIS, this::beginWhenDue);
-        return;
-      }
+    if (coming.isEmpty() || backend.nowMillis() >= plan.durationMillis()) {
+      coming.clear();
+      onChange();
+      return;
+    }
+    long waitMillis = coming.get(0).atMillis() - backend.nowMillis();
+    if (waitMillis <= 0 && canBegin(coming.get(0))) {
       begin(coming.remove(0));
+    }
+    backend.later(waitMillis > 0 ? waitMillis : POLL_MILLIS, this::beginWhenDue);
+  }
+
+  private boolean canBegin(NodeFault fault) {
+    boolean isSpareLeaving = spare.heldDown > 0 && spare.process != null;
+    // During another fault, one disk may have the only copy. No promise covers its loss.
+    if (fault.kind().isLossOfDisk() || isSpareLeaving || plan.faults().overlap() == 1) {
+      return isCalm();
+    }
+    return switch (fault.kind()) {
+      case FREEZE, PAUSES, FULL_DISK -> hitBy(fault).stream().allMatch(it -> it.heldDown == 0);
+      // There is one spare, and the clients know only two sides.
+      case JOIN, PARTITION -> active.stream().noneMatch(it -> it.kind() == fault.kind());
+      case CLOCK, WRONG_CLOCK ->
+          active.stream()
+              .noneMatch(
+                  it -> it.kind().isOfClock() && !Collections.disjoint(hitBy(it), hitBy(fault)));
+      default -> true;
+    };
+  }
+
+  private List<Node> hitBy(NodeFault fault) {
+    return regular.stream().filter(node -> fault.hits(node.index)).toList();
+  }
+
+  private void begin(NodeFault fault) {
+    long beginMillis = backend.nowMillis();
+    active.add(fault);
+    begun += fault.kind().disruptsNodes() ? 1 : 0;
+    backend.log("fault: " + fault);
+    inject(fault, () -> onHealed(fault, beginMillis));
+  }
+
+  /** A clock or a disk is no reason to wait longer for a takeover, so it joins no burst. */
+  private void onHealed(NodeFault fault, long beginMillis) {
+    backend.log("healed: " + fault);
+    if (!fault.kind().disruptsNodes()) {
+      history.add(new Outage(fault, beginMillis, backend.nowMillis() + NOTICE_MILLIS));
+      later(NOTICE_MILLIS, () -> active.remove(fault), this::onChange);
+      return;
+    }
+    active.remove(fault);
+    healed.add(new Outage(fault, beginMillis, backend.nowMillis()));
+    if (active.stream().noneMatch(it -> it.kind().disruptsNodes())) {
+      awaitWhole(begun, backend.nowMillis() + RECOVERY_MILLIS);
     }
   }
 
-  private void begin(NodeFault planned) {
-    // During another fault, one disk may have the only copy. No promise covers its loss.
-    boolean isWhole = active == 0 && healed.isEmpty();
-    NodeFault fault = planned.kind().isLossOfDisk() && !isWhole ? planned.as(Kind.KILL) : planned;
-    long beginMillis = backend.nowMillis();
-    active++;
-    backend.log("fault: " + fault);
-    inject(
-        fault,
-        () -> {
-          backend.log("healed: " + fault);
-          healed.add(new Outage(fault, beginMillis, backend.nowMillis()));
-          if (--active == 0) {
-            awaitWhole(coming.size(), backend.nowMillis() + RECOVERY_MILLIS);
-          }
-        });
-  }
-
   private void inject(NodeFault fault, Runnable onHealed) {
-    List<Node> hit = regular.stream().filter(node -> fault.hits(node.index)).toList();
+    List<Node> hit = hitBy(fault);
     Consumer<Runnable> healLater = heal -> later(fault.lastsMillis(), heal, onHealed);
     Runnable restart = () -> hit.forEach(Node::release);
     switch (fault.kind()) {
@@ -141,10 +187,7 @@ final class Nemesis {
   }
 
   private void join(long staysMillis, Runnable then) {
-    if (spare.process != null) {
-      then.run();
-      return;
-    }
+
     spare.release();
     backend.later(JOIN_MILLIS + staysMillis, () -> leaveOnceWhole(backend.nowMillis(), then));
   }
@@ -155,8 +198,8 @@ final class Nemesis {
   private void leaveOnceWhole(long calmSinceMillis, Runnable then) {
     machines.askIfWhole(
         isWhole -> {
-          long sinceMillis = active > 1 ? backend.nowMillis() : calmSinceMillis;
-          if (active == 1 && isWhole) {
+          long sinceMillis = active.size() > 1 ? backend.nowMillis() : calmSinceMillis;
+          if (active.size() == 1 && isWhole) {
             spare.stop(then);
           } else if (backend.nowMillis() - sinceMillis > RECOVERY_MILLIS) {
             history.clusterFailed(
@@ -220,13 +263,13 @@ final class Nemesis {
   }
 
   /** Polls until the cluster is whole, the time is up, or the next fault has begun. */
-  private void awaitWhole(int stillComing, long untilMillis) {
+  private void awaitWhole(int begunSoFar, long untilMillis) {
     Consumer<Boolean> onAnswer =
         isWhole -> {
-          if (coming.size() != stillComing) {
+          if (begun != begunSoFar) {
             return;
           } else if (!isWhole && backend.nowMillis() < untilMillis) {
-            awaitWhole(stillComing, untilMillis);
+            awaitWhole(begunSoFar, untilMillis);
             return;
           } else if (!isWhole) {
             history.clusterFailed(
@@ -236,7 +279,7 @@ final class Nemesis {
           }
           Outage.recovered(healed, regular.size(), backend.nowMillis()).forEach(history::add);
           healed.clear();
-          onWhole();
+          onChange();
         };
     backend.later(POLL_MILLIS, () -> machines.askIfWhole(onAnswer));
   }
@@ -264,6 +307,7 @@ final class Nemesis {
     void kill() {
       heldDown++;
       if (process != null) {
+        history.crashed(index, backend.nowMillis());
         kill(process);
       }
     }
@@ -271,7 +315,6 @@ final class Nemesis {
     private void kill(NodeProcess victim) {
       if (victim.equals(process)) {
         machines.kill(index);
-        history.crashed(index, backend.nowMillis());
         onEnded(victim);
       }
     }

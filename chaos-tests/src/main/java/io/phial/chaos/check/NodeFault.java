@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
  *
  * @param peer the node to which {@link Kind#CUT} drops the packets, or that a {@link
  *     Kind#PARTITION} cuts off too; the same node if there is no second one
- * @param atMillis when it begins
+ * @param atMillis when it begins, unless it must wait for another
  */
 public record NodeFault(Kind kind, int node, int peer, long atMillis, long lastsMillis) {
   /** The share of packets that {@link Kind#LOSS} drops. */
@@ -56,7 +56,7 @@ public record NodeFault(Kind kind, int node, int peer, long atMillis, long lasts
     ONE_BY_ONE(3, 20),
     /** It is killed, and starts again with an empty data directory. */
     EMPTY_DISK(1, 10),
-    /** It is killed, and starts again with a copy of its disk from the end of the last fault. */
+    /** It is killed, and starts again with a copy of its disk from an earlier calm time. */
     OLD_DISK(1, 10),
     /** Its disk or that of all nodes refuses all writes. */
     FULL_DISK(10, 30),
@@ -88,6 +88,11 @@ public record NodeFault(Kind kind, int node, int peer, long atMillis, long lasts
     /** Returns whether the store begins anew. */
     public boolean isRestartOfAll() {
       return this == STOP_ALL || this == KILL_ALL || this == ONE_BY_ONE;
+    }
+
+    /** Returns false if all nodes go on running and reach each other. */
+    boolean disruptsNodes() {
+      return this != CLOCK && this != FULL_DISK;
     }
 
     boolean isLossOfDisk() {
@@ -129,27 +134,26 @@ public record NodeFault(Kind kind, int node, int peer, long atMillis, long lasts
     List<Kind> unused = new ArrayList<>();
     long atMillis = 0;
     long wholeMillis = 0;
-    long mendedMillis = 0;
+
+    int inBurst = 0;
     int node = 0;
     while (!kinds.isEmpty()) {
       if (unused.isEmpty()) {
         unused.addAll(kinds);
       }
       Kind kind = unused.remove(random.nextInt(unused.size()));
-      boolean isFirst = faults.size() % plan.faults().overlap() == 0;
+      boolean isFirst = inBurst % plan.faults().overlap() == 0 || kind.isLossOfDisk();
+      inBurst = isFirst ? 1 : inBurst + 1;
       atMillis =
           isFirst
               ? wholeMillis + random.nextLong(CALM_MILLIS_MIN, CALM_MILLIS_MAX)
               : 1 + random.nextLong(atMillis, Math.min(wholeMillis, plan.durationMillis()));
-      // The clients know only two sides, so a partition waits for the end of the last one.
-      atMillis = kind == Kind.PARTITION ? Math.max(atMillis, mendedMillis + 1_000) : atMillis;
       if (atMillis >= plan.durationMillis()) {
         break;
       }
       node = isFirst || random.nextBoolean() ? random.nextInt(nodes) : node;
       NodeFault fault = random(random, kind, node, nodes, atMillis);
       faults.add(fault);
-      mendedMillis = kind == Kind.PARTITION ? atMillis + fault.lastsMillis : mendedMillis;
       wholeMillis = Math.max(wholeMillis, atMillis + fault.lengthMillis(nodes) + RECOVERY_MILLIS);
     }
     return faults;
@@ -170,10 +174,6 @@ public record NodeFault(Kind kind, int node, int peer, long atMillis, long lasts
       case PAUSES -> pausesMillis().stream().reduce(0L, Long::sum);
       default -> lastsMillis;
     };
-  }
-
-  NodeFault as(Kind other) {
-    return new NodeFault(other, node, peer, atMillis, lastsMillis);
   }
 
   /**

@@ -127,6 +127,16 @@ public record Result(
         .anyMatch(text::equals);
   }
 
+  /** Returns a copy with a gap for each of these faults that the run did not get to. */
+  public Result demanding(List<NodeFault.Kind> kinds) {
+    Stream<String> missed =
+        kinds.stream()
+            .filter(
+                kind -> history.outages(0, Long.MAX_VALUE).stream().noneMatch(it -> it.is(kind)))
+            .map(kind -> "the run was too short for the fault " + kind);
+    return new Result(history, findings, detections, Stream.concat(gaps.stream(), missed).toList());
+  }
+
   /** True if everything was checked and nothing was found. */
   public boolean hasPassed() {
     return findings.isEmpty() && gaps.isEmpty();

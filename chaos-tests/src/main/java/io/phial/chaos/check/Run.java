@@ -41,7 +41,7 @@ public final class Run {
     }
     backend.broker().ifPresent(this::planAbsences);
     backend.api().ifPresent(api -> Operator.play(script, backend, api, history));
-    new Nemesis(script.faults().values(), backend, history, this::settle).start();
+    new Nemesis(plan, script.faults().values(), backend, history, this::settle).start();
     count(0);
   }
 

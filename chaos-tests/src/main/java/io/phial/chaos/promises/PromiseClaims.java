@@ -50,11 +50,10 @@ final class PromiseClaims {
     publish(claims, all, seeds + " simulated runs with overlapping faults");
   }
 
-  /** One fault at a time, because Phial does not promise to survive the loss of two disks. */
   @Test
   void shouldHoldInARealOutage(Claims claims) throws Exception {
     Findings found =
-        check(claims, "110s", 1, "kill-all,one-by-one,empty-disk,old-disk,broker-down");
+        check(claims, "135s", 1, "kill-all,one-by-one,empty-disk,old-disk,broker-down");
     publish(claims, found, "real nodes, disks and broker fail");
   }
 
@@ -81,7 +80,7 @@ final class PromiseClaims {
             "--clients=all",
             "--gap=250ms",
             "--overlap=" + overlap,
-            "--faults=" + faults);
+            "--faults=" + (claims.isQuick() ? faults.replaceFirst(",.*", "") : faults));
     String report =
         Tool.attempt(LIMIT, JavaCommand.of("io.phial.chaos.Main", HEAP_MEGABYTES, args)).output();
     claims.note(report);

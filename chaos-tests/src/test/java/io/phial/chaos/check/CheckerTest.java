@@ -189,6 +189,10 @@ class CheckerTest {
   @Test
   void shouldLetACrashLoseOnlyAServiceOfTheLastTwoSeconds() {
     assertThat(forgotten(39, CRASH).check("not listed").findings()).isEmpty();
+    Client beating =
+        new Client().starts(39).beats(39, 55).does(55, CRASH).fault(NodeFault.Kind.KILL, 41, 60);
+    beating.history.crashed(0, 41_000);
+    assertThat(beating.check("not listed").findings()).isNotEmpty();
     assertThat(forgotten(38, CRASH).check("not listed").findings())
         .extracting(Finding::rule)
         .containsExactly(COMPLETENESS);

@@ -101,8 +101,13 @@ class RunTest {
   @Test
   void shouldLoseADiskOnlyWhileTheClusterIsWhole() {
     assertThat(steps(fault(Kind.EMPTY_DISK, 0, 10, 5), fault(Kind.EMPTY_DISK, 1, 16, 5)))
-        .contains("10 replace disk n1", "16 kill n2")
-        .doesNotContain("16 replace disk n2");
+        .containsSubsequence("10 replace disk n1", "15 start n1", "17 replace disk n2");
+  }
+
+  @Test
+  void shouldFreezeANodeOnlyOnceItRuns() {
+    assertThat(steps(fault(Kind.KILL, 0, 10, 5), fault(Kind.FREEZE, 0, 12, 5)))
+        .containsExactly("10 kill n1", "15 start n1", "15 freeze n1", "20 thaw n1");
   }
 
   @Test
@@ -169,7 +174,14 @@ class RunTest {
 
   private static Puppet inject(History history, NodeFault... faults) {
     Puppet backend = new Puppet(node -> true);
-    new Nemesis(List.of(faults), backend, history, () -> {}).start();
+    var mix = new Plan.Faults(Set.of(), Set.of(), Plan.OVERLAP_MAX);
+    new Nemesis(
+            new Plan(1, 100_000, 3, mix, Plan.Clients.all(1_000)),
+            List.of(faults),
+            backend,
+            history,
+            () -> {})
+        .start();
     backend.runAll();
     return backend;
   }

@@ -294,7 +294,7 @@ public final class CheckCommand implements Callable<Integer> {
     if (traced != null) {
       run.trace(traced, out::println);
     }
-    Result result = run.play();
+    Result result = run.play().demanding(namedFaults());
     out.println((traced == null ? "" : result.messages()) + result.details() + result.summary());
     return result;
   }
@@ -384,6 +384,10 @@ public final class CheckCommand implements Callable<Integer> {
     }
   }
 
+  private List<Kind> namedFaults() {
+    return planned(kind -> only == null && isNamed(kind));
+  }
+
   private List<Kind> planned(Predicate<Kind> wanted) {
     return plan(seed).faults().ofNodes().stream().filter(wanted).toList();
   }
@@ -441,7 +445,7 @@ public final class CheckCommand implements Callable<Integer> {
         receivers.time(backend::nowMillis);
         backend.play(script(seed), lossPercent / 1e2);
         // Closing the clients' sockets causes verdicts, which must not reach the checker.
-        Result result = Checker.check(history);
+        Result result = Checker.check(history).demanding(namedFaults());
         String report = result.details() + result.summary();
         out.println("\n" + report);
         Files.writeString(directory.resolve("report.txt"), report + "\n");
