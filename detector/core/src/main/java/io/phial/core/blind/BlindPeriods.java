@@ -37,6 +37,9 @@ public final class BlindPeriods {
 
   private static final int CROWD_SERVICES_MIN = 20;
 
+  /** No client gives up on a node that stands still for less. */
+  private static final long GIVE_UP_NANOS_MIN = SECOND;
+
   /** The time that a beat needs to follow its slot to the next owner. */
   private static final long MOVE_NANOS = SECOND;
 
@@ -64,6 +67,7 @@ public final class BlindPeriods {
   private long nodeAwayNanos;
   private long nodeLeftNanos;
   private long tickNanos;
+  private long stalledCloseNanos;
   private boolean isCrowdSilent;
   private boolean isImpaired;
   private boolean isInMinority;
@@ -79,6 +83,7 @@ public final class BlindPeriods {
     this.lastEndNanos = nowNanos - Long.MAX_VALUE / 4;
     this.lateUntilNanos = lastEndNanos;
     this.nodeAwayNanos = lastEndNanos;
+    this.stalledCloseNanos = lastEndNanos;
   }
 
   /** Uses the counts of all shards of the node. Call it before the first client is listed. */
@@ -113,6 +118,17 @@ public final class BlindPeriods {
   /** The shard did not run from the first instant, and cannot be trusted until the second. */
   public void onStall(long fromNanos, long untilNanos, long nowNanos) {
     extend(BlindCause.STALL, Scope.ALL, fromNanos, nowNanos, untilNanos - nowNanos);
+  }
+
+  /** A connection has closed, and the node that held it had stood still for this long. */
+  public void onClose(long stalledNanos, long nowNanos) {
+    stalledCloseNanos = stalledNanos >= GIVE_UP_NANOS_MIN ? nowNanos : stalledCloseNanos;
+  }
+
+  /** Returns whether the close at this instant may come from a client that gave up on its node. */
+  public boolean mayHaveCausedClose(long atNanos) {
+    // After a stall, the verdicts of several closes are held back and then published together.
+    return atNanos - stalledCloseNanos <= 0;
   }
 
   /** Says for how long reports may be missing, from other nodes or from this one. */

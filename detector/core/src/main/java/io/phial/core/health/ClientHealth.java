@@ -2,7 +2,6 @@ package io.phial.core.health;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.blind.BlindCause;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
@@ -39,9 +38,6 @@ public final class ClientHealth {
    * this long, without such a pause. The agent of a pod that is being deleted stops sooner.
    */
   private static final long CHECKS_NANOS = 35 * Nanos.SECOND;
-
-  /** No client gives up on a node that stands still for less. */
-  private static final long STALL_NANOS_MIN = Nanos.SECOND;
 
   private record FailedChecks(long firstNanos, long lastNanos) {}
 
@@ -225,14 +221,9 @@ public final class ClientHealth {
     } else if (incarnation == 0
         && change.to() == Verdict.SUSPECT
         && change.evidence() == Evidence.CONNECTION_CLOSED
-        && !hasKeptClientsWaiting(nowNanos)) {
+        && !shard.blind().mayHaveCausedClose(change.atNanos())) {
       crashLoops.onConnectionLost(id, change.atNanos(), nowNanos);
     }
-  }
-
-  /** A healthy client gives up on a node that stands still, and may do so several times. */
-  private boolean hasKeptClientsWaiting(long nowNanos) {
-    return shard.blind().hasLasted(BlindCause.STALL, STALL_NANOS_MIN, nowNanos);
   }
 
   /** Notes a client from a record. The alerts may not have seen the failure of its last run. */

@@ -624,6 +624,7 @@ final class ReportHandler {
     }
     shard.attach(row, null);
     if (closed.cause() == Report.Closed.Cause.LOST) {
+      shard.blind().onClose(delivery.waitedNanos(), nowNanos);
       shard.onClosed(row, nowNanos);
     } else if (shard.spec(row).anonymous()) {
       shard.drop(row);

@@ -22,22 +22,20 @@ class LostConnectionsTest {
 
   @Test
   void shouldNotBlameAClientThatGaveUpOnAStalledNode() {
-    nowNanos += 8 * SECOND;
-    assertThat(afterThreeLostConnections()).isEqualTo(Health.WELL);
-    pass(2_000);
-    assertThat(afterThreeLostConnections())
+    assertThat(afterThreeLostConnections(8_000)).isEqualTo(Health.WELL);
+    assertThat(afterThreeLostConnections(0))
         .as("once the stall is over")
         .isEqualTo(Health.RESTARTING);
   }
 
   @Test
   void shouldNotLetAShortStallHideACrashLoop() {
-    nowNanos += 800 * MILLI;
-    assertThat(afterThreeLostConnections()).isEqualTo(Health.RESTARTING);
+    assertThat(afterThreeLostConnections(800)).isEqualTo(Health.RESTARTING);
   }
 
-  private Health afterThreeLostConnections() {
+  private Health afterThreeLostConnections(long stalledMillis) {
     for (int i = 0; i < 3; i++) {
+      shard.blind().onClose(stalledMillis * MILLI, nowNanos);
       shard.onClosed(shard.register(SPEC, nowNanos), nowNanos);
       pass(100);
     }
