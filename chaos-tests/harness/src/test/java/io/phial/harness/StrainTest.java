@@ -63,9 +63,10 @@ class StrainTest {
       cluster.kill(member, LONG).heal();
       Duration before = member.cpuTime();
       long startNanos = System.nanoTime();
-      Poll.until(LONG, () -> member.cpuTime().minus(before).toMillis() >= 50);
+      // The kernel counts in ticks of 10 ms, so a smaller sample would be mostly rounding.
+      Poll.until(LONG, () -> member.cpuTime().minus(before).toMillis() >= 120);
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
-          .isBetween(Duration.ofSeconds(1), LONG);
+          .isBetween(Duration.ofMillis(2_400), LONG);
       throttle.heal();
       assertThat(Quota.ROOT.toFile().list())
           .noneMatch(name -> name.startsWith("phial-" + ProcessHandle.current().pid() + "-"));
