@@ -472,6 +472,7 @@ public final class Checker {
       // Without a third node for a detour, a broken link is a partition.
       return isJob()
           && outage.extent() != History.Extent.SINGLE
+          && (death.isBy(outage.fault().node()) || death.isBy(outage.fault().peer()))
           && !death.isBy(actAt(death.atMillis()).node());
     }
     return outage.is(NodeFault.Kind.PARTITION)

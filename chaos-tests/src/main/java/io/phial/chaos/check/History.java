@@ -73,7 +73,7 @@ public final class History {
 
   /** How much of the cluster a fault has hit, together with the others of its burst. */
   public enum Extent {
-    /** It was the only fault, in a cluster of three or more. */
+    /** It was the only fault, or all hit the same process, in a cluster of three or more. */
     SINGLE,
     /** A node was spared, but a takeover may have had to wait. */
     SEVERAL,
@@ -134,7 +134,8 @@ public final class History {
                               other -> burst.stream().anyMatch(it -> it.separates(node, other))));
       if (startsAlone) {
         return Extent.COLD_START;
-      } else if (burst.size() == 1 && nodes >= 3) {
+      } else if (nodes >= 3
+          && (burst.size() == 1 || burst.stream().allMatch(it -> it.takesOutOnly(fault.node())))) {
         return Extent.SINGLE;
       }
       return spared.stream().allMatch(node -> burst.stream().anyMatch(it -> it.cutsOff(node)))
@@ -148,6 +149,10 @@ public final class History {
 
     private boolean takesOut(int node) {
       return fault.hits(node) && !fault.kind().isOfNetwork();
+    }
+
+    private boolean takesOutOnly(int node) {
+      return fault.node() == node && takesOut(node) && !fault.isOfAllNodes();
     }
 
     private boolean cutsOff(int node) {

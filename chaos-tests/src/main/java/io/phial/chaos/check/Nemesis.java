@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Nemesis {
   private static final long RECOVERY_MILLIS = 120_000;
   private static final long POLL_MILLIS = 400;
+  private static final long START_MILLIS = 15_000;
 
   /** Nodes notice within this time that a disk has room again, or a clock is right. */
   private static final long NOTICE_MILLIS = 1_000;
@@ -111,7 +112,9 @@ final class Nemesis {
       return isCalm();
     }
     return switch (fault.kind()) {
-      case FREEZE, PAUSES, FULL_DISK -> hitBy(fault).stream().allMatch(it -> it.heldDown == 0);
+      // A real node exits if it cannot write while it starts.
+      case FULL_DISK -> isCalm() || hitBy(fault).stream().allMatch(Node::hasStarted);
+      case FREEZE, PAUSES -> hitBy(fault).stream().allMatch(it -> it.heldDown == 0);
       // There is one spare, and the clients know only two sides.
       case JOIN, PARTITION -> active.stream().noneMatch(it -> it.kind() == fault.kind());
       case CLOCK, WRONG_CLOCK ->
@@ -300,8 +303,14 @@ final class Nemesis {
     /** How many faults want it down. */
     int heldDown;
 
+    long launchedMillis = -START_MILLIS;
+
     Node(int index) {
       this.index = index;
+    }
+
+    boolean hasStarted() {
+      return heldDown == 0 && backend.nowMillis() - launchedMillis >= START_MILLIS;
     }
 
     void kill() {
@@ -352,6 +361,7 @@ final class Nemesis {
     private void startIfReleased() {
       if (heldDown == 0 && process == null) {
         process = new NodeProcess();
+        launchedMillis = backend.nowMillis();
         machines.start(index);
       }
     }

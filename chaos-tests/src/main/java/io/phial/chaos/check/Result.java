@@ -129,11 +129,10 @@ public record Result(
 
   /** Returns a copy with a gap for each of these faults that the run did not get to. */
   public Result demanding(List<NodeFault.Kind> kinds) {
+    List<NodeFault.Kind> unplayed = new ArrayList<>(kinds);
+    history.outages(0, Long.MAX_VALUE).forEach(it -> unplayed.remove(it.fault().kind()));
     Stream<String> missed =
-        kinds.stream()
-            .filter(
-                kind -> history.outages(0, Long.MAX_VALUE).stream().noneMatch(it -> it.is(kind)))
-            .map(kind -> "the run was too short for the fault " + kind);
+        unplayed.stream().map(kind -> "the run was too short for the fault " + kind);
     return new Result(history, findings, detections, Stream.concat(gaps.stream(), missed).toList());
   }
 

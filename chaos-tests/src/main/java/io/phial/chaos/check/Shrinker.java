@@ -9,9 +9,12 @@ import java.util.function.Function;
 /**
  * Leaves faults and clients out of a script for as long as one finding stays. This is delta
  * debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002): in
- * the end, the finding goes if any single part is left out.
+ * the end, the finding goes if any single part is left out, unless the attempts ran out first.
  */
 public final class Shrinker {
+  /** A race may vanish whenever any of hundreds of clients is left out. */
+  public static final int ATTEMPTS_MAX = 200;
+
   private final Finding finding;
   private final Function<Script, List<Finding>> play;
   private final Set<List<String>> tried = new HashSet<>();
@@ -47,7 +50,10 @@ public final class Shrinker {
     Set<String> gone = new HashSet<>(names);
     gone.remove(finding.id());
     Script smaller = smallest.only(name -> !gone.contains(name));
-    if (tried.add(smaller.names()) && play.apply(smaller).stream().anyMatch(finding::isLike)) {
+    if (tried.size() > ATTEMPTS_MAX) {
+      return;
+    } else if (tried.add(smaller.names())
+        && play.apply(smaller).stream().anyMatch(finding::isLike)) {
       smallest = smaller;
     } else if (names.size() > 1) {
       // What comes late is less likely to be a cause.

@@ -129,6 +129,12 @@ public final class SimChecks {
    */
   public void shrink(
       Predicate<String> rules, double lossShare, Function<Script, String> replay, PrintWriter out) {
+    if (tallies.keySet().stream().anyMatch(rules)) {
+      out.println(
+          "shrinking, with up to "
+              + Shrinker.ATTEMPTS_MAX
+              + " runs for each rule; --shrink none skips this");
+    }
     Function<Script, Result> play = script -> new SimCheck(script, lossShare).play();
     onAllCores(
         tallies.entrySet().stream().filter(it -> rules.test(it.getKey())).map(Map.Entry::getValue),

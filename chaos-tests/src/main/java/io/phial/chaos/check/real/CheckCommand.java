@@ -5,6 +5,7 @@ import io.phial.chaos.check.Checker;
 import io.phial.chaos.check.ClientKind;
 import io.phial.chaos.check.FailingRules;
 import io.phial.chaos.check.History;
+import io.phial.chaos.check.NodeFault;
 import io.phial.chaos.check.NodeFault.Kind;
 import io.phial.chaos.check.Plan;
 import io.phial.chaos.check.Result;
@@ -106,7 +107,7 @@ public final class CheckCommand implements Callable<Integer> {
       description =
           "Some of kill, freeze, pauses, stop, join, shrink, stop-all, kill-all, one-by-one,"
               + " empty-disk, old-disk, full-disk, clock, wrong-clock, cut, loss, store-away and"
-              + " partition, or all, or none. The last four need Linux and root, full-disk needs prlimit,"
+              + " partition, or all, or none. Network faults need Linux and root, full-disk needs prlimit,"
               + " and the clocks need libfaketime. broker-away, broker-down and broker-flaps need"
               + " Mosquitto (default: by seed).")
   private @Nullable List<String> faults;
@@ -217,6 +218,7 @@ public final class CheckCommand implements Callable<Integer> {
         "--overlap must be 1 to " + Plan.OVERLAP_MAX + ", was " + overlap);
     checkNames("--faults", faults, Kind.values(), BrokerFault.values());
     checkNames("--clients", clients, ClientKind.values());
+    settings.forEach(it -> check(it.contains("="), "--set must be NAME=VALUE, was " + it));
     readFailingRules();
     PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
     if (isSimulated) {
@@ -292,6 +294,9 @@ public final class CheckCommand implements Callable<Integer> {
     SimCheck run = new SimCheck(script(seed), lossPercent / 1e2);
     out.println(plan(seed));
     if (traced != null) {
+      check(
+          script(seed).clientNames().contains(traced),
+          "--trace must be the whole id of a client, such as g1/c5, was " + traced);
       run.trace(traced, out::println);
     }
     Result result = run.play().demanding(namedFaults());
@@ -385,7 +390,9 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private List<Kind> namedFaults() {
-    return planned(kind -> only == null && isNamed(kind));
+    return only == null
+        ? planned(this::isNamed)
+        : script(seed).faults().values().stream().map(NodeFault::kind).toList();
   }
 
   private List<Kind> planned(Predicate<Kind> wanted) {

@@ -75,7 +75,10 @@ final class ProcessMachines implements Machines {
   /** A signal through the handle leaves the pipe open for the node's last events. */
   private Optional<ProcessHandle> toEnd(int node) {
     if (signalled.add(node) && !member(node).isRunning()) {
-      history.nodeFailed(Backend.name(node) + " has exited by itself");
+      history.nodeFailed(
+          Backend.name(node)
+              + " has exited by itself, with code "
+              + member(node).process().exitCode());
     }
     return ProcessHandle.of(member(node).process().pid()).filter(it -> member(node).isRunning());
   }
