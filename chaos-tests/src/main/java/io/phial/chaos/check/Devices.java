@@ -15,7 +15,7 @@ public final class Devices {
   public static final String PREFIX = "mqtt/";
 
   /** A node connects again within a second, and gives the devices twelve more to do the same. */
-  static final long RETURN_MILLIS = 13_000;
+  public static final long RETURN_MILLIS = 13_000;
 
   private static final int STEADY = 3;
   private static final int MORTAL = 6;

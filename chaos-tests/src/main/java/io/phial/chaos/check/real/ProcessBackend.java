@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.chaos.check.Api;
 import io.phial.chaos.check.Backend;
+import io.phial.chaos.check.Devices;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.Link;
@@ -109,6 +110,10 @@ final class ProcessBackend implements Backend, AutoCloseable {
     if (!nodes.start(this::onOutput)) {
       history.couldNotCheck("the nodes did not form a cluster");
       return;
+    }
+    if (broker != null) {
+      // The nodes have just connected to it. No fault of the run explains their wait for devices.
+      Thread.sleep(Devices.RETURN_MILLIS);
     }
     playOnRunningNodes(script, lossShare);
   }
