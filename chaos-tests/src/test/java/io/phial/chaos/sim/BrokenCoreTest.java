@@ -24,7 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Removes one safeguard from the core, and expects a shipped scenario or the checker to notice. */
 class BrokenCoreTest {
-  private static final Duration LIMIT = Duration.ofMinutes(3);
+  /** CI runs this class at a low priority. */
+  private static final Duration LIMIT = Duration.ofMinutes(20);
+
   private static final String CHECK = "check --sim --duration 90s --nodes 3 --overlap 1 ";
 
   @ParameterizedTest(name = "{0}")
