@@ -585,6 +585,7 @@ public final class Checker {
               before == null
                   || !before.is(DEAD)
                   || before.isPartial()
+                  || FinePrint.isLostInCrash(history, before)
                   || isConcurrentWithFailure(act)
                   || since.stream().anyMatch(e -> e.is(ALIVE));
           default -> true;
