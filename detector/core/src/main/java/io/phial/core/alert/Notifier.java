@@ -29,7 +29,15 @@ public final class Notifier {
   public static final long CHAT_GAP_MILLIS = 30_000;
 
   private static final long REPEAT_MILLIS = 60_000;
-  private static final long BACKOFF_MILLIS_MAX = 60_000;
+
+  /**
+   * News waits this long at most for a receiver that is back, unless the receiver asks for more.
+   */
+  private static final long BACKOFF_MILLIS_MAX = 15_000;
+
+  /** The time within which an alert is promised. */
+  private static final long PROMISE_MILLIS = 60_000;
+
   private static final int FAILURES_OF_A_PROBLEM = 5;
   private static final int MIRRORED_PER_REQUEST_MAX = 200;
 
@@ -209,12 +217,12 @@ public final class Notifier {
       failures = 0;
       return List.of();
     }
-    if (notBeforeMillis > nowMillis + BACKOFF_MILLIS_MAX) {
+    if (notBeforeMillis > nowMillis + PROMISE_MILLIS) {
       // A receiver that asks for a long wait hears nothing for as long as one that keeps failing.
       failures = Math.max(failures, FAILURES_OF_A_PROBLEM);
     }
     if (pendingSinceMillis < 0 || pendingSinceMillis > nowMillis) {
-      pendingSinceMillis = hasPolled ? nowMillis : oldestMillis(pending, nowMillis);
+      pendingSinceMillis = hasPolled && !isCutOff ? nowMillis : oldestMillis(pending, nowMillis);
     }
     // An alert about blind time is promised within a minute, and there are only a few causes.
     boolean isUrgent =
@@ -239,7 +247,10 @@ public final class Notifier {
     return sending;
   }
 
-  /** News that has waited at the last sending node does not wait for more news again. */
+  /**
+   * News does not wait again if it has waited at the last sending node, or for the confirmation of
+   * a majority that is gone again. A majority that comes and goes would hold it back for ever.
+   */
   private static long oldestMillis(List<Notice> pending, long nowMillis) {
     return pending.stream()
         .filter(notice -> notice.news() == News.OPENED)
@@ -438,7 +449,7 @@ public final class Notifier {
     notBeforeMillis = nowMillis + Math.max(backoffMillis, retryAfterMillis);
     failures++;
     if (!hasFailed) {
-      holdUntilMillis = nowMillis + BACKOFF_MILLIS_MAX;
+      holdUntilMillis = nowMillis + PROMISE_MILLIS;
     }
     hasFailed = true;
     sending = null;

@@ -62,6 +62,23 @@ class NotifierTest {
     assertThat(pass(10)).containsExactly("CLOSED a");
   }
 
+  @Test
+  void shouldTellAReceiverSoonAfterALongAbsence() {
+    isAway = true;
+    open("a");
+    pass(130);
+    isAway = false;
+    assertThat(pass(15)).containsExactly("OPENED a");
+  }
+
+  @Test
+  void shouldNotGatherNewsAgainWhenTheMajorityIsLostAgain() {
+    pass(10);
+    alerts.add(alert("a", 1, nowMillis - 10_000, 0));
+    notifier.cutOff(true);
+    assertThat(pass(1)).containsExactly("OPENED a");
+  }
+
   private void beMirror() {
     notifier = new Notifier(true, HOUR_MILLIS, false, Notifier.State.EMPTY);
   }
@@ -182,7 +199,7 @@ class NotifierTest {
     }
     open("relapses");
     assertThat(notifier.isFailing()).isTrue();
-    assertThat(requests).isBetween(10, 20);
+    assertThat(requests).isBetween(35, 45);
 
     isAway = false;
     assertThat(pass(600))
