@@ -52,7 +52,7 @@ final class PeerStream {
     @Nullable String onStalled(String peer);
 
     /** The peer's end has started again. What was not acknowledged is lost, in both directions. */
-    void onRestarted(String peer, long nowNanos);
+    void onRestarted(String peer, boolean hasDelivered, long nowNanos);
 
     void onMessage(String peer, Message message, long nowNanos);
 
@@ -255,6 +255,7 @@ final class PeerStream {
     peerRun = newRun;
     progressNanos = nowNanos;
     if (isRestart) {
+      boolean hasDelivered = received > 0;
       unsent.clear();
       unacknowledged.clear();
       open.clear();
@@ -263,7 +264,7 @@ final class PeerStream {
       sentBytes = 0;
       received = 0;
       isPeerActive = false;
-      host.onRestarted(peer, nowNanos);
+      host.onRestarted(peer, hasDelivered, nowNanos);
     }
   }
 

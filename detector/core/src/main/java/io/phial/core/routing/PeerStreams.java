@@ -52,6 +52,7 @@ final class PeerStreams implements PeerStream.Host {
 
   private void end(String peer, long nowNanos) {
     streams.remove(peer);
+    actions.onAccessNodeLost(peer);
     router.onStreamLost(peer, nowNanos);
   }
 
@@ -153,7 +154,11 @@ final class PeerStreams implements PeerStream.Host {
   }
 
   @Override
-  public void onRestarted(String peer, long nowNanos) {
+  public void onRestarted(String peer, boolean hasDelivered, long nowNanos) {
+    // After a partition, a late packet may name a run that has ended. No client was using that one.
+    if (hasDelivered) {
+      actions.onAccessNodeLost(peer);
+    }
     router.onStreamLost(peer, nowNanos);
   }
 

@@ -499,7 +499,7 @@ public final class Router {
   }
 
   void onStreamLost(String peer, long nowNanos) {
-    actions.onAccessNodeLost(peer);
+
     for (Request request : requests.values()) {
       request.sentTo = peer.equals(request.sentTo) ? null : request.sentTo;
     }

@@ -41,6 +41,7 @@ class PeerStreamTest {
     final List<Delivery> received = new ArrayList<>();
     @Nullable String relay;
     int restarts;
+    boolean hasLostReports;
     long epoch = 1;
 
     End(String id, long run, long clockNanos) {
@@ -84,7 +85,8 @@ class PeerStreamTest {
     }
 
     @Override
-    public void onRestarted(String peer, long nowNanos) {
+    public void onRestarted(String peer, boolean hasDelivered, long nowNanos) {
+      hasLostReports |= hasDelivered;
       restarts++;
     }
 
@@ -160,6 +162,18 @@ class PeerStreamTest {
     pass(15_000);
     assertThat(a.stream.relay()).isNull();
     assertThat(b.stream.relay()).isNull();
+  }
+
+  @Test
+  void shouldLoseNothingWithARunThatOnlyALatePacketNamed() {
+    b.stream.onPacket(new StreamPacket("a", "b", null, 1, 0, 0, a.now(), 0, null), b.now());
+    a = new End("a", 2, 0);
+    flights.clear();
+    a.offer(0);
+    pass(3_000);
+    assertThat(b.numbers()).containsExactly(0L);
+    assertThat(b.restarts).isOne();
+    assertThat(b.hasLostReports).isFalse();
   }
 
   @Test
