@@ -94,6 +94,11 @@ final class SimMemory implements Loop, Disk, Peers {
   }
 
   @Override
+  public boolean hasOtherSeeds() {
+    return !List.of(process.node.info.gossip()).equals(process.cluster.seeds);
+  }
+
+  @Override
   public void publish(Batch batch) {
     for (SimProcess other : process.run.processes()) {
       if (!other.equals(process)) {

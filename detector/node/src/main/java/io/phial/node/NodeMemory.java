@@ -198,6 +198,11 @@ final class NodeMemory implements Loop, Peers {
   }
 
   @Override
+  public boolean hasOtherSeeds() {
+    return gossip.hasOtherSeeds();
+  }
+
+  @Override
   public void publish(Batch batch) {
     cluster.bus().publishToOthers(ROWS, encode(batch));
   }

@@ -44,6 +44,7 @@ public final class SeedResolver {
           NetUtil.isValidIpV4Address(seed.host()) || NetUtil.isValidIpV6Address(seed.host());
       (known ? numeric : names).add(seed);
     }
+    unresolved = List.copyOf(names);
   }
 
   /** The seeds that need no DNS lookup. */
@@ -51,8 +52,8 @@ public final class SeedResolver {
     return List.copyOf(numeric);
   }
 
-  /** The names that had no address at the last look-up. */
-  List<Endpoint> unresolved() {
+  /** The names that had no address at the last look-up, or all before the first. */
+  public List<Endpoint> unresolved() {
     return unresolved;
   }
 

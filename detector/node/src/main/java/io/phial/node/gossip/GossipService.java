@@ -159,6 +159,12 @@ public final class GossipService implements MembershipSource {
     return isEmbedded() ? all().alone(config.node().id()) : all();
   }
 
+  @Override
+  public boolean hasOtherSeeds() {
+    GossipLoop open = loop;
+    return !seedNames.unresolved().isEmpty() || (open != null && !open.otherSeeds().isEmpty());
+  }
+
   /** Returns the misconfigurations that gossip has noticed. */
   public List<String> problems() {
     return problems.present(System.nanoTime());

@@ -9,4 +9,9 @@ public interface MembershipSource {
 
   /** The nodes that share view and clients with this one: only itself without Hazelcast. */
   GossipLoop.Snapshot sharing();
+
+  /** Whether this node was told to join another one, even if that name has no address yet. */
+  default boolean hasOtherSeeds() {
+    return false;
+  }
 }

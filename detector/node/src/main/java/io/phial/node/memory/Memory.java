@@ -484,6 +484,11 @@ public final class Memory {
     return options.isShared && loadedMillis == 0 && isYoung() && nodes.hasMetNobody();
   }
 
+  /** Returns whether the seeds may belong to a cluster, and are still worth waiting for. */
+  boolean isAwaitingSeeds() {
+    return options.isShared && isYoung() && peers.hasOtherSeeds();
+  }
+
   private boolean isYoung() {
     Long since = startNanos;
     return since == null || loop.nowNanos() - since < CATCH_UP_NANOS_MAX;

@@ -53,6 +53,11 @@ public interface Peers {
   /** Returns the other nodes that are likely to answer, in order. Thread-safe. */
   List<String> ids();
 
+  /** Returns whether this node was told to join another one. Thread-safe. */
+  default boolean hasOtherSeeds() {
+    return false;
+  }
+
   /** Calls {@link Memory#onRows} on the other nodes. The calls may be lost. */
   void publish(Batch batch);
 

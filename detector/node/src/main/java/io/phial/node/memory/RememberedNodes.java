@@ -31,6 +31,7 @@ public final class RememberedNodes {
   private final Set<String> compared = new HashSet<>();
   private final Map<String, Long> absentSinceNanos = new HashMap<>();
   private volatile boolean isCaughtUp;
+  private volatile boolean hasComparedWithOther;
 
   RememberedNodes(String selfId, Memory memory, boolean isShared) {
     this.selfId = selfId;
@@ -52,7 +53,12 @@ public final class RememberedNodes {
   /** Returns whether more than half of them are among these nodes. */
   boolean isMajority(Collection<String> nodes) {
     Set<String> all = ids();
-    return 2 * all.stream().filter(nodes::contains).count() > all.size();
+    return !isSeekingCluster() && 2 * all.stream().filter(nodes::contains).count() > all.size();
+  }
+
+  /** A disk that knows no cluster may have replaced a lost one, so it must not found one alone. */
+  private boolean isSeekingCluster() {
+    return !hasComparedWithOther && memory.facts(KIND).isEmpty() && memory.isAwaitingSeeds();
   }
 
   /** Returns whether this node and these others are more than half. */
@@ -111,6 +117,9 @@ public final class RememberedNodes {
   void onCompared(String id) {
     if (!isCaughtUp) {
       compared.add(id);
+      if (!id.equals(selfId)) {
+        hasComparedWithOther = true;
+      }
       isCaughtUp = isMajority(compared);
     }
   }
@@ -133,6 +142,9 @@ public final class RememberedNodes {
 
   /** Says which nodes are missing, given those that answer. */
   String describeMissing(Collection<String> answering) {
+    if (isSeekingCluster()) {
+      return "this node has a new disk, and no node of 'join' has answered; it waits five minutes for one";
+    }
     SortedSet<String> missing = ids();
     int all = missing.size();
     missing.remove(selfId);

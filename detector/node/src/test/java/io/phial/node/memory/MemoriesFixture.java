@@ -97,6 +97,9 @@ public final class MemoriesFixture {
     /** While true, it loses what it publishes. The others can still fetch that. */
     public boolean losesPublications;
 
+    /** Whether it was told to join other nodes. */
+    public boolean hasSeeds;
+
     private boolean isAlive = true;
     private boolean isStarted;
 
@@ -152,6 +155,11 @@ public final class MemoriesFixture {
 
     private boolean reaches(String other) {
       return isOnBus && ids().contains(other) && nodes.get(other).isOnBus;
+    }
+
+    @Override
+    public boolean hasOtherSeeds() {
+      return hasSeeds;
     }
 
     @Override

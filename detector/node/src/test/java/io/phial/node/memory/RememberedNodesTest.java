@@ -50,6 +50,34 @@ class RememberedNodesTest {
     }
   }
 
+  @Test
+  void shouldNotOutvoteThatNodeWithTheHelpOfAnEmptyDisk() {
+    Node empty = startEmptyAndCutOff();
+    assertThatThrownBy(() -> f.await(empty.memory.readMajority())).hasMessageContaining("new disk");
+
+    empty.isCutOff = false;
+    f.pass(5_000);
+
+    assertThat(empty.memory.hasMajority()).isFalse();
+    shouldNotOutvoteTheOnlyNodeWithTheLatestFacts();
+  }
+
+  @Test
+  void shouldFoundAClusterWhenNoSeedEverAnswers() {
+    Node empty = startEmptyAndCutOff();
+    f.pass(300_000);
+    assertThat(empty.memory.nodes().isCaughtUp()).isTrue();
+  }
+
+  private Node startEmptyAndCutOff() {
+    Node empty = f.node("n4");
+    empty.hasSeeds = true;
+    empty.isCutOff = true;
+    empty.start();
+    f.pass(5_000);
+    return empty;
+  }
+
   private List<Node> start(String... ids) {
     List<Node> nodes = Stream.of(ids).map(id -> f.node(id).start()).toList();
     f.pass(5_000);
