@@ -97,20 +97,31 @@ final class SimCluster {
   static SimCluster stable(long seed, int size) {
     boolean large = size > 100;
     SimCluster cluster = new SimCluster(seed, GossipOptions.defaults(), Profile.LAN, large ? 3 : 1);
-    return large ? cluster.preload(size) : cluster.form(size);
+    cluster.add(size);
+    return cluster.startAll();
   }
 
   /** Starts nodes within a second, and runs until they are stable. */
   SimCluster form(int size) {
-    add(size).forEach(node -> time.later(random.nextLong(SECOND), node::start));
+    add(size);
+    return startWithinSecond();
+  }
+
+  /** Starts the nodes that were added, and runs until they are stable. */
+  SimCluster startAll() {
+    return nodes.size() > 100 ? preload() : startWithinSecond();
+  }
+
+  private SimCluster startWithinSecond() {
+    nodes.forEach(node -> time.later(random.nextLong(SECOND), node::start));
     run(20 + 2 * random.nextDouble());
     return this;
   }
 
-  private SimCluster preload(int size) {
+  private SimCluster preload() {
     long birth = wallSeconds();
     List<RosterSyncEntry> roster = new ArrayList<>();
-    for (SimNode node : add(size)) {
+    for (SimNode node : nodes) {
       roster.add(
           new RosterSyncEntry(
               node.info, birth, birth, GossipedNodeState.ALIVE, AccusationKind.SILENCE));
@@ -120,9 +131,12 @@ final class SimCluster {
       Frame sync = new Frame.Sync(new Frame.Speaker(sender.id, birth, birth), false, roster);
       node.start();
       node.membership.onFrame(sender.info.gossip(), sync, node.clock());
+    }
+    for (int i = 0; i < 150; i++) {
+      run(0.1);
       verdicts.clear(); // one for each pair of nodes would not fit in memory
     }
-    run(15 + random.nextDouble());
+    run(random.nextDouble());
     return this;
   }
 
@@ -135,12 +149,19 @@ final class SimCluster {
   }
 
   SimNode add(String id) {
+    return add(id, nextZone());
+  }
+
+  SimNode add(String id, String zone) {
     int number = nodes.size() + 1;
-    return add(id, new Endpoint("10.0." + number / 256 + "." + number % 256, PORT));
+    return add(id, zone, new Endpoint("10.0." + number / 256 + "." + number % 256, PORT));
   }
 
   SimNode add(String id, Endpoint at) {
-    String zone = zones <= 1 ? "" : "z" + nodes.size() % zones;
+    return add(id, nextZone(), at);
+  }
+
+  private SimNode add(String id, String zone, Endpoint at) {
     SimNode node = new SimNode(this, nodes.size(), new NodeInfo(id, zone, at, at, at, at, 1));
     nodes.add(node);
     byId.put(id, node);
@@ -149,6 +170,10 @@ final class SimCluster {
       seeds.add(at);
     }
     return node;
+  }
+
+  private String nextZone() {
+    return zones <= 1 ? "" : "z" + nodes.size() % zones;
   }
 
   /** Returns the latest node at this address. */

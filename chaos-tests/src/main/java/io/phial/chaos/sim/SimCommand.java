@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Spec;
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {"0:all invariants held", "1:an invariant was violated", "2:bad usage"})
 public final class SimCommand implements Callable<Integer> {
-  private static final int NODES_LIMIT = 500;
+  private static final int NODES_LIMIT = 1_000;
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -48,8 +49,21 @@ public final class SimCommand implements Callable<Integer> {
   @Option(
       names = "--nodes",
       paramLabel = "A..B",
-      description = "How many nodes, 3 to 500 (default ${DEFAULT-VALUE}).")
-  private String nodes = "5..50";
+      description = "How many nodes, up to 1000 (default 5..50; 2..100 with --promise).")
+  private String nodes = "";
+
+  @Option(
+      names = "--promise",
+      description =
+          "Let any share of the nodes fail, and check the promise of membership. Otherwise most nodes stay healthy.")
+  private boolean promise;
+
+  @Option(
+      names = "--loss",
+      paramLabel = "PERCENT",
+      description =
+          "With --promise: drop this share of all packets, 0 to 50, and only measure the times.")
+  private int lossPercent;
 
   @Option(names = "--narrate", description = "Print every event of a single seed.")
   private boolean narrate;
@@ -64,38 +78,98 @@ public final class SimCommand implements Callable<Integer> {
   private int threads = Runtime.getRuntime().availableProcessors();
 
   private final List<Result> results = new ArrayList<>();
+  private int brokenSeeds;
 
   @Override
   public Integer call() throws InterruptedException, ExecutionException {
+    if (nodes.isEmpty()) {
+      nodes = promise ? "2..100" : "5..50";
+    }
+    int least = promise ? 2 : 3;
     check(nodes.matches("\\d{1,9}(\\.\\.\\d{1,9})?"), "--nodes must be A..B, was " + nodes);
     String[] range = nodes.split("\\.\\.", -1);
     int min = Integer.parseInt(range[0]);
     int max = Integer.parseInt(range[range.length - 1]);
     int count = seeds != null ? seeds : seed != null ? 1 : 100;
     check(
-        min >= 3 && max >= min && max <= NODES_LIMIT,
-        "--nodes must be A..B with 3 <= A <= B <= " + NODES_LIMIT + ", was " + nodes);
+        min >= least && max >= min && max <= NODES_LIMIT,
+        "--nodes must be A..B with " + least + " <= A <= B <= " + NODES_LIMIT + ", was " + nodes);
     check(count >= 1, "--seeds must be 1 or more, was " + count);
+    check(lossPercent >= 0 && lossPercent <= 50, "--loss must be 0 to 50, was " + lossPercent);
+    check(promise || lossPercent == 0, "--loss requires --promise");
+    check(!promise || !json, "--json does not go with --promise");
     check(threads >= 1, "--threads must be 1 or more, was " + threads);
     check(!narrate || count == 1, "--narrate requires exactly one seed, got " + count);
     PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
     Consumer<String> log = narrate ? out::println : null;
+    if (promise) {
+      List<MembershipPromise.Result> all = new ArrayList<>();
+      play(
+          count,
+          next -> new MembershipPromise(next, min, max, lossPercent / 100.0, log).play(),
+          result -> {
+            all.add(result);
+            report(result.seed(), result.violations(), out);
+          });
+      out.println(
+          count
+              + " seeds, "
+              + min
+              + " to "
+              + max
+              + " nodes: "
+              + brokenSeeds
+              + " broke the promise");
+      out.println(
+          times("until no failed node is live", all, MembershipPromise.Result::completeSeconds));
+      out.println(
+          times("until all agree after healing", all, MembershipPromise.Result::agreedSeconds));
+      out.println(
+          times("with two majorities", all, MembershipPromise.Result::twoMajoritiesSeconds));
+    } else {
+      play(
+          count,
+          next -> new RandomRun(next, min, max, log).play(),
+          result -> {
+            results.add(result);
+            report(result.seed(), result.violations(), out);
+          });
+      out.println(summary(min, max));
+    }
+    out.flush();
+    return brokenSeeds == 0 ? 0 : 1;
+  }
+
+  private <T> void play(int count, LongFunction<T> run, Consumer<T> onResult)
+      throws InterruptedException, ExecutionException {
     ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {
-      List<Future<Result>> pending = new ArrayList<>();
+      List<Future<T>> pending = new ArrayList<>();
       for (int i = 0; i < count; i++) {
         long next = (seed == null ? 1 : seed) + i;
-        pending.add(pool.submit(() -> new RandomRun(next, min, max, log).play()));
+        pending.add(pool.submit(() -> run.apply(next)));
       }
-      for (Future<Result> future : pending) {
-        add(future.get(), out);
+      for (Future<T> future : pending) {
+        onResult.accept(future.get());
       }
     } finally {
       pool.shutdownNow();
     }
-    out.println(summary(min, max));
-    out.flush();
-    return results.stream().allMatch(result -> result.violations().isEmpty()) ? 0 : 1;
+  }
+
+  private static <T> String times(String title, List<T> all, ToDoubleFunction<T> seconds) {
+    double[] sorted = all.stream().mapToDouble(seconds).filter(it -> it > 0).sorted().toArray();
+    int count = sorted.length;
+    return count == 0
+        ? "time " + title + ": none"
+        : String.format(
+            Locale.ROOT,
+            "time %s, in %d seeds: median %.1f s, 99th percentile %.1f s, longest %.1f s",
+            title,
+            count,
+            sorted[count / 2],
+            sorted[count * 99 / 100],
+            sorted[count - 1]);
   }
 
   private void check(boolean holds, String message) {
@@ -104,13 +178,14 @@ public final class SimCommand implements Callable<Integer> {
     }
   }
 
-  private void add(Result result, PrintWriter out) {
-    results.add(result);
-    if (!result.violations().isEmpty()) {
-      out.println("seed " + result.seed() + " broke an invariant:");
-      result.violations().forEach(line -> out.println("  " + line));
+  private void report(long played, List<String> violations, PrintWriter out) {
+    if (!violations.isEmpty()) {
+      brokenSeeds++;
+      out.println("seed " + played + " broke an invariant:");
+      violations.forEach(line -> out.println("  " + line));
+      String mode = promise ? " --promise --loss " + lossPercent : "";
       out.println(
-          "  replay: phial-chaos sim --seed " + result.seed() + " --nodes " + nodes + " --narrate");
+          "  replay: phial-chaos sim --seed " + played + " --nodes " + nodes + mode + " --narrate");
       out.flush();
     }
   }

@@ -18,6 +18,10 @@ import static io.phial.common.Bounds.check;
  *     suspectPhi}
  * @param stabilityNanos how long a node must be UNREACHABLE before it is DEAD. A shorter pause
  *     never removes a node
+ * @param toleratedPauseNanos a node that stands still for this long stays live, 0 to an hour. A
+ *     hang is noticed that much later
+ * @param quorum how many nodes make a majority, or 0 for more than half of those that are neither
+ *     DEAD nor LEFT
  */
 public record GossipOptions(
     long tickNanos,
@@ -25,7 +29,9 @@ public record GossipOptions(
     int observers,
     double suspectPhi,
     double unreachablePhi,
-    long stabilityNanos) {
+    long stabilityNanos,
+    long toleratedPauseNanos,
+    int quorum) {
   /** Maximum roster size. Further nodes are rejected and counted. */
   public static final int NODES_MAX = 8192;
 
@@ -69,6 +75,49 @@ public record GossipOptions(
         "stabilityNanos",
         "one interval to an hour",
         stabilityNanos);
+    check(
+        toleratedPauseNanos >= 0 && toleratedPauseNanos <= 3600 * SECOND,
+        "toleratedPauseNanos",
+        "0 to an hour",
+        toleratedPauseNanos);
+    check(quorum >= 0 && quorum <= NODES_MAX, "quorum", "0 to " + NODES_MAX, quorum);
+  }
+
+  /** Creates options without a tolerated pause or a fixed quorum. */
+  public GossipOptions(
+      long tickNanos,
+      long intervalNanos,
+      int observers,
+      double suspectPhi,
+      double unreachablePhi,
+      long stabilityNanos) {
+    this(tickNanos, intervalNanos, observers, suspectPhi, unreachablePhi, stabilityNanos, 0, 0);
+  }
+
+  /** Returns a copy with another quorum. */
+  public GossipOptions withQuorum(int value) {
+    return new GossipOptions(
+        tickNanos,
+        intervalNanos,
+        observers,
+        suspectPhi,
+        unreachablePhi,
+        stabilityNanos,
+        toleratedPauseNanos,
+        value);
+  }
+
+  /** Returns a copy with another tolerated pause. */
+  public GossipOptions withToleratedPause(long nanos) {
+    return new GossipOptions(
+        tickNanos,
+        intervalNanos,
+        observers,
+        suspectPhi,
+        unreachablePhi,
+        stabilityNanos,
+        nanos,
+        quorum);
   }
 
   /**
@@ -92,9 +141,9 @@ public record GossipOptions(
     return 2 * intervalNanos;
   }
 
-  /** Minimum silence before UNREACHABLE: 2.5 intervals. */
+  /** Minimum silence before UNREACHABLE: 2.5 intervals plus the tolerated pause. */
   public long unreachableSilenceNanosMin() {
-    return 5 * intervalNanos / 2;
+    return 5 * intervalNanos / 2 + toleratedPauseNanos;
   }
 
   /** Minimum silence before DEAD: the stability time plus 4 intervals. */
