@@ -5,6 +5,7 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.phi.PhiModel;
 import io.phial.phi.SilenceLimits;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.LongSupplier;
 
@@ -13,8 +14,9 @@ import java.util.function.LongSupplier;
  * detector</i>, SRDS 2004), with the model of Phial's nodes. It needs no node and starts no thread.
  *
  * <p>It learns the interval, the jitter and the loss from the beats. Until the second beat, it
- * assumes an interval of 1 s. Silence counts from its creation, so a sender that never beats
- * becomes unavailable too. It cannot tell a pause of this JVM from the sender's silence.
+ * assumes the expected interval, which is 1 s unless you give one. Silence counts from its
+ * creation, so a sender that never beats becomes unavailable too. It cannot tell a pause of this
+ * JVM from the sender's silence.
  *
  * <p>Thread-safe.
  */
@@ -52,11 +54,31 @@ public final class PhiAccrualDetector {
    * @param nanoClock nanoseconds of a monotonic clock; called while the detector is locked
    */
   public PhiAccrualDetector(double threshold, LongSupplier nanoClock) {
+    this(threshold, Duration.ofSeconds(1), nanoClock);
+  }
+
+  /**
+   * Creates a detector for a sender whose interval is roughly known, so that a slow one is
+   * available while its first beats are due.
+   *
+   * @param expectedInterval 10 ms to a day
+   * @throws IllegalArgumentException if a value is out of range
+   */
+  public PhiAccrualDetector(double threshold, Duration expectedInterval) {
+    this(threshold, expectedInterval, System::nanoTime);
+  }
+
+  /** Like {@link #PhiAccrualDetector(double, Duration)}, with your own monotonic clock. */
+  public PhiAccrualDetector(double threshold, Duration expectedInterval, LongSupplier nanoClock) {
+    boolean isInRange =
+        expectedInterval.compareTo(Duration.ofMillis(10)) >= 0
+            && expectedInterval.compareTo(Duration.ofDays(1)) <= 0;
+    check(isInRange, "expectedInterval", "10 ms to a day", expectedInterval);
     check(threshold >= 0.5 && threshold <= 16, "threshold", "0.5 to 16", threshold);
     this.threshold = threshold;
     this.nanoClock = nanoClock;
     lastNanos = nanoClock.getAsLong();
-    PhiModel.start(state, 0, SECOND, lastNanos);
+    PhiModel.start(state, 0, expectedInterval.toNanos(), lastNanos);
   }
 
   /** Records that a heartbeat has just arrived. One within 5 ms of the last counts as its copy. */

@@ -5,6 +5,8 @@ import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -123,5 +125,20 @@ class PhiAccrualDetectorTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new PhiAccrualDetector(threshold))
         .withMessageContaining("threshold must be 0.5 to 16");
+  }
+
+  @Test
+  void shouldAwaitASlowSenderWhoseIntervalItWasTold() {
+    for (Duration interval : List.of(Duration.ofMinutes(1), Duration.ofDays(1))) {
+      long[] nanos = {0};
+      var slow = new PhiAccrualDetector(8, interval, () -> nanos[0]);
+      for (int beat = 0; beat < 5; beat++) {
+        nanos[0] += interval.toNanos();
+        assertThat(slow.isAvailable()).isTrue();
+        slow.heartbeat();
+      }
+      nanos[0] += 10 * interval.toNanos();
+      assertThat(slow.isAvailable()).isFalse();
+    }
   }
 }
