@@ -11,6 +11,7 @@ import io.phial.harness.Poll;
 import io.phial.membership.Member;
 import io.phial.membership.Membership;
 import io.phial.membership.MembershipOptions;
+import io.phial.membership.VertxMembership;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -74,7 +75,7 @@ final class LibraryClaims {
       List<Future<Membership>> joining = new ArrayList<>();
       for (int i = 1; i < size; i++) {
         var options = new MembershipOptions().setKey(LibraryMember.KEY).addSeed(seed);
-        joining.add(Membership.join(vertx, options.setPort(FIRST_PORT + i)));
+        joining.add(VertxMembership.join(vertx, options.setPort(FIRST_PORT + i)));
       }
       List<Membership> members = Future.all(joining).await().list();
       long startedNanos = System.nanoTime();

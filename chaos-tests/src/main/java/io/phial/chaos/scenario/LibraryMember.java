@@ -23,9 +23,9 @@ public final class LibraryMember {
         options.setPort(Endpoint.parse(parts[1]).port());
       }
     }
-    Membership cluster = Membership.join(options).await();
+    Membership cluster = Membership.join(options).join();
     cluster.listen(event -> print(event.member()));
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> cluster.close().await()));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> cluster.close().join()));
   }
 
   private static void print(Member member) {

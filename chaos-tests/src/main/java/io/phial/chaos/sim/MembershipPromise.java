@@ -45,6 +45,7 @@ final class MembershipPromise {
   /** The times are promised up to this size. */
   private static final int MEMBERS_MAX = 100;
 
+  private static final int SMALL_MAX = 16;
   private static final double STEP_SECONDS = 0.5;
   private static final int WAIT_SECONDS_MAX = 180;
 
@@ -86,8 +87,10 @@ final class MembershipPromise {
     this.seed = seed;
     this.loss = loss;
     random = new Random(new SplittableRandom(seed).nextLong());
-    // Each doubling of the size is equally likely.
-    size = (int) (sizeMin * Math.pow((sizeMax + 1.0) / sizeMin, random.nextDouble()));
+    // A large cluster costs as much as dozens of small ones.
+    int most =
+        sizeMin > SMALL_MAX || random.nextInt(10) == 0 ? sizeMax : Math.min(sizeMax, SMALL_MAX);
+    size = random.nextInt(sizeMin, most + 1);
     isTimed = loss == 0 && size <= MEMBERS_MAX;
     int quorum = random.nextBoolean() ? size / 2 + 1 : 0;
     cluster =
@@ -295,7 +298,8 @@ final class MembershipPromise {
         long atNanos = changedNanos[observer.index][subject.index];
         if (!hasFailed && !wantsRunning) {
           continue;
-        } else if (live.get(subject.index) == hasFailed) {
+        }
+        if (live.get(subject.index) == hasFailed) {
           return new Change(observer.id, subject.id, cluster.time.now(), true);
         } else if (atNanos > last.atNanos) {
           last = new Change(observer.id, subject.id, atNanos, false);

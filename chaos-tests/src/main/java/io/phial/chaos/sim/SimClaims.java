@@ -11,6 +11,7 @@ import io.phial.chaos.sim.SimCluster.Detection;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -121,6 +122,20 @@ class SimClaims {
         LASTING_FAULTS.parallelStream()
             .filter(fault -> fault.falseDeaths(claims.seed(), 600) > 0)
             .map(LastingFault::text)
+            .toList());
+  }
+
+  @Test
+  @Tag("network")
+  void promiseOfMembership(Claims claims) {
+    claims.none(
+        "simulated: runs of 200 that break the promise of membership while any share of 2 to 100 members fails",
+        "runs",
+        LongStream.range(claims.seed(), claims.seed() + 200)
+            .parallel()
+            .mapToObj(seed -> new MembershipPromise(seed, 2, 100, 0, null).play())
+            .filter(result -> !result.violations().isEmpty())
+            .map(result -> "seed " + result.seed() + ": " + result.violations())
             .toList());
   }
 }

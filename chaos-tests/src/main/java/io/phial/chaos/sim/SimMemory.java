@@ -6,8 +6,6 @@ import io.phial.core.memory.Batch;
 import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
-import io.phial.membership.MemberState;
-import io.phial.membership.net.GossipLoop;
 import io.phial.node.memory.Disk;
 import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
@@ -15,8 +13,6 @@ import io.phial.node.memory.Peers;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 
 /** Connects one real {@link Memory} with its node, as {@code NodeMemory} does. */
 final class SimMemory implements Loop, Disk, Peers {
@@ -85,12 +81,7 @@ final class SimMemory implements Loop, Disk, Peers {
 
   @Override
   public List<String> ids() {
-    GossipLoop.Snapshot now = process.gossip();
-    Set<String> ids = new TreeSet<>(process.store.memberIds());
-    now.members().forEach(member -> ids.remove(member.node().id()));
-    ids.addAll(now.ids(MemberState.ALIVE, MemberState.SUSPECT));
-    ids.remove(process.id);
-    return List.copyOf(ids);
+    return memory.nodes().peers(process.gossip(), process.store.memberIds());
   }
 
   @Override

@@ -17,7 +17,6 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.node.events.EventService;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.Mutes;
-import io.phial.node.gossip.SoleSurvivorCheck;
 import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
 import io.phial.node.routing.StoreMergeWatch;
@@ -80,7 +79,7 @@ final class SimProcess {
   private boolean isInMinority;
   private boolean isCatchingUp;
   private final List<PeerEvent> memberEvents = new ArrayList<>();
-  private final SoleSurvivorCheck survivor;
+
   private GossipLoop.Snapshot heard = GossipLoop.Snapshot.NONE;
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
   private long gossipNanos;
@@ -115,7 +114,7 @@ final class SimProcess {
     mergeWatch =
         new StoreMergeWatch(
             (task, millis) -> inbox.later(millis * MILLI, task), store, routing::reload);
-    survivor = new SoleSurvivorCheck(id, store::members, () -> heard);
+
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
     connector = new SimConnector(this);
@@ -161,7 +160,7 @@ final class SimProcess {
     alerts.start();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
-    inbox.every(SECOND, () -> survivor.onStep(heard.deaf(), clock()));
+
     inbox.every(CHECKPOINT_NANOS, this::checkpoint);
   }
 
@@ -247,7 +246,6 @@ final class SimProcess {
     if (memberEvents.isEmpty()
         && members.pausingVersion() == pausingVersion
         && members.isImpaired() == heard.impaired()
-        && members.isDeaf() == heard.deaf()
         && members.hasMajority() == heard.majority()
         && cluster.time.now() - gossipNanos < SECOND) {
       return;
@@ -259,10 +257,8 @@ final class SimProcess {
             members.members(node.clock()),
             members.isImpaired(),
             members.hasMajority(),
-            members.incarnation(),
-            members.isDeaf(),
-            false);
-    gossip = survivor.seen(heard);
+            members.incarnation());
+    gossip = memory.nodes().withMajority(heard, store.memberIds());
     memberEvents.forEach(this::handle);
     memberEvents.clear();
     pauseOrResume();

@@ -95,6 +95,16 @@ class BrokenCoreTest {
   }
 
   @Test
+  void shouldBreakThePromiseOfMembershipIfPingsDecideNothing(@TempDir Path classes)
+      throws Exception {
+    List<String> args = List.of("sim", "--promise", "--seeds", "20", "--nodes", "10");
+    Tool.Result result =
+        runBroken("gossip/Pinger", "peer.isLost |=", "peer.isLost &=", classes, args);
+    assertThat(result.output()).contains("completeness: ");
+    assertThat(result.exitCode()).isOne();
+  }
+
+  @Test
   void shouldShrinkAFindingAndPrintHowToReplayIt(@TempDir Path classes) throws Exception {
     String options = "--seeds 2 --clients services --gap 8s --faults freeze";
     Tool.Result found =

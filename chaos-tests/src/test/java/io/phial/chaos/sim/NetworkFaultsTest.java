@@ -115,11 +115,24 @@ class NetworkFaultsTest extends ScriptedCluster {
     warm(seed, 4);
     network(partition(List.of(n(1))));
     run(20);
-    assertImpaired(n(1), true);
+    assertImpaired(n(1), false);
+    assertState(List.of(n(1)), allBut(n(1)), UNREACHABLE);
     assertThat(n(1).membership.hasMajority()).isFalse();
     assertState(List.of(n(2)), List.of(n(1)), DEAD);
     assertAllAliveAfterHealing(12);
-    assertOnly(n(1));
+    assertVerdicts(UNREACHABLE).allMatch(v -> v.subject() == n(1) || v.observer() == n(1));
+    assertVerdicts(DEAD).allMatch(v -> v.subject() == n(1));
+  }
+
+  @Property
+  void shouldGiveUpANodeThatSendsButReceivesNothing(
+      @ForAll long seed, @ForAll @IntRange(min = 3, max = 9) int size) {
+    warm(seed, size);
+    network(cut((from, to) -> to == n(1)));
+    run(25);
+    assertState(allBut(n(1)), List.of(n(1)), DEAD);
+    assertAllAliveAfterHealing(12);
+    assertVerdicts(UNREACHABLE).allMatch(v -> v.subject() == n(1) || v.observer() == n(1));
   }
 
   /** A firewall REJECT looks like a closed port. The larger side must not be declared dead. */

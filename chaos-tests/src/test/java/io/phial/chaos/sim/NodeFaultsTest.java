@@ -15,7 +15,10 @@ import io.phial.chaos.sim.Network.Profile;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.gossip.PeerStatus;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -210,12 +213,52 @@ class NodeFaultsTest extends ScriptedCluster {
   }
 
   @Property
-  void shouldNotKillAloneInThree(@ForAll long seed) {
-    warm(seed, 3);
-    allBut(n(1)).forEach(SimNode::kill);
+  void shouldProveEveryCrashAlone(
+      @ForAll long seed, @ForAll @IntRange(min = 3, max = 16) int size) {
+    warm(seed, size);
+    List<SimNode> others = allBut(n(1));
+    others.forEach(SimNode::kill);
+    run(4);
+    assertState(List.of(n(1)), others, DEAD);
+  }
+
+  @Property
+  void shouldRemoveSilentNodesWithoutAMajority(@ForAll long seed) {
+    warm(seed, 10);
+    List<SimNode> others = allBut(n(1), n(2));
+    others.forEach(SimNode::powerOff);
+    run(60);
+    assertState(allBut(), others, UNREACHABLE);
+    others.forEach(node -> n(1).membership.declareGone(node.id, "removed", n(1).clock()));
+    run(15);
+    assertConverged();
+  }
+
+  @Property
+  void shouldDeclareNodesDeadWhoseObserversFailedWithThem(@ForAll long seed) {
+    warm(seed, 21);
+    List<SimNode> all = new ArrayList<>(allBut());
+    Collections.shuffle(all, new Random(seed));
+    all.subList(0, 10).forEach(SimNode::powerOff);
+    run(25);
+    assertConverged();
+  }
+
+  @Property
+  void shouldTolerateAPauseButNoLongerOne(
+      @ForAll long seed, @ForAll @IntRange(min = 2, max = 9) int size) {
+    start(
+        seed,
+        size,
+        GossipOptions.defaults().withToleratedPause(Scheduler.nanos(20)),
+        Network.Profile.LAN);
     run(20);
-    assertVerdicts(DEAD).isEmpty();
-    assertState(List.of(n(1)), List.of(n(2), n(3)), UNREACHABLE);
+    n(1).pause(Scheduler.nanos(20));
+    run(40);
+    assertVerdicts(UNREACHABLE, DEAD).isEmpty();
+    n(1).pause();
+    run(23);
+    assertState(allBut(n(1)), List.of(n(1)), UNREACHABLE);
   }
 
   /** An isolated node withdraws its accusations, but that is no evidence about the accused. */
@@ -234,7 +277,7 @@ class NodeFaultsTest extends ScriptedCluster {
   void shouldStartThoughItsOnlyPeerDiesAtOnce(@ForAll long seed) {
     start(seed, 2);
     run(0.9);
-    n(2).kill();
+    n(2).powerOff();
     run(20);
     assertImpaired(n(1), false);
     assertState(List.of(n(1)), List.of(n(2)), UNREACHABLE);

@@ -4,6 +4,7 @@ import io.phial.membership.LocalStatus;
 import io.phial.membership.Member;
 import io.phial.membership.Membership;
 import io.phial.membership.MembershipOptions;
+import io.phial.membership.VertxMembership;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
@@ -34,11 +35,7 @@ public final class FeedPoller extends VerticleBase {
       return;
     }
     MembershipOptions options =
-        new MembershipOptions()
-            .setId(args[0])
-            .setPort(Integer.parseInt(args[1]))
-            .setKey(key)
-            .setHealthCheck(Future::succeededFuture);
+        new MembershipOptions().setId(args[0]).setPort(Integer.parseInt(args[1])).setKey(key);
     List.of(args).subList(2, args.length).forEach(options::addSeed);
     Vertx vertx = Vertx.vertx();
     // Closing Vert.x says goodbye, so the others take over at once.
@@ -53,7 +50,8 @@ public final class FeedPoller extends VerticleBase {
 
   @Override
   public Future<?> start() {
-    return Membership.join(vertx, options).onSuccess(this::work);
+    options.setHealthCheck(VertxMembership.eventLoopCheck(vertx));
+    return VertxMembership.join(vertx, options).onSuccess(this::work);
   }
 
   private void work(Membership cluster) {

@@ -1,19 +1,18 @@
 package io.phial.membership;
 
-import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.VerticleBase;
 import io.vertx.core.internal.logging.Logger;
 import io.vertx.core.internal.logging.LoggerFactory;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Runs the application's health check, and reports its result. Runs on the gossip event loop. */
-final class HealthWatch {
+/** Runs the application's health check on a thread of its own, and reports its result. */
+final class HealthWatch extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(HealthWatch.class);
   private static final long STEP_MILLIS = 250;
   private static final int STEPS_PER_CHECK = 2;
@@ -21,43 +20,54 @@ final class HealthWatch {
   /** Unlike time, steps leave out a pause of the whole process, which gossip itself reports. */
   private static final int PATIENCE_STEPS = 4;
 
-  private final VertxInternal application;
-  private final Context checking;
-  private final Supplier<Future<?>> check;
+  private final ExecutorService thread = Executors.newSingleThreadExecutor(HealthWatch::daemon);
+  private final Supplier<CompletionStage<?>> check;
   private final Consumer<Boolean> onHealth;
-  private Future<?> result;
+
+  /** Completes with what is wrong, or with an empty text. */
+  private CompletableFuture<String> result = new CompletableFuture<>();
+
   private int steps;
   private String trouble = "";
 
-  HealthWatch(Vertx application, Supplier<Future<?>> check, Consumer<Boolean> onHealth) {
-    this.application = (VertxInternal) application;
-    this.checking = this.application.createEventLoopContext();
+  HealthWatch(Supplier<CompletionStage<?>> check, Consumer<Boolean> onHealth) {
     this.check = check;
     this.onHealth = onHealth;
-    this.result = run();
   }
 
-  /** Starts the steps on the Vert.x of gossip. */
-  void start(Vertx gossip) {
-    gossip.setTimer(
-        STEP_MILLIS,
-        id -> {
-          step();
-          start(gossip);
-        });
+  /** A check that hangs must not keep the JVM running. */
+  private static Thread daemon(Runnable task) {
+    Thread thread = new Thread(task, "phial-membership-health");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  @Override
+  public Future<?> start() {
+    run();
+    vertx.setTimer(STEP_MILLIS, id -> step());
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public Future<?> stop() {
+    thread.shutdownNow();
+    return Future.succeededFuture();
   }
 
   private void step() {
     steps++;
-    if (result.isComplete()) {
-      report(result.succeeded() ? "" : "the health check has failed: " + result.cause());
+    if (thread.isShutdown()) {
+      return;
+    } else if (result.isDone()) {
+      report(result.join());
       if (steps >= STEPS_PER_CHECK) {
-        steps = 0;
-        result = run();
+        run();
       }
     } else if (steps >= PATIENCE_STEPS) {
-      report("an event loop is blocked, or the health check takes over a second");
+      report("the health check takes over a second");
     }
+    vertx.setTimer(STEP_MILLIS, id -> step());
   }
 
   private void report(String now) {
@@ -68,22 +78,17 @@ final class HealthWatch {
     onHealth.accept(now.isEmpty());
   }
 
-  private Future<?> run() {
-    List<Future<Void>> answers = new ArrayList<>();
-    for (var loop : application.nettyEventLoopGroup()) {
-      Promise<Void> answer = Promise.promise();
-      loop.execute(answer::complete);
-      answers.add(answer.future());
-    }
-    Promise<Void> checked = Promise.promise();
-    Future.all(answers)
-        .onComplete(
-            all ->
-                checking.runOnContext(
-                    v ->
-                        Future.succeededFuture()
-                            .compose(none -> check.get().<Void>mapEmpty())
-                            .onComplete(checked)));
-    return checked.future();
+  private void run() {
+    steps = 0;
+    result =
+        CompletableFuture.supplyAsync(check, thread)
+            .thenCompose(
+                stage ->
+                    stage.thenApply(
+                        value ->
+                            Boolean.FALSE.equals(value)
+                                ? "the health check has returned false"
+                                : ""))
+            .exceptionally(e -> "the health check has failed: " + e.getCause());
   }
 }

@@ -1,6 +1,5 @@
 package io.phial.membership;
 
-import io.netty.util.NetUtil;
 import io.phial.Endpoint;
 import io.phial.common.DurationText;
 import io.phial.membership.gossip.GossipOptions;
@@ -12,25 +11,25 @@ import io.phial.membership.net.SeedResolver;
 import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.membership.wire.FormatLevels;
-import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.SealKind;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
-import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Takes a member from its options into the cluster. Blocks, so it needs a thread of its own. */
@@ -40,64 +39,89 @@ final class Joiner {
 
   private static final MisconfigurationReport.Names NAMES =
       new MisconfigurationReport.Names(
-          "the key", "the seeds", "the key", "id", "the seeds", "the port");
+          "the key and the cluster's name",
+          "the cluster's name",
+          "the key",
+          "id",
+          "the seeds",
+          "the port");
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration ROSTER_WAIT = Duration.ofSeconds(2);
   private static final long POLL_MILLIS = 20;
 
+  /** No step waits this long for other members, so the event loop must be broken. */
+  private static final Duration STEP_WAIT = Duration.ofMinutes(1);
+
+  /** A port that was free for TCP a moment ago may be taken by now, or for UDP. */
+  private static final int FREE_PORT_TRIES = 10;
+
   /** The parts of a running member. */
-  record Joined(Vertx vertx, GossipLoop loop, MemberList list, MisconfigurationReport problems) {}
+  record Joined(
+      Vertx vertx,
+      GossipLoop loop,
+      MemberList list,
+      MisconfigurationReport problems,
+      CurrentKeyRing keys,
+      SeedResolver seeds,
+      LocalAddress address) {}
 
   private final MembershipOptions options;
-  private final VertxInternal application;
+  private final BooleanSupplier isCancelled;
   private final SeedResolver names;
   private final long deadlineNanos;
   private final MisconfigurationReport problems = new MisconfigurationReport(NAMES);
+  private volatile @Nullable Throwable loopFailure;
 
-  Joiner(MembershipOptions options, VertxInternal application) {
-    this.application = application;
+  Joiner(MembershipOptions options, BooleanSupplier isCancelled) {
+    this.isCancelled = isCancelled;
     this.options = options;
     this.names = new SeedResolver(options.seedEndpoints(), InetAddress::getAllByName);
     this.deadlineNanos = System.nanoTime() + options.getJoinTimeout().toNanos();
   }
 
   /** Creates a Vert.x with one event loop, which writes no files. */
-  static Vertx smallVertx() {
+  private static Vertx smallVertx() {
     return Vertx.vertx(
         new VertxOptions()
             .setEventLoopPoolSize(1)
+            .setWorkerPoolSize(1)
+            .setInternalBlockingPoolSize(1)
             .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));
   }
 
-  Joined join() throws InterruptedException {
+  Joined join() throws IOException, InterruptedException {
     List<Endpoint> seeds = resolveSeeds();
-    NodeInfo self = self(seeds);
-    MemberList list = new MemberList(self.id());
-    var keys =
-        new CurrentKeyRing(KeyRing.of(1, options.key().digest()), () -> GossipSeal.salt(self.id()));
-    var setup =
-        new GossipLoop.Setup(
-            GossipOptions.defaults(), CLUSTER, SealKind.SEALED, keys, self.gossip(), IDLE_TIMEOUT);
-    GossipLoop loop = new GossipLoop(setup, self, 0, problems, list);
     // An event loop of the application could be blocked, and the member would then look dead.
-    Vertx vertx = smallVertx();
+    Vertx vertx = smallVertx().exceptionHandler(e -> loopFailure = e);
     boolean hasJoined = false;
     try {
-      listen(vertx, loop, self.gossip());
+      Joined joined = listen(vertx, seeds, options.getPort() == 0 ? FREE_PORT_TRIES : 1);
+      GossipLoop loop = joined.loop;
       BooleanSupplier isChecked = watchHealth(vertx, loop);
-      names.follow(vertx, loop::seeds);
-      findPeers(loop, seeds, self.gossip());
+      UnaryOperator<List<Endpoint>> asKnown =
+          all -> all.stream().map(joined.address::asKnown).toList();
+      Future<Void> discovered = loop.discover(asKnown.apply(seeds), false);
+      names.follow(vertx, now -> loop.seeds(asKnown.apply(now)));
+      await(discovered);
+      findPeers(loop, seeds, joined.address.advertised());
       await(isChecked, System.nanoTime() + ROSTER_WAIT.toNanos());
       loop.join();
-      int expected = loop.hasFound() ? 2 : 1;
-      await(() -> !list.members().isEmpty(), System.nanoTime() + Duration.ofDays(1).toNanos());
-      await(() -> list.members().size() >= expected, System.nanoTime() + ROSTER_WAIT.toNanos());
-      new LonelinessCheck(self.id(), problems, System.nanoTime()).start(vertx, loop, names);
+      awaitStep(() -> !joined.list.members().isEmpty());
+      await(
+          () ->
+              !loop.hasFound() || joined.list.members().stream().filter(Member::isLive).count() > 1,
+          System.nanoTime() + ROSTER_WAIT.toNanos());
+      new LonelinessCheck(joined.list.self().id(), problems, System.nanoTime())
+          .start(vertx, loop, names);
+      vertx.exceptionHandler(null);
       hasJoined = true;
-      return new Joined(vertx, loop, list, problems);
+      return joined;
     } finally {
       if (!hasJoined) {
-        vertx.close().await();
+        // The caller may try the same port again at once.
+        CountDownLatch closed = new CountDownLatch(1);
+        vertx.close().onComplete(done -> closed.countDown());
+        closed.await(STEP_WAIT.toSeconds(), TimeUnit.SECONDS);
       }
     }
   }
@@ -116,74 +140,58 @@ final class Joiner {
     return seeds;
   }
 
-  private NodeInfo self(List<Endpoint> seeds) {
-    // The name of an interface means nothing on another machine.
-    String host = NetUtil.toAddressString(address(seeds));
+  private NodeInfo self(Endpoint gossip) {
     String given = options.getId();
-    String id = given != null ? given : host.replace(':', '_') + "-" + options.getPort();
+    String id = given != null ? given : gossip.host().replace(':', '_') + "-" + gossip.port();
     Announcement first =
         Announcement.NONE
             .withMetadata(options.getMetadata())
             .withHealth(options.getHealthCheck() == null);
-    Endpoint gossip = new Endpoint(host, options.getPort());
+
     return new NodeInfo(id, "", gossip, null, null, null, 0, 1, FormatLevels.SUPPORTED, first);
   }
 
-  private InetAddress address(List<Endpoint> seeds) {
-    String host = options.getHost();
-    if (host != null) {
-      return given(host);
-    } else if (seeds.isEmpty()) {
-      return InetAddress.getLoopbackAddress();
+  private Joined listen(Vertx vertx, List<Endpoint> seeds, int tries)
+      throws IOException, InterruptedException {
+    LocalAddress address = LocalAddress.of(options, seeds);
+    NodeInfo self = self(address.advertised());
+    MemberList list = new MemberList(self.id());
+    var keys = new CurrentKeyRing(options.keys(), () -> GossipSeal.salt(self.id()));
+    GossipOptions timing =
+        GossipOptions.defaults()
+            .withQuorum(options.getQuorum())
+            .withToleratedPause(options.getToleratedPause().toNanos());
+    var setup =
+        new GossipLoop.Setup(
+            timing,
+            CLUSTER + "/" + options.getClusterName(),
+            SealKind.SEALED,
+            keys,
+            address.bind(),
+            IDLE_TIMEOUT);
+    // A member keeps no incarnation on a disk, and may join twice within a second.
+    GossipLoop loop = new GossipLoop(setup, self, System.currentTimeMillis(), problems, list);
+    Future<?> listening = vertx.deployVerticle(loop);
+    awaitStep(listening::isComplete);
+    if (!(listening.cause() instanceof IOException e)) {
+      await(listening);
+      return new Joined(vertx, loop, list, problems, keys, names, address);
+    } else if (tries > 1) {
+      return listen(vertx, seeds, tries - 1);
+    } else {
+      throw new JoinException(
+          "cannot listen at "
+              + address.bind()
+              + ": "
+              + e.getMessage()
+              + "; choose another port, or check that the host is an address of this machine",
+          e);
     }
-    for (Endpoint seed : seeds) {
-      InetAddress source = sourceFor(seed);
-      if (source != null) {
-        return source;
-      }
-    }
-    throw new JoinException(
-        "this machine has no route to " + seeds + ": check the seeds, or set the host");
-  }
-
-  private static InetAddress given(String host) {
-    try {
-      InetAddress address = InetAddress.getByName(host);
-      if (address.isAnyLocalAddress()) {
-        throw new JoinException(
-            "the other members cannot send to host " + host + ": set one address, or no host");
-      }
-      return address;
-    } catch (UnknownHostException e) {
-      throw new JoinException("host " + host + " has no address: check it, or set no host", e);
-    }
-  }
-
-  /** Connecting a datagram socket sends nothing, but makes the kernel choose a route. */
-  private static @Nullable InetAddress sourceFor(Endpoint seed) {
-    try (DatagramSocket socket = new DatagramSocket()) {
-      socket.connect(new InetSocketAddress(seed.host(), seed.port()));
-      return socket.getLocalAddress().isAnyLocalAddress() ? null : socket.getLocalAddress();
-    } catch (IOException e) {
-      return null;
-    }
-  }
-
-  private static void listen(Vertx vertx, GossipLoop loop, Endpoint at) {
-    String advice = "; choose another port, or check that the host is an address of this machine";
-    vertx
-        .deployVerticle(loop)
-        .recover(
-            e ->
-                Future.failedFuture(
-                    new JoinException(
-                        "cannot listen at " + at + ": " + e.getMessage() + advice, e)))
-        .await();
   }
 
   /** Returns whether the first result is in, so that a healthy member joins as such. */
-  private BooleanSupplier watchHealth(Vertx vertx, GossipLoop loop) {
-    Supplier<Future<?>> check = options.getHealthCheck();
+  private BooleanSupplier watchHealth(Vertx vertx, GossipLoop loop) throws InterruptedException {
+    Supplier<CompletionStage<?>> check = options.getHealthCheck();
     AtomicBoolean isChecked = new AtomicBoolean(check == null);
     if (check != null) {
       Consumer<Boolean> onHealth =
@@ -191,7 +199,7 @@ final class Joiner {
             loop.announce(now -> now.isHealthy() == isHealthy ? now : now.withHealth(isHealthy));
             isChecked.set(true);
           };
-      new HealthWatch(application, check, onHealth).start(vertx);
+      await(vertx.deployVerticle(new HealthWatch(check, onHealth)));
     }
     return isChecked::get;
   }
@@ -199,7 +207,7 @@ final class Joiner {
   /** Only a seed may found the cluster. Otherwise a wrong address would make a second one. */
   private void findPeers(GossipLoop loop, List<Endpoint> seeds, Endpoint own)
       throws InterruptedException {
-    loop.discover(seeds, false).await();
+
     BooleanSupplier mayFound = () -> seeds.isEmpty() || loop.isSeed(own);
     await(() -> loop.hasFound() || loop.isRefused() || mayFound.getAsBoolean(), deadlineNanos);
     if (!loop.hasFound() && loop.isRefused()) {
@@ -215,7 +223,21 @@ final class Joiner {
               + own
               + " to its seeds");
     }
-    loop.confirmId().await();
+    await(loop.confirmId());
+  }
+
+  private void await(Future<?> step) throws InterruptedException {
+    awaitStep(step::isComplete);
+    if (step.failed()) {
+      throw new CompletionException(step.cause());
+    }
+  }
+
+  private void awaitStep(BooleanSupplier isDone) throws InterruptedException {
+    await(isDone, System.nanoTime() + STEP_WAIT.toNanos());
+    if (!isDone.getAsBoolean()) {
+      throw new JoinException("the thread of gossip has not answered for a minute");
+    }
   }
 
   private void await(BooleanSupplier condition, long untilNanos) throws InterruptedException {
@@ -226,9 +248,11 @@ final class Joiner {
     checkOpen();
   }
 
-  void checkOpen() {
-    if (application.closeFuture().isClosed()) {
-      throw new JoinException("Vert.x was closed before the member had joined");
+  private void checkOpen() {
+    if (loopFailure != null) {
+      throw new CompletionException(loopFailure);
+    } else if (isCancelled.getAsBoolean()) {
+      throw new JoinException("the join was cancelled");
     }
   }
 }

@@ -1,86 +1,77 @@
 package io.phial.membership;
 
-import static io.phial.common.Bounds.check;
-
+import io.phial.Endpoint;
 import io.phial.membership.net.GossipLoop;
-import io.vertx.core.Closeable;
-import io.vertx.core.Context;
-import io.vertx.core.Future;
-import io.vertx.core.Handler;
-import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/** A member that has joined: its gossip, its list, and the application's Vert.x. */
+/** A member that has joined: its gossip, its list, and the thread of its handlers. */
 final class LocalMember implements Membership {
-  private final VertxInternal application;
-  private final boolean ownsApplication;
+  private static final long POLL_MILLIS = 50;
+  private static final int NAMED_MAX = 10;
+
+  private final MembershipOptions options;
   private final Joiner.Joined gossip;
   private final MemberList list;
+  private final ExecutorService ownThread =
+      Executors.newSingleThreadExecutor(task -> new Thread(task, "phial-membership-handlers"));
+  private final Executor handlers;
   private final AtomicBoolean isClosing = new AtomicBoolean();
-  private final Promise<Void> closed = Promise.promise();
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final Set<Runnable> unanswered = ConcurrentHashMap.newKeySet();
 
-  /** Vert.x holds its hooks only weakly. */
-  private final Closeable hook = done -> leave().onComplete(done);
-
-  private LocalMember(Vertx application, boolean ownsApplication, Joiner.Joined gossip) {
-    this.application = (VertxInternal) application;
-    this.ownsApplication = ownsApplication;
+  private LocalMember(MembershipOptions options, Joiner.Joined gossip) {
+    this.options = options;
     this.gossip = gossip;
     this.list = gossip.list();
+    this.handlers = Objects.requireNonNullElse(options.getExecutor(), ownThread);
   }
 
-  static Future<Membership> join(@Nullable Vertx vertx, MembershipOptions given) {
-    MembershipOptions options = new MembershipOptions(given);
-    check(!options.key().isEmpty(), "key", "set with setKey", "missing");
-    Promise<Membership> joined = Promise.promise();
+  /** Always completes the result. Whoever completes it sooner ends the join. */
+  static void join(MembershipOptions options, CompletableFuture<Membership> result) {
     // Looking up names and creating a Vert.x both block.
-    new Thread(() -> start(vertx, options, joined), "phial-membership-join").start();
-    return onCallersContext(joined.future());
+    new Thread(() -> start(options, result), "phial-membership-join").start();
   }
 
-  private static void start(
-      @Nullable Vertx given, MembershipOptions options, Promise<Membership> joined) {
-    Vertx application = given == null ? Joiner.smallVertx() : given;
-    LocalMember member = null;
+  private static void start(MembershipOptions options, CompletableFuture<Membership> result) {
     try {
-      Joiner joiner = new Joiner(options, (VertxInternal) application);
-      member = new LocalMember(application, given == null, joiner.join());
-      member.tieToApplication();
-      // A Vert.x that has just been closed ignores the hook.
-      joiner.checkOpen();
-    } catch (RuntimeException | InterruptedException e) {
-      if (member != null) {
-        member.leave().await();
-      } else if (given == null) {
-        application.close().await();
+      LocalMember member = new LocalMember(options, new Joiner(options, result::isDone).join());
+      if (!result.complete(member)) {
+        var unused = member.close();
       }
-      joined.fail(e instanceof JoinException ? e : new JoinException("cannot join: " + e, e));
-      return;
+    } catch (Throwable e) {
+      result.completeExceptionally(explain(e));
     }
-    joined.complete(member);
   }
 
-  private void tieToApplication() {
-    application.addCloseHook(hook);
-    // This keeps the hook from being collected, even if the application drops this member.
-    gossip.loop().hold(hook);
-  }
-
-  private static <T> Future<T> onCallersContext(Future<T> future) {
-    Context caller = Vertx.currentContext();
-    return caller == null ? future : Future.fromCompletionStage(future.toCompletionStage(), caller);
-  }
-
-  private Context handlerContext() {
-    Context caller = Vertx.currentContext();
-    return caller == null ? application.createWorkerContext() : caller;
+  private static Throwable explain(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof LinkageError) {
+        return new JoinException(
+            "phial-membership needs Vert.x 5.1 or later and Netty 4.2; beside other versions, use phial-membership-shaded: "
+                + cause,
+            cause);
+      } else if (cause instanceof JoinException) {
+        return cause;
+      }
+    }
+    return new JoinException("cannot join: " + failure, failure);
   }
 
   @Override
@@ -94,13 +85,13 @@ final class LocalMember implements Membership {
   }
 
   @Override
-  public Optional<Member> ownerOf(String key) {
-    return list.ownerOf(key);
+  public Optional<Member> ownerOf(String key, Predicate<Member> isCandidate) {
+    return list.ownerOf(key, isCandidate);
   }
 
   @Override
-  public Subscription listen(Handler<MemberEvent> handler) {
-    return list.listen(handlerContext(), handler);
+  public Subscription listen(Consumer<MemberEvent> handler) {
+    return list.listen(handlers, handler);
   }
 
   @Override
@@ -109,8 +100,8 @@ final class LocalMember implements Membership {
   }
 
   @Override
-  public Subscription listenToStatus(Handler<LocalStatus> handler) {
-    return list.listenToStatus(handlerContext(), handler);
+  public Subscription listenToStatus(Consumer<LocalStatus> handler) {
+    return list.listenToStatus(handlers, handler);
   }
 
   @Override
@@ -122,30 +113,121 @@ final class LocalMember implements Membership {
   }
 
   @Override
-  public List<String> problems() {
-    return gossip.problems().present(System.nanoTime());
+  public void updateKeys(String primary, String... accepted) {
+    gossip.keys().ring(new MembershipOptions().setKey(primary, accepted).keys());
   }
 
   @Override
-  public Future<Void> close() {
-    application.removeCloseHook(hook);
-    Future<Void> left = leave();
-    // The caller's context may be one of those that end now.
-    return ownsApplication ? left : onCallersContext(left);
+  public CompletableFuture<Boolean> remove(String id) {
+    return ask(
+        result ->
+            gossip
+                .loop()
+                .declareGone(id, "the application has removed it")
+                .onSuccess(result::complete));
   }
 
-  private Future<Void> leave() {
+  @Override
+  public CompletableFuture<Void> addSeed(String seed) {
+    Endpoint address = options.parse("seed", seed);
+    gossip.seeds().add(address);
+    long endNanos = System.nanoTime() + options.getJoinTimeout().toNanos();
+    return ask(result -> awaitSeed(address, endNanos, result));
+  }
+
+  private void awaitSeed(Endpoint seed, long endNanos, CompletableFuture<Void> result) {
+    List<InetSocketAddress> addresses =
+        gossip.seeds().addressesOf(seed).stream()
+            .map(gossip.address()::asKnown)
+            .map(MemberList::addressOf)
+            .toList();
+    if (members().stream().anyMatch(it -> it.isLive() && addresses.contains(it.address()))) {
+      result.complete(null);
+    } else if (System.nanoTime() - endNanos >= 0) {
+      String known =
+          problems().stream().map(problem -> "; " + problem).collect(Collectors.joining());
+      result.completeExceptionally(
+          new JoinException("no live member has answered at " + seed + known));
+    } else if (!result.isDone()) {
+      gossip.vertx().setTimer(POLL_MILLIS, timer -> awaitSeed(seed, endNanos, result));
+    }
+  }
+
+  /**
+   * Returns a result that also ends when this member closes, and runs no caller's code in gossip.
+   */
+  private <T> CompletableFuture<T> ask(Consumer<CompletableFuture<T>> request) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable fail =
+        () -> result.completeExceptionally(new IllegalStateException("this member is closed"));
+    unanswered.add(fail);
+    if (isClosing.get()) {
+      fail.run();
+    } else {
+      request.accept(result);
+    }
+    return result.whenCompleteAsync((value, failure) -> unanswered.remove(fail));
+  }
+
+  @Override
+  public List<String> problems() {
+    if (isClosing.get()) {
+      return List.of();
+    }
+    List<String> problems = new ArrayList<>(gossip.problems().present(System.nanoTime()));
+    List<String> withoutTcp = gossip.loop().withoutTcp();
+    if (!withoutTcp.isEmpty()) {
+      problems.add(
+          "this member cannot connect to "
+              + some(withoutTcp)
+              + " over TCP, so joins and crashes show late: open the port for TCP too");
+    }
+    if (status() == LocalStatus.MINORITY) {
+      List<String> missing =
+          members().stream()
+              .filter(it -> it.state() == MemberState.UNREACHABLE)
+              .map(Member::id)
+              .toList();
+      problems.add(
+          options.getQuorum() > 0
+              ? "this member reaches fewer members than the quorum of " + options.getQuorum()
+              : "this member reaches no majority; remove those of "
+                  + some(missing)
+                  + " that will not return");
+    }
+    if (members().stream().noneMatch(Member::isLive)) {
+      problems.add("no key has an owner, because no member in reach passes its health check");
+    }
+    return problems;
+  }
+
+  private static String some(List<String> ids) {
+    return ids.size() <= NAMED_MAX ? ids.toString() : ids.subList(0, NAMED_MAX) + " and others";
+  }
+
+  @Override
+  public Map<String, Long> counters() {
+    Map<String, Long> counters = new TreeMap<>(gossip.loop().counts().totals());
+    counters.put("members.refused", gossip.loop().turnedAway());
+    counters.putAll(list.counters());
+    return Collections.unmodifiableMap(counters);
+  }
+
+  @Override
+  public CompletableFuture<Void> close() {
     if (isClosing.compareAndSet(false, true)) {
       list.onClosed();
+      unanswered.forEach(Runnable::run);
       GossipLoop loop = gossip.loop();
-      Supplier<Future<Void>> closeApplication =
-          ownsApplication ? application::close : Future::succeededFuture;
       loop.leave()
-          .andThen(left -> list.cancelHandlers())
+          .andThen(
+              left -> {
+                list.cancelHandlers();
+                ownThread.shutdown();
+              })
           .eventually(gossip.vertx()::close)
-          .eventually(closeApplication)
-          .onComplete(closed);
+          .onComplete(done -> closed.completeAsync(() -> null));
     }
-    return closed.future();
+    return closed.copy();
   }
 }

@@ -2,9 +2,12 @@ package io.phial.membership;
 
 /** How this member stands in its cluster. */
 public enum LocalStatus {
-  /** It reaches more than half of the members that are neither DEAD nor LEFT, itself included. */
+  /**
+   * It reaches the {@linkplain MembershipOptions#setQuorum quorum}, itself included. Without one,
+   * it reaches more than half of the members that it lists as neither DEAD nor LEFT.
+   */
   MAJORITY,
-  /** It reaches half of them or fewer. The others may be running, and may have taken its keys. */
+  /** It reaches fewer. The others may be running, and may have taken its keys. */
   MINORITY,
   /**
    * The others had declared it DEAD, for example during a long pause, so they took its keys. It has

@@ -1,32 +1,32 @@
 package io.phial.membership;
 
-import io.vertx.core.Context;
-import io.vertx.core.Handler;
 import io.vertx.core.internal.logging.Logger;
 import io.vertx.core.internal.logging.LoggerFactory;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Takes values to one handler on its context, in order. The sender never waits. Thread-safe. */
+/** Takes values to one handler on an executor, in order. The sender never waits. Thread-safe. */
 final class Mailbox<T> implements Subscription {
   static final int WAITING_MAX = 10_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
 
-  private final Context context;
-  private final Handler<T> handler;
+  private final Executor executor;
+  private final Consumer<T> handler;
   private final Supplier<Collection<T>> present;
   private final Queue<T> waiting = new ArrayDeque<>();
   private boolean isScheduled;
   private boolean isCancelled;
 
   /** The handler gets the present values first, and again in place of too many changes. */
-  Mailbox(Context context, Handler<T> handler, Supplier<Collection<T>> present) {
-    this.context = context;
+  Mailbox(Executor executor, Consumer<T> handler, Supplier<Collection<T>> present) {
+    this.executor = executor;
     this.handler = handler;
     this.present = present;
   }
@@ -61,14 +61,14 @@ final class Mailbox<T> implements Subscription {
     waiting.clear();
   }
 
-  private void schedule() {
+  synchronized void schedule() {
     if (!isScheduled && !waiting.isEmpty()) {
       isScheduled = true;
       try {
-        context.runOnContext(v -> deliver());
+        executor.execute(this::deliver);
       } catch (RejectedExecutionException e) {
-        // The handler's Vert.x is closed.
-        cancel();
+        // It may only be full, so the next change or snapshot tries again.
+        isScheduled = false;
       }
     }
   }
@@ -77,7 +77,7 @@ final class Mailbox<T> implements Subscription {
     T value = take();
     try {
       if (value != null) {
-        handler.handle(value);
+        handler.accept(value);
       }
     } catch (RuntimeException e) {
       LOG.error("a membership handler failed; it gets the next event", e);

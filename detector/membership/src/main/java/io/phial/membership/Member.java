@@ -1,6 +1,6 @@
 package io.phial.membership;
 
-import io.phial.Endpoint;
+import java.net.InetSocketAddress;
 import java.util.Map;
 
 /**
@@ -16,7 +16,7 @@ import java.util.Map;
  */
 public record Member(
     String id,
-    Endpoint address,
+    InetSocketAddress address,
     MemberState state,
     double phi,
     String reason,

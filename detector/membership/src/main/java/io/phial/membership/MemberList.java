@@ -1,29 +1,35 @@
 package io.phial.membership;
 
-import io.phial.common.Nanos;
+import io.netty.util.NetUtil;
+import io.phial.Endpoint;
 import io.phial.common.Xxh64;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
-import io.vertx.core.Context;
-import io.vertx.core.Handler;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what gossip knows into members, and tells the handlers of each change. Thread-safe. */
 final class MemberList implements GossipLoop.Listener {
-  private static final long CUT_OFF_NANOS = 3 * Nanos.SECOND;
 
   private final String selfId;
   private final NavigableMap<String, Member> byId = new TreeMap<>();
@@ -32,7 +38,7 @@ final class MemberList implements GossipLoop.Listener {
   private volatile List<Member> members = List.of();
   private volatile LocalStatus status = LocalStatus.MAJORITY;
   private volatile boolean isClosed;
-  private boolean isDeaf;
+  private final Map<MemberState, Long> verdicts = new EnumMap<>(MemberState.class);
 
   MemberList(String selfId) {
     this.selfId = selfId;
@@ -50,28 +56,29 @@ final class MemberList implements GossipLoop.Listener {
     return status;
   }
 
-  Optional<Member> ownerOf(String key) {
+  Optional<Member> ownerOf(String key, Predicate<Member> isCandidate) {
     return isClosed
         ? Optional.empty()
         : members.stream()
             .filter(Member::isLive)
+            .filter(isCandidate)
             .max(Comparator.comparingLong(it -> Xxh64.hash(key, Xxh64.hash(it.id(), 0))));
   }
 
-  synchronized Subscription listen(Context context, Handler<MemberEvent> handler) {
+  synchronized Subscription listen(Executor executor, Consumer<MemberEvent> handler) {
     // What each handler was told is kept on its side, so that it stays true after skipped events.
     Map<String, Member> told = new HashMap<>();
-    Handler<Member> changes =
+    Consumer<Member> changes =
         member -> {
           Member previous = told.put(member.id(), member);
           if (told.size() > 2 * members.size()) {
             forgetUnlisted(told);
           }
           if (isChange(previous, member)) {
-            handler.handle(new MemberEvent(member, previous));
+            handler.accept(new MemberEvent(member, previous));
           }
         };
-    return add(listeners, new Mailbox<>(context, changes, byId::values));
+    return add(listeners, new Mailbox<>(executor, changes, byId::values));
   }
 
   private void forgetUnlisted(Map<String, Member> told) {
@@ -80,8 +87,8 @@ final class MemberList implements GossipLoop.Listener {
     told.values().removeIf(member -> !member.isLive() && !listed.contains(member.id()));
   }
 
-  synchronized Subscription listenToStatus(Context context, Handler<LocalStatus> handler) {
-    return add(statusListeners, new Mailbox<>(context, handler, () -> List.of(status)));
+  synchronized Subscription listenToStatus(Executor executor, Consumer<LocalStatus> handler) {
+    return add(statusListeners, new Mailbox<>(executor, handler, () -> List.of(status)));
   }
 
   private static <T> Subscription add(List<Mailbox<T>> all, Mailbox<T> mailbox) {
@@ -105,7 +112,8 @@ final class MemberList implements GossipLoop.Listener {
     if (isClosed) {
       return;
     }
-    isDeaf = now.deaf() && now.members().stream().noneMatch(this::wasHeardLately);
+    listeners.forEach(Mailbox::schedule);
+    statusListeners.forEach(Mailbox::schedule);
     Set<String> listed = new HashSet<>();
     for (PeerStatus peer : now.members()) {
       listed.add(peer.node().id());
@@ -113,18 +121,19 @@ final class MemberList implements GossipLoop.Listener {
     }
     byId.keySet().retainAll(listed);
     members = List.copyOf(byId.values());
-    LocalStatus next = now.majority() && !isDeaf ? LocalStatus.MAJORITY : LocalStatus.MINORITY;
+    LocalStatus next = now.majority() ? LocalStatus.MAJORITY : LocalStatus.MINORITY;
     if (next != status) {
       status = next;
       statusListeners.removeIf(it -> !it.offer(next));
     }
   }
 
-  /** While many members join, those that this one observes may not know yet that it does. */
-  private boolean wasHeardLately(PeerStatus peer) {
-    return !peer.node().id().equals(selfId)
-        && peer.silenceNanos() >= 0
-        && peer.silenceNanos() < CUT_OFF_NANOS;
+  synchronized Map<String, Long> counters() {
+    return Stream.of(MemberState.values())
+        .collect(
+            Collectors.toMap(
+                state -> "verdicts." + state.name().toLowerCase(Locale.ROOT),
+                state -> verdicts.getOrDefault(state, 0L)));
   }
 
   /** Lists this member as LEFT. Nothing changes after that. */
@@ -141,25 +150,27 @@ final class MemberList implements GossipLoop.Listener {
     statusListeners.forEach(Mailbox::cancel);
   }
 
-  private Member toMember(NodeInfo node, MemberState state, double phi, String reason) {
+  private static Member toMember(NodeInfo node, MemberState state, double phi, String reason) {
     Map<String, String> metadata = node.announcement().metadata();
-    Member member = new Member(node.id(), node.gossip(), state, phi, reason, metadata);
-    String why;
-    if (!member.isLive()) {
-      return member;
-    } else if (!node.announcement().isHealthy()) {
-      why = "its own health check does not pass";
-    } else if (isDeaf && !node.id().equals(selfId)) {
-      // Gossip then accuses nobody, because the fault may be here. The peer is still of no use.
-      why = "this member hears no other member";
-    } else {
-      return member;
-    }
-    return new Member(node.id(), node.gossip(), MemberState.UNREACHABLE, phi, why, metadata);
+    Member member = new Member(node.id(), addressOf(node.gossip()), state, phi, reason, metadata);
+    String why = "its own health check does not pass";
+    return member.isLive() && !node.announcement().isHealthy()
+        ? new Member(node.id(), member.address(), MemberState.UNREACHABLE, phi, why, metadata)
+        : member;
+  }
+
+  /** Never looks a name up. */
+  static InetSocketAddress addressOf(Endpoint numeric) {
+    return new InetSocketAddress(
+        NetUtil.createInetAddressFromIpAddressString(numeric.host()), numeric.port());
   }
 
   private void put(Member member) {
-    if (isChange(byId.put(member.id(), member), member)) {
+    Member before = byId.put(member.id(), member);
+    if (before == null || before.state() != member.state()) {
+      verdicts.merge(member.state(), 1L, Long::sum);
+    }
+    if (isChange(before, member)) {
       // First, so that a handler which asks for the members or an owner finds the change there.
       members = List.copyOf(byId.values());
       listeners.removeIf(it -> !it.offer(member));

@@ -6,7 +6,9 @@ public enum MemberState {
   ALIVE,
   /** An observer accuses the node, but too few others have confirmed it. */
   SUSPECT,
-  /** The node is silent or lossy, as enough observers agree, or it keeps pausing. */
+  /**
+   * The node answers no ping, loses most beats, or keeps pausing. It may be cut off, and still run.
+   */
   UNREACHABLE,
   /** The node has failed. It can return only with a higher incarnation. */
   DEAD,

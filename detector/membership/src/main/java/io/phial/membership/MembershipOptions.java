@@ -5,14 +5,18 @@ import static io.phial.common.Bounds.check;
 import io.phial.Endpoint;
 import io.phial.common.Secret;
 import io.phial.common.WirePrimitives;
+import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.wire.Announcement;
-import io.vertx.core.Future;
+import io.phial.membership.wire.KeyRing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +30,18 @@ public final class MembershipOptions {
   private static final int KEY_CHARS_MIN = 16;
 
   private final List<String> seeds = new ArrayList<>();
-  private Secret key = Secret.of("");
+  private @Nullable KeyRing keys;
+  private String clusterName = "default";
+  private @Nullable String advertisedAddress;
+  private int quorum;
+  private Duration toleratedPause = Duration.ZERO;
+  private @Nullable Executor executor;
   private @Nullable String id;
   private @Nullable String host;
   private int port = DEFAULT_PORT;
   private Map<String, String> metadata = Map.of();
-  private Duration joinTimeout = Duration.ofSeconds(15);
-  private @Nullable Supplier<Future<?>> healthCheck;
+  private Duration joinTimeout = Duration.ofSeconds(45);
+  private @Nullable Supplier<CompletionStage<?>> healthCheck;
 
   /** Creates the default options. */
   public MembershipOptions() {}
@@ -40,7 +49,12 @@ public final class MembershipOptions {
   /** Copies other options. */
   public MembershipOptions(MembershipOptions other) {
     seeds.addAll(other.seeds);
-    key = other.key;
+    keys = other.keys;
+    clusterName = other.clusterName;
+    advertisedAddress = other.advertisedAddress;
+    quorum = other.quorum;
+    toleratedPause = other.toleratedPause;
+    executor = other.executor;
     id = other.id;
     host = other.host;
     port = other.port;
@@ -51,11 +65,11 @@ public final class MembershipOptions {
 
   /**
    * Adds a place to look for members: {@code host:port}, or a host alone for this member's own
-   * port. A name stands for all its addresses, and is looked up again every two seconds. Put an
-   * IPv6 address in brackets.
+   * port. A name stands for all its addresses, and follows changes as soon as the JVM's cache does
+   * ({@code networkaddress.cache.ttl}). Put an IPv6 address in brackets.
    */
   public MembershipOptions addSeed(String seed) {
-    var unused = parse(seed);
+    var unused = parse("seed", seed);
     seeds.add(seed);
     return this;
   }
@@ -66,33 +80,64 @@ public final class MembershipOptions {
   }
 
   List<Endpoint> seedEndpoints() {
-    return seeds.stream().map(this::parse).toList();
+    return seeds.stream().map(seed -> parse("seed", seed)).toList();
   }
 
-  private Endpoint parse(String seed) {
+  Endpoint parse(String what, String text) {
     check(
-        seed.startsWith("[") || seed.indexOf(':') == seed.lastIndexOf(':'),
-        "an IPv6 seed",
+        text.startsWith("[") || text.indexOf(':') == text.lastIndexOf(':'),
+        "an IPv6 " + what,
         "in brackets",
-        seed);
-    return Endpoint.parse(seed.lastIndexOf(':') > seed.lastIndexOf(']') ? seed : seed + ":" + port);
+        text);
+    boolean hasPort = text.lastIndexOf(':') > text.lastIndexOf(']');
+    return Endpoint.parse(hasPort ? text : text + ":" + (port == 0 ? DEFAULT_PORT : port));
   }
 
   /**
    * Sets the secret that all members share, of at least 16 characters. It encrypts all gossip. Use
    * random text, such as the output of {@code openssl rand -base64 32}: a password can be guessed
    * from recorded traffic. White space around it is ignored.
+   *
+   * @param accepted up to 15 further keys that only decrypt; see {@link Membership#updateKeys}
    */
-  public MembershipOptions setKey(String value) {
-    // It usually comes from an environment variable, which may be unset.
-    String text = Objects.requireNonNull(value, "the key must be set, was null").strip();
-    check(text.length() >= KEY_CHARS_MIN, "the key's length", "16 or more", text.length());
-    key = Secret.of(text);
+  public MembershipOptions setKey(String primary, String... accepted) {
+    keys =
+        KeyRing.unnumbered(
+            Stream.concat(Stream.of(primary), Stream.of(accepted))
+                .map(MembershipOptions::digest)
+                .toList());
     return this;
   }
 
-  Secret key() {
-    return key;
+  private static byte[] digest(String value) {
+    // It usually comes from an environment variable, which may be unset.
+    String text = Objects.requireNonNull(value, "the key must be set, was null").strip();
+    check(text.length() >= KEY_CHARS_MIN, "the key's length", "16 or more", text.length());
+    return Secret.of(text).digest();
+  }
+
+  KeyRing keys() {
+    return Objects.requireNonNull(keys);
+  }
+
+  MembershipOptions checkedCopy() {
+    check(keys != null, "key", "set with setKey", "missing");
+    return new MembershipOptions(this);
+  }
+
+  /**
+   * Sets the name of the cluster, with the same characters as an id. Members refuse those of
+   * another name. Set it if several services share a key: otherwise a reused address merges them.
+   */
+  public MembershipOptions setClusterName(String value) {
+    check(WirePrimitives.isId(value), "clusterName", "1 to 64 characters of [A-Za-z0-9._-]", value);
+    clusterName = value;
+    return this;
+  }
+
+  /** Returns the cluster's name. */
+  public String getClusterName() {
+    return clusterName;
   }
 
   /**
@@ -112,7 +157,7 @@ public final class MembershipOptions {
 
   /**
    * Sets the address at which this member listens, and which it tells the others. By default it is
-   * the one from which this machine reaches the first seed, or 127.0.0.1 without seeds.
+   * the one from which this machine reaches the seeds, or 127.0.0.1 without seeds.
    */
   public MembershipOptions setHost(String value) {
     check(!value.isBlank(), "host", "an address of this machine", "empty");
@@ -125,9 +170,12 @@ public final class MembershipOptions {
     return host;
   }
 
-  /** Sets the port, 1 to 65535. The other members must reach it over both UDP and TCP. */
+  /**
+   * Sets the port, 1 to 65535, or 0 for any free one; {@link Membership#self} then has it. The
+   * other members must reach it over both UDP and TCP.
+   */
   public MembershipOptions setPort(int value) {
-    check(value >= 1 && value <= 65_535, "port", "1 to 65535", value);
+    check(value >= 0 && value <= 65_535, "port", "0 to 65535", value);
     port = value;
     return this;
   }
@@ -151,7 +199,10 @@ public final class MembershipOptions {
     return metadata;
   }
 
-  /** Sets how long to wait for a seed to answer: 1 s to a day, and 15 s by default. */
+  /**
+   * Sets how long to wait for a seed to answer: 1 s to a day, and 45 s by default. That outlasts
+   * the 30 s for which the JVM keeps the old address of a name.
+   */
   public MembershipOptions setJoinTimeout(Duration value) {
     boolean isInRange = value.toSeconds() >= 1 && value.compareTo(Duration.ofDays(1)) <= 0;
     check(isInRange, "joinTimeout", "1 s to a day", value);
@@ -165,20 +216,91 @@ public final class MembershipOptions {
   }
 
   /**
-   * Ties this member's health to a check. Twice a second, each event loop of the application's
-   * Vert.x must run a task, and then the check is called on one of them. While the check fails, or
-   * all this takes over a second, every member lists this one as UNREACHABLE. It never becomes DEAD
-   * for that. {@code Future::succeededFuture} checks only the event loops.
+   * Ties this member's health to a check. It is called twice a second, on a thread of its own.
+   * While it fails, returns false or takes over a second, every member lists this one as
+   * UNREACHABLE. It never becomes DEAD for that. If all members fail it, as with a shared database,
+   * no key has an owner.
    *
-   * @param value must not block, and its future must complete: the next call waits for that
+   * @param value its result must complete: the next call waits for that
    */
-  public MembershipOptions setHealthCheck(Supplier<Future<?>> value) {
+  public MembershipOptions setHealthCheck(Supplier<CompletionStage<?>> value) {
     healthCheck = value;
     return this;
   }
 
   /** Returns the health check, or null if there is none. */
-  public @Nullable Supplier<Future<?>> getHealthCheck() {
+  public @Nullable Supplier<CompletionStage<?>> getHealthCheck() {
     return healthCheck;
+  }
+
+  /**
+   * Sets where the others reach this member, as {@code host:port} or a host alone, if that is not
+   * where it listens. A container's published port is such a case. Without a host, the member then
+   * listens on all addresses.
+   */
+  public MembershipOptions setAdvertisedAddress(String value) {
+    var unused = parse("advertised address", value);
+    advertisedAddress = value;
+    return this;
+  }
+
+  /** Returns the advertised address, or null if it is that of the host and the port. */
+  public @Nullable String getAdvertisedAddress() {
+    return advertisedAddress;
+  }
+
+  /**
+   * Sets how many members, this one included, make a {@link LocalStatus#MAJORITY}: 1 to 8192, or 0
+   * for a best guess, which is the default. Give all members the same number, above half of the
+   * most that ever run at once. Two sides of a partition then never both say MAJORITY for more than
+   * 15 s plus the tolerated pause. DEAD members do not lower it.
+   */
+  public MembershipOptions setQuorum(int value) {
+    check(
+        value >= 0 && value <= GossipOptions.NODES_MAX,
+        "quorum",
+        "0 to " + GossipOptions.NODES_MAX,
+        value);
+    quorum = value;
+    return this;
+  }
+
+  /** Returns the quorum, or 0. */
+  public int getQuorum() {
+    return quorum;
+  }
+
+  /**
+   * Sets for how long another member may stand still, as in a garbage collection, and keep its
+   * keys: 0 to an hour, and 0 by default. A hang or a partition shows that much later, but a crash
+   * does not. Give all members the same value.
+   */
+  public MembershipOptions setToleratedPause(Duration value) {
+    check(
+        !value.isNegative() && value.compareTo(Duration.ofHours(1)) <= 0,
+        "toleratedPause",
+        "0 to an hour",
+        value);
+    toleratedPause = value;
+    return this;
+  }
+
+  /** Returns the tolerated pause. */
+  public Duration getToleratedPause() {
+    return toleratedPause;
+  }
+
+  /**
+   * Sets where handlers run. Each handler still gets one event at a time, in order. The executor
+   * must neither block nor run a task on the calling thread, which is that of gossip.
+   */
+  public MembershipOptions setExecutor(Executor value) {
+    executor = value;
+    return this;
+  }
+
+  /** Returns the executor, or null for a thread of the member. */
+  public @Nullable Executor getExecutor() {
+    return executor;
   }
 }

@@ -31,7 +31,7 @@ class LeakTest {
     Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
     int first = Ports.freePorts(AT_ONCE + 1);
     try {
-      Membership seed = await(Membership.join(vertx, options(first, first)));
+      Membership seed = await(VertxMembership.join(vertx, options(first, first)));
       joinAndClose(vertx, first);
       long threads = threads();
       long files = files();
@@ -62,9 +62,9 @@ class LeakTest {
             .mapToObj(
                 i ->
                     i % 2 == 0
-                        ? Membership.join(options(seed + i, seed))
-                        : Membership.join(vertx, options(seed + i, seed)))
-            .map(joined -> joined.compose(Membership::close))
+                        ? Future.fromCompletionStage(Membership.join(options(seed + i, seed)))
+                        : VertxMembership.join(vertx, options(seed + i, seed)))
+            .map(joined -> joined.compose(member -> Future.fromCompletionStage(member.close())))
             .toList();
     await(Future.all(closed));
   }

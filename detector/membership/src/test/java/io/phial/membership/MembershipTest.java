@@ -8,6 +8,7 @@ import static io.phial.membership.net.Fixtures.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Endpoint;
 import io.phial.testkit.Ports;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -34,10 +36,12 @@ class MembershipTest {
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
   private final int seedPort = Ports.freePort();
   private final Semaphore blocker = new Semaphore(0);
+  private final List<Membership> plainMembers = new ArrayList<>();
 
   @AfterEach
   void close() throws Exception {
     blocker.release(1_000);
+    plainMembers.forEach(member -> member.close().join());
     await(vertx.close());
   }
 
@@ -51,7 +55,21 @@ class MembershipTest {
   }
 
   private Membership join(MembershipOptions options) throws Exception {
-    return await(Membership.join(vertx, options));
+    return await(VertxMembership.join(vertx, options));
+  }
+
+  private Membership joinOn(Context context) throws Exception {
+    return await(
+        Future.<Membership>future(
+            joined ->
+                context.runOnContext(
+                    v -> VertxMembership.join(vertx, options("a")).onComplete(joined))));
+  }
+
+  private Membership plain(MembershipOptions options) {
+    Membership member = Membership.join(options).join();
+    plainMembers.add(member);
+    return member;
   }
 
   private static boolean sees(Membership observer, String id, MemberState state) {
@@ -59,12 +77,12 @@ class MembershipTest {
   }
 
   @Test
-  void shouldTellThePresentMembersAndThenEachChangeOnTheListenersContext() throws Exception {
-    Membership a = join(options("a"));
+  void shouldTellThePresentMembersAndThenEachChangeOnTheCallersContext() throws Exception {
+    Context context = vertx.getOrCreateContext();
+    Membership a = joinOn(context);
     Membership b = join(options("b").setMetadata(Map.of("role", "reader")));
     until("a to see b", () -> sees(a, "b", ALIVE));
     List<String> told = new CopyOnWriteArrayList<>();
-    Context context = vertx.getOrCreateContext();
     context.runOnContext(
         v ->
             a.listen(
@@ -78,7 +96,7 @@ class MembershipTest {
     until("the present members", () -> told.size() >= 2);
     b.updateMetadata(Map.of("role", "writer"));
     until("the new role", () -> told.contains("b ALIVE {role=writer}"));
-    await(b.close());
+    b.close().join();
     until("the goodbye", () -> told.contains("b LEFT {role=writer}"));
     assertThat(told)
         .startsWith("a ALIVE {}", "b ALIVE {role=reader}")
@@ -108,7 +126,7 @@ class MembershipTest {
     for (String id : List.of("a", "b", "c")) {
       assertThat(before.stream().filter(id::equals).count()).isBetween(250L, 420L);
     }
-    await(c.close());
+    c.close().join();
     until("the move", () -> owners(a).equals(owners(b)) && !owners(a).contains("c"));
     List<String> after = owners(a);
     assertThat(IntStream.range(0, before.size()))
@@ -123,7 +141,7 @@ class MembershipTest {
 
   @Test
   void shouldGoOnBesideASlowAndAFailingListener() throws Exception {
-    Membership a = join(options("a"));
+    Membership a = plain(options("a").setExecutor(task -> new Thread(task).start()));
     List<String> told = new CopyOnWriteArrayList<>();
     a.listen(event -> blocker.acquireUninterruptibly());
     a.listen(
@@ -145,8 +163,9 @@ class MembershipTest {
                 .setHealthCheck(
                     () ->
                         isWell.get()
-                            ? Future.succeededFuture()
-                            : Future.failedFuture("not ready")));
+                            ? CompletableFuture.completedFuture(null)
+                            : CompletableFuture.failedFuture(
+                                new IllegalStateException("not ready"))));
     until("a to list b", () -> sees(a, "b", UNREACHABLE));
     assertThat(a.members().get(1).reason()).contains("health check");
     assertThat(owners(b)).containsOnly("a");
@@ -156,16 +175,16 @@ class MembershipTest {
 
   @Test
   void shouldListAHealthyMemberAsAliveFromItsJoin() throws Exception {
-    Membership a = join(options("a").setHealthCheck(Future::succeededFuture));
+    Membership a = join(options("a").setHealthCheck(VertxMembership.eventLoopCheck(vertx)));
 
     assertThat(a.self().state()).isEqualTo(ALIVE);
   }
 
   @Test
   void shouldCallNoHandlerAfterClose() throws Exception {
-    Membership a = join(options("a"));
-    List<MemberState> told = new CopyOnWriteArrayList<>();
     Context context = vertx.getOrCreateContext();
+    Membership a = joinOn(context);
+    List<MemberState> told = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> drained = new CompletableFuture<>();
     context.runOnContext(
         v -> {
@@ -174,7 +193,7 @@ class MembershipTest {
         });
     until("the blocked context", blocker::hasQueuedThreads);
 
-    await(a.close());
+    a.close().join();
     blocker.release();
     context.runOnContext(v -> drained.complete(null));
     drained.get();
@@ -185,7 +204,7 @@ class MembershipTest {
   @Test
   void shouldAvoidAMemberWhileAnEventLoopIsBlocked() throws Exception {
     Membership a = join(options("a"));
-    join(options("b").setHealthCheck(Future::succeededFuture));
+    join(options("b").setHealthCheck(VertxMembership.eventLoopCheck(vertx)));
     until("a to see b", () -> sees(a, "b", ALIVE));
     vertx.runOnContext(v -> blocker.acquireUninterruptibly());
     until("the report", () -> a.members().get(1).reason().contains("health check"));
@@ -198,11 +217,11 @@ class MembershipTest {
   void shouldWorkWithoutVertxAndFindSeedsByName() throws Exception {
     Membership a = join(options("a"));
     var options = new MembershipOptions().setKey(KEY).setPort(Ports.freePort());
-    Membership plain = await(Membership.join(options.addSeed("localhost:" + seedPort)));
+    Membership plain = plain(options.addSeed("localhost:" + seedPort));
     String id = "127.0.0.1-" + options.getPort();
     until("a to see it", () -> sees(a, id, ALIVE));
-    await(plain.close());
-    await(plain.close());
+    plain.close().join();
+    plain.close().join();
     until("the goodbye", () -> sees(a, id, LEFT));
   }
 
@@ -210,7 +229,7 @@ class MembershipTest {
   void shouldLeaveWhenItsVertxCloses() throws Exception {
     Membership a = join(options("a"));
     Vertx other = Vertx.vertx();
-    await(Membership.join(other, options("b")).mapEmpty());
+    await(VertxMembership.join(other, options("b")).mapEmpty());
     until("a to see b", () -> sees(a, "b", ALIVE));
     System.gc();
     await(other.close());
@@ -221,10 +240,10 @@ class MembershipTest {
   void shouldEndAJoinWhenItsVertxCloses() throws Exception {
     Vertx other = Vertx.vertx();
     Future<Membership> joining =
-        Membership.join(other, options("b").setJoinTimeout(Duration.ofHours(1)));
+        VertxMembership.join(other, options("b").setJoinTimeout(Duration.ofHours(1)));
     await(other.close());
     assertThatThrownBy(() -> await(joining)).hasMessageContaining("Vert.x was closed");
-    assertThatThrownBy(() -> await(Membership.join(other, options("a"))))
+    assertThatThrownBy(() -> await(VertxMembership.join(other, options("a"))))
         .hasMessageContaining("Vert.x was closed");
     assertThat(Ports.isFree(seedPort)).isTrue();
   }
@@ -262,7 +281,7 @@ class MembershipTest {
 
   @Test
   void shouldRefuseOptionsWithoutQuotingTheKey() {
-    assertThatThrownBy(() -> Membership.join(vertx, new MembershipOptions()))
+    assertThatThrownBy(() -> VertxMembership.join(vertx, new MembershipOptions()))
         .hasMessageContaining("setKey");
     assertThatThrownBy(() -> new MembershipOptions().setKey("hunter2"))
         .hasMessage("the key's length must be 16 or more, was 7");
@@ -280,10 +299,129 @@ class MembershipTest {
     List<Integer> present = new ArrayList<>(List.of(-1));
     Context context = vertx.getOrCreateContext();
     context.runOnContext(v -> blocker.acquireUninterruptibly());
-    Mailbox<Integer> mailbox = new Mailbox<>(context, told::add, () -> present);
+    Mailbox<Integer> mailbox =
+        new Mailbox<>(task -> context.runOnContext(v -> task.run()), told::add, () -> present);
     IntStream.range(0, Mailbox.WAITING_MAX + 2).forEach(mailbox::offer);
     blocker.release();
     until("two values", () -> told.size() >= 2);
     assertThat(told).containsExactly(-1, Mailbox.WAITING_MAX + 1);
+  }
+
+  @Test
+  void shouldRotateTheKeyWhileRunning() throws Exception {
+    String next = "the key that comes after it";
+    Membership a = join(options("a").setKey(KEY, next));
+    Membership b = join(options("b").setKey(next, KEY));
+    until("both keys to work", () -> sees(a, "b", ALIVE) && sees(b, "a", ALIVE));
+    a.updateKeys(next);
+    b.updateKeys(next);
+    Membership c = join(options("c").setKey(next, KEY));
+    until("the new key to work", () -> sees(a, "c", ALIVE) && sees(c, "b", ALIVE));
+    assertRefused(options("d"), "different gossip keys");
+    assertThat(a.counters().get("frames.rejected")).isPositive();
+  }
+
+  @Test
+  void shouldRefuseAnotherClusterWithTheSameKey() throws Exception {
+    join(options("a").setClusterName("shop"));
+    assertRefused(options("b").setClusterName("bank"), "the cluster's name");
+  }
+
+  @Test
+  void shouldMergeThroughALaterSeedAndThenHaveItsQuorum() throws Exception {
+    var options = new MembershipOptions().setKey(KEY).setPort(0).setQuorum(2);
+    Membership a = plain(options.setId("a"));
+    Membership b = plain(options.setId("b"));
+    assertThat(a.status()).isEqualTo(LocalStatus.MINORITY);
+    assertThat(a.problems()).singleElement().asString().contains("quorum of 2");
+
+    a.addSeed("localhost:" + b.self().address().getPort()).join();
+    until("the quorum", () -> a.status() == LocalStatus.MAJORITY);
+
+    var unanswered = b.addSeed("127.0.0.1:" + seedPort);
+    b.close().join();
+    until("its loss", () -> a.status() == LocalStatus.MINORITY);
+    assertThatThrownBy(unanswered::join).hasMessageContaining("closed");
+  }
+
+  @Test
+  void shouldRemoveOnlyAMemberThatDoesNotAnswer() throws Exception {
+    Membership a = join(options("a"));
+    Membership b = join(options("b"));
+    until("a to see b", () -> sees(a, "b", ALIVE));
+    assertThat(a.remove("b").join()).isFalse();
+    assertThat(a.remove("nobody").join()).isFalse();
+
+    b.updateKeys("a key that cuts this member off");
+    until("the cut", () -> sees(a, "b", UNREACHABLE) && a.status() == LocalStatus.MINORITY);
+    assertThat(a.remove("b").join()).isTrue();
+    assertThat(a.status()).isEqualTo(LocalStatus.MAJORITY);
+    assertThat(a.counters()).containsEntry("verdicts.dead", 1L);
+
+    b.updateKeys(KEY);
+    until("its return", () -> sees(a, "b", ALIVE));
+  }
+
+  @Test
+  void shouldChooseAnOwnerByMetadata() throws Exception {
+    Membership a = join(options("a"));
+    join(options("b").setMetadata(Map.of("role", "db")));
+    until("a to see b", () -> sees(a, "b", ALIVE));
+    assertThat(
+            IntStream.range(0, 50)
+                .mapToObj(
+                    i ->
+                        a.ownerOf("key" + i, it -> it.metadata().containsKey("role"))
+                            .orElseThrow()
+                            .id()))
+        .containsOnly("b");
+    assertThat(a.ownerOf("key", it -> false)).isEmpty();
+  }
+
+  @Test
+  void shouldListenEverywhereAndAdvertiseOneAddress() throws Exception {
+    Membership a = join(options("a"));
+    join(options("b").setPort(0).setAdvertisedAddress("localhost"));
+    until("a to see b", () -> sees(a, "b", ALIVE));
+    assertThat(a.members().get(1).address().getAddress().isLoopbackAddress()).isTrue();
+  }
+
+  @Test
+  void shouldTakeTheMetadataOfEachQuickRestart() throws Exception {
+    Membership a = join(options("a"));
+    MembershipOptions options = options("b");
+    for (String run : List.of("1", "2", "3", "4")) {
+      Membership b = join(options.setMetadata(Map.of("run", run)));
+      until(
+          "run " + run,
+          () -> a.members().stream().anyMatch(it -> it.metadata().containsValue(run)));
+      b.close().join();
+    }
+  }
+
+  @Test
+  void shouldKnowItsOwnHostNameAmongTheSeeds() {
+    var own = new Endpoint("10.0.0.1", 7946);
+    assertThat(new LocalAddress(own, own, true).asKnown(new Endpoint("127.0.1.1", 7946)))
+        .isEqualTo(own);
+  }
+
+  @Test
+  void shouldHaveAtMostSixThreads() throws Exception {
+    Set<Thread> before = Thread.getAllStackTraces().keySet();
+    Membership a =
+        plain(
+            options("a")
+                .addSeed("localhost")
+                .setHealthCheck(() -> CompletableFuture.completedFuture(true)));
+    List<MemberEvent> told = new CopyOnWriteArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      a.listen(told::add);
+    }
+    until("the events", () -> told.size() >= 30);
+    assertThat(Thread.getAllStackTraces().keySet())
+        .filteredOn(
+            it -> !before.contains(it) && !it.getName().matches(".*-join|globalEvent.*|ForkJoin.*"))
+        .hasSizeLessThanOrEqualTo(6);
   }
 }

@@ -5,8 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.memory.Batch;
 import io.phial.core.memory.Span;
-import io.phial.membership.MemberState;
-import io.phial.membership.net.GossipLoop;
 import io.phial.node.api.Json;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
@@ -30,8 +28,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
@@ -186,15 +182,9 @@ final class NodeMemory implements Loop, Peers {
     }
   }
 
-  /** A node that starts shares the store before gossip lists it, or the others. */
   @Override
   public List<String> ids() {
-    GossipLoop.Snapshot now = gossip.sharing();
-    Set<String> ids = new TreeSet<>(cluster.store().memberIds());
-    now.members().forEach(member -> ids.remove(member.node().id()));
-    ids.addAll(now.ids(MemberState.ALIVE, MemberState.SUSPECT));
-    ids.remove(selfId);
-    return List.copyOf(ids);
+    return memory.nodes().peers(gossip.sharing(), cluster.store().memberIds());
   }
 
   @Override

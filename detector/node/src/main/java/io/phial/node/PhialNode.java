@@ -335,7 +335,9 @@ public final class PhialNode implements NodeHandle {
 
   private Future<Void> join() {
     isRestored = true;
-    gossip.join(cluster.store()::members, cluster.store()::memberIds);
+    gossip.join(
+        now -> memory.memory.nodes().withMajority(now, cluster.store().memberIds()),
+        cluster.store()::memberIds);
     return view.start(clients::onView);
   }
 

@@ -171,7 +171,13 @@ final class Deadlines {
     }
     return switch (period.scope()) {
       case ALL, SERVICES -> true;
-      case SILENT_SINCE_START -> isSilentSince(row, period.fromNanos());
+      // A beat that waited for a minority's takeover does not show that its client has stayed.
+      case SILENT_SINCE_START ->
+          isSilentSince(
+              row,
+              period.cause() == BlindCause.PARTITION && isReturning(row)
+                  ? period.causeEndNanos()
+                  : period.fromNanos());
       case SILENT_SINCE_CAUSE -> isSilentSince(row, period.causeEndNanos());
       case RECONNECTING -> clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
       case RETURNING -> isReturning(row);

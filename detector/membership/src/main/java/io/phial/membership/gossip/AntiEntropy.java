@@ -107,7 +107,7 @@ final class AntiEntropy {
     int from = peers.isEmpty() ? 0 : random.nextInt(peers.size());
     for (int i = 0; i < peers.size(); i++) {
       RosterEntry peer = peers.get((from + i) % peers.size());
-      if (peer.state == MemberState.ALIVE) {
+      if (peer.listed == MemberState.ALIVE) {
         return peer;
       }
     }

@@ -22,8 +22,9 @@ public interface GossipActions {
   void probe(String nodeId, Endpoint to);
 
   /**
-   * Sets the nodes that this node observes. The transport keeps a connection open to each, to
-   * notice a crash immediately ({@link GossipProtocol#onConnectionLost}).
+   * Sets the nodes that this node observes, or all in a small cluster. The transport keeps a
+   * connection open to each, to notice a crash immediately ({@link
+   * GossipProtocol#onConnectionLost}).
    */
   void observe(java.util.Map<String, Endpoint> subjects);
 

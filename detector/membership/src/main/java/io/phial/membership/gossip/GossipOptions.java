@@ -193,7 +193,7 @@ public record GossipOptions(
 
   /** Time between attempts to reach DEAD nodes and absent seeds. */
   long reprobeNanos() {
-    return 25 * intervalNanos;
+    return 12 * intervalNanos;
   }
 
   /** How long a DEAD node is remembered and retried: 24 hours. */

@@ -5,6 +5,7 @@ import static io.phial.common.Bounds.check;
 import io.phial.Endpoint;
 import io.phial.common.Nanos;
 import io.phial.membership.MemberState;
+import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.Announcement;
 import io.phial.membership.wire.Frame;
 import io.phial.membership.wire.NodeInfo;
@@ -35,8 +36,8 @@ public final class GossipProtocol {
   private final GossipSender gossipSender;
   private final ObserverAssignments assignments;
   private final LocalHealth health;
-  private final ReachabilityCheck reachability;
-  private final ReachableShare reach;
+  private final Pinger pinger;
+  private final Majority majority;
   private final NodeJudge judge;
   private final LossyPeerDetector lossyPeers;
   private final PausingNodeDetector pauses;
@@ -63,13 +64,14 @@ public final class GossipProtocol {
     assignments = new ObserverAssignments(options, roster, outbox);
     gossipSender = new GossipSender(options, self, incarnation, roster, random, outbox);
     health = new LocalHealth(options, assignments);
-    reachability = new ReachabilityCheck(options, roster, gossipSender, random);
-    reach = new ReachableShare(options, roster, reachability);
-    judge = new NodeJudge(options, roster, gossipSender, health, reach, outbox);
+    pinger = new Pinger(options, roster, gossipSender, random);
+    roster.listen(pinger::ping, pinger::onVerdict);
+    majority = new Majority(options, roster, pinger);
+    judge = new NodeJudge(options, roster, gossipSender, health, majority, pinger, outbox);
     lossyPeers = new LossyPeerDetector(options, roster, gossipSender, health, judge);
     pauses = new PausingNodeDetector(options, roster, gossipSender, health);
     news = new RumourHandler(options, roster, gossipSender, judge, lossyPeers, pauses, outbox);
-    heartbeats = new HeartbeatExchange(options, roster, assignments, gossipSender, health);
+    heartbeats = new HeartbeatExchange(options, roster, assignments, gossipSender, health, pinger);
     antiEntropy = new AntiEntropy(options, roster, gossipSender, random);
     joining = new JoinProtocol(options, roster, gossipSender, random);
   }
@@ -93,12 +95,16 @@ public final class GossipProtocol {
     gossipSender.health(health.ill().code);
     heartbeats.start(nowNanos + random.nextLong(options.intervalNanos()));
     antiEntropy.start(nowNanos);
+    pinger.start(nowNanos);
     joining.start(nowNanos);
   }
 
   /** Replaces the seeds, for example after a DNS change. Ignores this node's own address. */
   public void seeds(Collection<Endpoint> now) {
-    joining.seeds(now);
+    List<Endpoint> added = joining.seeds(now);
+    if (running) {
+      added.forEach(gossipSender::join);
+    }
   }
 
   /** Handles a verified frame. Ignores frames that are not about membership. */
@@ -148,12 +154,15 @@ public final class GossipProtocol {
       onStates(by, reply.states(), nowNanos);
     } else if (frame instanceof Frame.Sync sync) {
       onStates(by, sync.states(), nowNanos);
+    } else if (frame instanceof Frame.Ping ping && !ping.answer()) {
+      // The sender may know of this node before this one knows of it.
+      gossipSender.send(from, new Frame.Ping(gossipSender.speaker(), true));
     }
     RosterEntry peer = recognise(from, by, nowNanos);
     if (peer == null) {
       return;
     }
-    if (peer.state == MemberState.UNREACHABLE && !peer.observed && !peer.isLossyOnly()) {
+    if (peer.isHeldSilent() && (!peer.observed || frame instanceof Frame.Ping)) {
       // This node may have missed an update from the peer's observers. Let the peer refute the
       // verdict.
       tellOff(peer, from, nowNanos);
@@ -196,6 +205,7 @@ public final class GossipProtocol {
     long knownNanos =
         known.heard ? Nanos.later(known.heardNanos, known.stateNanos) : known.stateNanos;
     return (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT)
+        && !known.isLost
         && (!isImpaired() || lastInputNanos - knownNanos < options.suspectSilenceNanosMin());
   }
 
@@ -253,7 +263,7 @@ public final class GossipProtocol {
     }
     peer.heard = true;
     peer.heardNanos = nowNanos;
-    peer.missedCall = false;
+    pinger.onHeard(peer, nowNanos);
     return peer;
   }
 
@@ -281,8 +291,10 @@ public final class GossipProtocol {
       heartbeats.onEcho(peer, echo.echoSequence(), echo.echoHoldNanos(), nowNanos);
     } else if (frame instanceof Frame.Gossip gossip) {
       peer.health = (byte) gossip.health();
-    } else if (frame instanceof Frame.Call call) {
-      reachability.onCall(peer, call.answer(), nowNanos);
+    } else if (frame instanceof Frame.Ping ping && ping.answer()) {
+      pinger.onRoundTrip(peer, nowNanos, nowNanos);
+    } else if (frame instanceof Frame.PingRequest request) {
+      pinger.onRequest(peer, request, nowNanos);
     } else if (frame instanceof Frame.Digest digest) {
       antiEntropy.onDigest(peer, digest.digest(), nowNanos);
     } else if (frame instanceof Frame.Sync sync && sync.answer()) {
@@ -315,7 +327,7 @@ public final class GossipProtocol {
       return;
     }
     judge.withdraw(peer);
-    if (peer.state == MemberState.UNREACHABLE && !peer.isLossyOnly()) {
+    if (peer.isHeldSilent()) {
       // This prompts the peer to announce its return to all nodes, not only its observers.
       gossipSender.tell(from, RumourHandler.gone(peer));
     }
@@ -337,10 +349,18 @@ public final class GossipProtocol {
     }
     advance(nowNanos);
     RosterEntry peer = roster.get(nodeId);
-    if (peer == null || peer.isGone() || !peer.observed) {
+    if (peer == null || peer.isGone()) {
       return;
     }
-    if (result == ProbeResult.ACCEPTED) {
+    peer.isRefused |= peer.hasClosed && result == ProbeResult.REFUSED;
+    boolean isLastProof = peer.hasClosed && peer.pings > Pinger.OVERDUE_PINGS;
+    if (isLastProof && result == ProbeResult.REFUSED) {
+      judge.declareDead(peer, AccusationKind.REFUSED, NodeReasonText.crashed(), nowNanos);
+    } else if (isLastProof) {
+      peer.hasClosed = result != ProbeResult.ACCEPTED && !peer.isLost;
+    } else if (!peer.observed) {
+      return;
+    } else if (result == ProbeResult.ACCEPTED) {
       onAccepted(peer, nowNanos);
     } else if (result == ProbeResult.REFUSED && mayAccuseOfRefusal()) {
       judge.onRefused(peer, nowNanos);
@@ -367,7 +387,7 @@ public final class GossipProtocol {
   }
 
   /**
-   * Handles the loss of the connection to an observed node. This is a hint, not proof of failure.
+   * Handles the loss of the connection to a node. This is a hint, not proof of failure.
    *
    * @param closed true for a clean close, as on process exit; false for a reset or error, which a
    *     firewall can also cause
@@ -378,7 +398,14 @@ public final class GossipProtocol {
     }
     advance(nowNanos);
     RosterEntry peer = roster.get(nodeId);
-    if (peer == null || peer.isGone() || !peer.observed) {
+    if (peer == null || peer.isGone()) {
+      return;
+    }
+    if (closed && (peer.isListedLive() || nowNanos - peer.listedNanos < options.reprobeNanos())) {
+      pinger.ping(peer, nowNanos);
+      peer.hasClosed = true;
+    }
+    if (!peer.observed) {
       return;
     }
     PeerObservation watch = roster.watch(peer);
@@ -412,8 +439,9 @@ public final class GossipProtocol {
       pauses.judge(roster.watch(peer), nowNanos);
     }
     pauses.onTick(nowNanos);
+    pinger.onTick(nowNanos);
+    judge.judgeUnanswered(nowNanos);
     assignments.update(nowNanos);
-    reachability.onTick(nowNanos);
     heartbeats.beat(nowNanos);
     joining.onTick(nowNanos);
     antiEntropy.onTick(nowNanos);
@@ -427,6 +455,7 @@ public final class GossipProtocol {
     if (gap > options.stallNanos()) {
       health.recover(heartbeats.nextSequence(), nowNanos);
       pauses.onResumed(nowNanos);
+      pinger.onStall(nowNanos);
       gossipSender.health(health.ill().code);
       for (RosterEntry peer : roster.peers()) {
         peer.shift(gap - options.tickNanos());
@@ -441,17 +470,20 @@ public final class GossipProtocol {
   }
 
   /**
-   * Declares a silent node DEAD on an operator's word, which needs no majority. If it returns after
-   * all, it learns of that like any other node.
+   * Declares a node DEAD on an operator's word, which needs no majority, and tells the others. If
+   * it returns after all, it learns of that like any other node.
+   *
+   * @return false if the node is unknown or ALIVE
    */
-  public void declareGone(String nodeId, String reason, long nowNanos) {
+  public boolean declareGone(String nodeId, String reason, long nowNanos) {
     RosterEntry peer = roster.get(nodeId);
-    if (running
-        && peer != null
-        && !peer.isGone()
-        && (peer.state != MemberState.ALIVE || isDeaf())) {
-      roster.move(peer, MemberState.DEAD, peer.fusedPhi, reason, nowNanos);
+    if (!running || peer == null || peer.listed == MemberState.ALIVE) {
+      return false;
     }
+    if (!peer.isGone()) {
+      judge.declareDead(peer, peer.evidence, reason, nowNanos);
+    }
+    return true;
   }
 
   /** Returns what this node says about itself. */
@@ -497,7 +529,9 @@ public final class GossipProtocol {
             pausing,
             pausing && !isImpaired() ? pauses.reason() : health.ill().reason));
     for (RosterEntry peer : roster.peers()) {
-      members.add(peer.toMember(options.intervalNanos(), pauses.reason(), nowNanos));
+      if (peer.listed != null) {
+        members.add(peer.toMember(options.intervalNanos(), pauses.reason(), nowNanos));
+      }
     }
     members.sort(Comparator.comparing(member -> member.node().id()));
     return members;
@@ -513,19 +547,16 @@ public final class GossipProtocol {
     return health.isImpaired();
   }
 
-  /** True while this node observes several peers and hears none of them. */
-  public boolean isDeaf() {
-    return health.ill() == LocalHealth.Ill.DEAF;
-  }
-
   /** Increases when {@link PeerStatus#pausing} may have changed without a {@link PeerEvent}. */
   public long pausingVersion() {
     return pauses.version();
   }
 
-  /** True if a majority of the roster is reachable. */
+  /**
+   * True if this node reaches the quorum, or without one most nodes that are neither DEAD nor LEFT.
+   */
   public boolean hasMajority() {
-    return reach.hasMajority(lastInputNanos);
+    return majority.isHeld(lastInputNanos);
   }
 
   /** Number of nodes rejected because the roster was full. */

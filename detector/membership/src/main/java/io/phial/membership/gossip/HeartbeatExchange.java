@@ -34,6 +34,7 @@ final class HeartbeatExchange {
   private final ObserverAssignments assignments;
   private final GossipSender gossipSender;
   private final LocalHealth health;
+  private final Pinger pinger;
   private final long[] sentNanos = new long[SENT_MAX];
   private final Map<Integer, Life> lives = new HashMap<>();
   private List<RosterEntry> lastTargets = List.of();
@@ -45,7 +46,9 @@ final class HeartbeatExchange {
       Roster roster,
       ObserverAssignments assignments,
       GossipSender gossipSender,
-      LocalHealth health) {
+      LocalHealth health,
+      Pinger pinger) {
+    this.pinger = pinger;
     this.options = options;
     this.roster = roster;
     this.assignments = assignments;
@@ -219,6 +222,7 @@ final class HeartbeatExchange {
     if (newer && measurable && sequence - echoSequence <= SENT_MAX) {
       long sent = sentNanos[(int) (echoSequence % SENT_MAX)];
       watch.roundTripNanos = Math.max(0, nowNanos - sent - holdNanos);
+      pinger.onRoundTrip(peer, sent, nowNanos);
     }
   }
 }

@@ -2,7 +2,6 @@ package io.phial.membership.gossip;
 
 import io.phial.Endpoint;
 import io.phial.membership.MemberState;
-import io.phial.membership.wire.Frame;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -10,7 +9,7 @@ import java.util.random.RandomGenerator;
 
 /** Joins the cluster through the seeds, then keeps trying to reach missing nodes. */
 final class JoinProtocol {
-  private static final int CALLS_MAX = 16;
+  private static final int SEEDS_PER_ROUND_MAX = 16;
 
   private final GossipOptions options;
   private final Roster roster;
@@ -29,9 +28,11 @@ final class JoinProtocol {
     this.random = random;
   }
 
-  /** Replaces the seeds, ignoring this node's own address. */
-  void seeds(Collection<Endpoint> now) {
+  /** Replaces the seeds, ignoring this node's own address. Returns the new ones. */
+  List<Endpoint> seeds(Collection<Endpoint> now) {
+    List<Endpoint> before = seeds;
     seeds = now.stream().filter(seed -> !seed.equals(gossipSender.self().gossip())).toList();
+    return seeds.stream().filter(seed -> !before.contains(seed)).toList();
   }
 
   boolean hasSeeds() {
@@ -62,7 +63,10 @@ final class JoinProtocol {
     }
   }
 
-  /** Periodically tries one non-member seed and one DEAD node, so that partitions heal. */
+  /**
+   * Periodically tries the absent seeds, whatever they said last, and one DEAD node, so that
+   * partitions heal.
+   */
   private void reprobe(long nowNanos) {
     if (nowNanos - reprobeNanos < 0) {
       return;
@@ -72,28 +76,16 @@ final class JoinProtocol {
     roster.tidy();
     List<Endpoint> missing = new ArrayList<>();
     List<Endpoint> absentSeeds = new ArrayList<>(seeds);
-    int calls = 0;
+
     for (RosterEntry peer : roster.peers()) {
-      boolean stuck =
-          peer.state == MemberState.UNREACHABLE
-              && nowNanos - peer.stateNanos > 2 * options.stabilityNanos();
-      stuck &= !peer.isLossyOnly();
-      if (stuck && !peer.observed && calls < CALLS_MAX) {
-        calls++;
-        gossipSender.send(peer.node.gossip(), new Frame.Call(gossipSender.speaker(), false));
-      }
       if (peer.state == MemberState.DEAD) {
         missing.add(peer.node.gossip());
       }
-      absentSeeds.remove(peer.node.gossip());
+      if (!peer.isGone()) {
+        absentSeeds.remove(peer.node.gossip());
+      }
     }
-    sendJoin(missing);
-    sendJoin(absentSeeds);
-  }
-
-  private void sendJoin(List<Endpoint> candidates) {
-    if (!candidates.isEmpty()) {
-      gossipSender.join(candidates.get(random.nextInt(candidates.size())));
-    }
+    Samples.of(missing, 1, random).forEach(gossipSender::join);
+    Samples.of(absentSeeds, SEEDS_PER_ROUND_MAX, random).forEach(gossipSender::join);
   }
 }

@@ -169,17 +169,25 @@ final class LocalHealth {
     // this node works. If the only peer is down, no echo will come, but its silence must still be
     // reported. Declaring a silent node DEAD also requires a reachability check.
     boolean waited = nowNanos - recoverNanos >= RECOVERING_BEATS * options.intervalNanos();
-    return waited && (echoed > 0 || targets.size() == 1);
+    return waited
+        && (echoed > 0
+            || targets.size() == 1
+            || targets.stream().noneMatch(RosterEntry::isListedLive));
   }
 
-  /** Needs two or more observed peers. With only one, either side could be at fault. */
+  /**
+   * Needs two or more observed peers. With only one, either side could be at fault. It ends when
+   * pings have shown that they are all out of reach: a lone survivor sees the same, and must go on.
+   */
   private boolean isDeaf(long nowNanos) {
+    boolean isAnyLive = false;
     for (RosterEntry peer : assignments.observed()) {
       if (peer.silenceNanos(nowNanos) < options.suspectSilenceNanosMin()) {
         return false;
       }
+      isAnyLive |= peer.isListedLive();
     }
-    return assignments.observed().size() >= 2;
+    return isAnyLive && assignments.observed().size() >= 2;
   }
 
   private boolean isLossy() {
@@ -201,7 +209,8 @@ final class LocalHealth {
     int unheard = 0;
     for (RosterEntry peer : assignments.targets()) {
       PeerObservation watch = peer.watch;
-      boolean heard = peer.heard && nowNanos - peer.heardNanos < HEARD_BEATS * interval;
+      boolean heard =
+          peer.isListedLive() && peer.heard && nowNanos - peer.heardNanos < HEARD_BEATS * interval;
       boolean settled = nowNanos - peer.stateNanos > (ECHO_LAG_MAX + 2) * interval;
       if (watch != null && heard && settled) {
         hearing++;

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *       in a two-node cluster. The subject is DEAD immediately if it closed its connection to this
  *       node while still sending beats. Otherwise a firewall may be the cause, so this node must
  *       first reach a majority of the roster.
+ *   <li>Its observers may have failed with it. So it is also DEAD if it closed its connection,
+ *       answers no ping, and its port refuses. Or its predecessor on the ring, with a majority,
+ *       gets no answer to a whole series of pings after the stability time.
  * </ol>
  */
 final class NodeJudge {
@@ -34,7 +37,8 @@ final class NodeJudge {
   private final Roster roster;
   private final GossipSender gossipSender;
   private final LocalHealth health;
-  private final ReachableShare reach;
+  private final Majority majority;
+  private final Pinger pinger;
   private final GossipActions outbox;
 
   NodeJudge(
@@ -42,13 +46,15 @@ final class NodeJudge {
       Roster roster,
       GossipSender gossipSender,
       LocalHealth health,
-      ReachableShare reach,
+      Majority majority,
+      Pinger pinger,
       GossipActions outbox) {
     this.options = options;
     this.roster = roster;
     this.gossipSender = gossipSender;
     this.health = health;
-    this.reach = reach;
+    this.majority = majority;
+    this.pinger = pinger;
     this.outbox = outbox;
   }
 
@@ -59,9 +65,58 @@ final class NodeJudge {
       return;
     }
     if (subject.observed) {
+      long sinceNanos = nowNanos - options.suspectSilenceNanosMin();
+      if (watch.silenceNanos(sinceNanos) >= 0
+          && subject.confirmedNanos - sinceNanos <= 0
+          && !watch.isVouchedFor()) {
+        pinger.ping(subject, nowNanos);
+      }
       state(subject, watch, nowNanos);
     }
     decide(subject, watch, nowNanos);
+  }
+
+  /** Looks for proof that the peers which answer no ping are DEAD. */
+  void judgeUnanswered(long nowNanos) {
+    for (RosterEntry peer : pinger.pinged()) {
+      if (peer.hasClosed) {
+        probe(peer, nowNanos);
+      }
+      boolean wasOnTrial = peer.isOnTrial;
+      peer.isOnTrial =
+          peer.isPinged
+              && peer.listed == MemberState.UNREACHABLE
+              && pinger.isBeforeSuccessor(peer)
+              && nowNanos - peer.listedNanos >= options.stabilityNanos()
+              && !isLossy(peer, nowNanos)
+              && !health.isImpaired()
+              && majority.isHeld(nowNanos);
+      if (peer.isOnTrial && !wasOnTrial) {
+        peer.pings = 0;
+      } else if (peer.isOnTrial
+          && peer.pings > Pinger.LOST_PINGS
+          && majority.isProvenWithout(peer, nowNanos)) {
+        declareDead(
+            peer,
+            AccusationKind.SILENCE,
+            NodeReasonText.givenUp(nowNanos - peer.listedNanos),
+            nowNanos);
+      }
+    }
+  }
+
+  /** Loss alone never makes a node DEAD. */
+  private boolean isLossy(RosterEntry peer, long nowNanos) {
+    return peer.isLossyOnly()
+        || (peer.health == LocalHealth.Ill.LOSSY.code
+            && nowNanos - peer.heardNanos < options.voteNanosMax());
+  }
+
+  /** Declares a peer DEAD without its observers, and tells all nodes. */
+  void declareDead(RosterEntry peer, AccusationKind evidence, String reason, long nowNanos) {
+    peer.evidence = evidence;
+    roster.move(peer, MemberState.DEAD, peer.fusedPhi, reason, nowNanos);
+    gossipSender.tellAll(RumourHandler.gone(peer));
   }
 
   /** Fast path for each tick: beats are arriving and there are no votes. */
@@ -78,7 +133,7 @@ final class NodeJudge {
     String self = gossipSender.self().id();
     ObserverVote own = watch.votes.get(self);
     if (own != null && own.isRefused() && nowNanos - own.atNanos() <= options.voteNanosMax()) {
-      doubt(subject, watch, nowNanos);
+
       accuse(
           subject,
           watch,
@@ -98,7 +153,7 @@ final class NodeJudge {
           self,
           new ObserverVote(
               AccusationKind.SILENCE, subject.incarnation, phi, watch.sequence, nowNanos));
-      doubt(subject, watch, nowNanos);
+
       accuse(subject, watch, AccusationKind.SILENCE, phi, nowNanos);
     } else if (own != null) {
       withdraw(subject);
@@ -112,16 +167,6 @@ final class NodeJudge {
     watch.accused = false;
     watch.accusations = 0;
     watch.refusals = 0;
-  }
-
-  /** Requests a reachability check if the subject's silence persists. */
-  private void doubt(RosterEntry subject, PeerObservation watch, long nowNanos) {
-    long patience = options.unreachableSilenceNanosMin() + 2 * options.intervalNanos();
-    boolean late = watch.silenceNanos(nowNanos) >= patience;
-    boolean held = subject.state == MemberState.UNREACHABLE && !watch.lossState.sole;
-    if (held || (late && !watch.isVouchedFor())) {
-      reach.want(subject.stateNanos, nowNanos);
-    }
   }
 
   private void accuse(
@@ -248,7 +293,7 @@ final class NodeJudge {
     }
     boolean ended = watch.closed && nowNanos - watch.closedNanos <= options.voteNanosMax();
     boolean heldSilent = subject.state == MemberState.UNREACHABLE && !watch.lossState.sole;
-    return ended || (heldSilent && reach.isMajoritySince(subject.stateNanos, nowNanos));
+    return ended || (heldSilent && majority.isProvenWithout(subject, nowNanos));
   }
 
   private boolean isUnreachable(RosterEntry subject, Tally tally, long nowNanos) {
@@ -263,10 +308,10 @@ final class NodeJudge {
     return tally.names.size() >= Math.max(2, tally.needed())
         && tally.phi >= options.unreachablePhi()
         && subject.observed
-        && nowNanos - subject.stateNanos >= options.stabilityNanos()
-        && subject.silenceNanos(nowNanos) >= options.deadSilenceNanosMin()
         && !health.isImpaired()
-        && reach.isMajoritySince(subject.stateNanos, nowNanos);
+        && majority.isProvenWithout(subject, nowNanos)
+        && nowNanos - subject.stateNanos >= options.stabilityNanos()
+        && subject.silenceNanos(nowNanos) >= options.deadSilenceNanosMin();
   }
 
   private void convict(RosterEntry subject, MemberState to, Tally tally, long nowNanos) {
@@ -376,6 +421,9 @@ final class NodeJudge {
     if (observer == roster.self()) {
       return !health.isImpaired() || (vote != null && vote.isRefused());
     }
-    return observer.state == MemberState.ALIVE && observer.health == 0 && !observer.missedCall;
+    return observer.state == MemberState.ALIVE
+        && observer.health == 0
+        && !observer.isLost
+        && observer.pings <= Pinger.OVERDUE_PINGS;
   }
 }

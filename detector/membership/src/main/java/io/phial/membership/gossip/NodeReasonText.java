@@ -50,6 +50,24 @@ final class NodeReasonText {
     return silence < 0 ? "" : " (not heard here for " + DurationText.rounded(silence) + ")";
   }
 
+  static String unanswered() {
+    return "it answers no ping, neither directly nor through other nodes";
+  }
+
+  static String answersAgain() {
+    return "it answers pings again";
+  }
+
+  static String givenUp(long unreachableNanos) {
+    return "unreachable for "
+        + DurationText.rounded(unreachableNanos)
+        + "; a majority answers pings, but it does not; evidence: silence";
+  }
+
+  static String crashed() {
+    return "it closed its connection and answers no ping; evidence: probe refused";
+  }
+
   static String beatsAgain(long silenceNanos) {
     return "beats resumed after " + DurationText.rounded(silenceNanos) + " of silence";
   }

@@ -17,6 +17,9 @@ final class ObserverAssignments {
   /** Hash computations per update. */
   private static final int DRAWS_MAX = 16_384;
 
+  /** Up to this size, all nodes are connected, so any survivor can prove any crash. */
+  private static final int CONNECTED_MAX = 16;
+
   private final GossipOptions options;
   private final Roster roster;
   private final GossipActions outbox;
@@ -130,7 +133,11 @@ final class ObserverAssignments {
     }
     changed = false;
     Map<String, Endpoint> subjects = new TreeMap<>();
-    observed.forEach(peer -> subjects.put(peer.id(), peer.node.gossip()));
+    for (RosterEntry peer : roster.expected() <= CONNECTED_MAX ? roster.peers() : observed) {
+      if (!peer.isGone()) {
+        subjects.put(peer.id(), peer.node.gossip());
+      }
+    }
     if (!subjects.equals(published)) {
       published = subjects;
       outbox.observe(new TreeMap<>(subjects));

@@ -1,6 +1,5 @@
 package io.phial.membership.gossip;
 
-import io.phial.membership.MemberState;
 import io.phial.membership.wire.Rumour;
 
 /**
@@ -82,11 +81,10 @@ final class PausingNodeDetector {
   }
 
   private boolean isSpare() {
-    long others =
-        roster.peers().stream()
-            .filter(peer -> peer.state == MemberState.ALIVE || peer.state == MemberState.SUSPECT)
-            .count();
-    return 2 * others > roster.expected() && health.ill() != LocalHealth.Ill.DEAF;
+    long others = roster.peers().stream().filter(RosterEntry::isListedLive).count();
+    return 2 * others > roster.expected()
+        && others >= options.quorum()
+        && health.ill() != LocalHealth.Ill.DEAF;
   }
 
   private void report(boolean pausing, long nowNanos) {

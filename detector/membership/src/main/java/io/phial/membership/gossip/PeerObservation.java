@@ -62,6 +62,11 @@ final class PeerObservation {
   boolean closed;
   long closedNanos;
 
+  // Whether a majority had answered without the peer at the last count, and since when.
+  boolean hasMajority;
+  long countedNanos;
+  long majorityNanos;
+
   PeerObservation(RosterEntry peer) {
     this.peer = peer;
   }
@@ -71,6 +76,7 @@ final class PeerObservation {
     boolean quiet =
         !peer.observed
             && !peer.target
+            && !peer.isOnTrial
             && votes.isEmpty()
             && epitaphsLeft == 0
             && lossState.isQuiet();

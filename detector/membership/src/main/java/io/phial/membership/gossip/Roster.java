@@ -6,9 +6,12 @@ import io.phial.membership.wire.GossipedNodeState;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.RosterSyncEntry;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** All known nodes, in order of discovery. */
@@ -17,6 +20,7 @@ final class Roster {
   private final GossipActions outbox;
   private final RosterEntry self;
   private final Map<String, RosterEntry> byId = new HashMap<>();
+
   private final Map<Endpoint, RosterEntry> byAddress = new HashMap<>();
 
   /** All entries, starting with this node's. */
@@ -25,9 +29,16 @@ final class Roster {
   /** Observation state for the peers that need it. */
   private final List<PeerObservation> watches = new ArrayList<>();
 
+  /** Gets each peer whose listing waits for a ping. */
+  private ObjLongConsumer<RosterEntry> onDoubt = (peer, nowNanos) -> {};
+
+  /** Gets the time whenever a verdict takes a peer off the live ones. */
+  private LongConsumer onFailure = nowNanos -> {};
+
   private int expected = 1;
   private int gone;
   private long version;
+  private long transitions;
   private long turnedAway;
 
   Roster(GossipOptions options, NodeInfo node, long incarnation, GossipActions outbox) {
@@ -60,6 +71,24 @@ final class Roster {
     return byId.get(id);
   }
 
+  /**
+   * Takes one pass over the roster. An index would cost more memory than the rare calls are worth.
+   */
+  List<RosterEntry> withHashes(List<Long> hashes) {
+    long[] sorted = hashes.stream().mapToLong(Long::longValue).sorted().toArray();
+    return peers().stream().filter(peer -> Arrays.binarySearch(sorted, peer.hash) >= 0).toList();
+  }
+
+  /** Increases whenever a peer's decided or listed state changes. */
+  long transitions() {
+    return transitions;
+  }
+
+  void listen(ObjLongConsumer<RosterEntry> doubts, LongConsumer failures) {
+    onDoubt = doubts;
+    onFailure = failures;
+  }
+
   /** Number of nodes that are neither DEAD nor LEFT, including this one. */
   int expected() {
     return expected;
@@ -87,16 +116,56 @@ final class Roster {
     }
     RosterEntry peer = new RosterEntry(node, birth, incarnation, nowNanos);
     byId.put(node.id(), peer);
+
     all.add(peer);
     expected++;
     version++;
     return peer;
   }
 
-  /** Publishes the event for a newly discovered node. */
-  void introduce(RosterEntry peer) {
+  /** Checks what others say about a peer with a ping. */
+  void doubt(RosterEntry peer, long nowNanos) {
+    onDoubt.accept(peer, nowNanos);
+  }
+
+  /**
+   * Lists a peer in the state that gossip has decided, as far as this node's own pings agree. It
+   * becomes live only by answering one, and a verdict of silence counts only if it misses one.
+   */
+  void publish(RosterEntry peer, long nowNanos) {
+    boolean isAccused = peer.state == MemberState.UNREACHABLE;
+    boolean isLate = peer.pings > 0 && nowNanos - peer.firstPingNanos >= options.latenessNanosMax();
+    if (peer.isGone() || (isAccused && (isLate || peer.isLossyOnly()))) {
+      list(peer, peer.state, peer.reason, nowNanos);
+    } else if (peer.isRefused && isLate) {
+      list(peer, MemberState.UNREACHABLE, NodeReasonText.crashed(), nowNanos);
+    } else if (peer.isLost) {
+      list(peer, MemberState.UNREACHABLE, NodeReasonText.unanswered(), nowNanos);
+    } else if (peer.isConfirmed && !isAccused && !peer.isRefused) {
+      boolean isBack =
+          peer.listed == MemberState.UNREACHABLE && peer.stateNanos - peer.listedNanos < 0;
+      list(peer, peer.state, isBack ? NodeReasonText.answersAgain() : peer.reason, nowNanos);
+    }
+  }
+
+  private void list(RosterEntry peer, MemberState to, @Nullable String reason, long nowNanos) {
+    MemberState from = peer.listed;
+    if (from == to) {
+      return;
+    }
+    boolean wasLive = peer.isListedLive();
+    transitions++;
+    peer.listed = to;
+    peer.listedNanos = nowNanos;
+    peer.listedReason = reason;
     outbox.event(
-        new PeerEvent(peer.node, peer.incarnation, null, MemberState.ALIVE, 0, peer.reason()));
+        new PeerEvent(peer.node, peer.incarnation, from, to, peer.fusedPhi, peer.reason()));
+    if (wasLive
+        && !peer.isListedLive()
+        && to != MemberState.LEFT
+        && peer.pings <= Pinger.OVERDUE_PINGS) {
+      onFailure.accept(nowNanos);
+    }
   }
 
   /** Marks a peer that is no longer silent as ALIVE, unless it is lossy or keeps pausing. */
@@ -129,7 +198,8 @@ final class Roster {
   /** Marks a newly discovered node as already gone, without publishing an event. */
   void bury(RosterEntry peer, MemberState as, String reason) {
     peer.state = as;
-    peer.reason = reason;
+    peer.listed = as;
+    peer.listedReason = reason;
     expected--;
     gone++;
     version++;
@@ -143,18 +213,24 @@ final class Roster {
       throw new IllegalStateException("node=" + peer.id() + " from=" + from + " to=" + to);
     }
     boolean wasGone = peer.isGone();
+    transitions++;
     peer.state = to;
     peer.stateNanos = nowNanos;
     peer.reason = reason;
     peer.fusedPhi = (float) phi;
     if (wasGone != peer.isGone()) {
       peer.acquit();
+      peer.endPings();
       expected += wasGone ? 1 : -1;
       gone += wasGone ? -1 : 1;
       version++;
       forgetOldestBut(peer);
     }
-    outbox.event(new PeerEvent(peer.node, peer.incarnation, from, to, phi, reason));
+    peer.isConfirmed &= peer.isListedLive();
+    if (to == MemberState.UNREACHABLE || !peer.isConfirmed) {
+      doubt(peer, nowNanos);
+    }
+    publish(peer, nowNanos);
   }
 
   /**
@@ -223,7 +299,8 @@ final class Roster {
   static RosterSyncEntry state(RosterEntry peer) {
     GossipedNodeState standing =
         switch (peer.state) {
-          case ALIVE, SUSPECT -> GossipedNodeState.ALIVE;
+          case ALIVE, SUSPECT ->
+              peer.isLost ? GossipedNodeState.UNREACHABLE : GossipedNodeState.ALIVE;
           case UNREACHABLE -> GossipedNodeState.UNREACHABLE;
           case DEAD -> GossipedNodeState.DEAD;
           case LEFT -> GossipedNodeState.LEFT;
@@ -231,13 +308,18 @@ final class Roster {
     return new RosterSyncEntry(peer.node, peer.birth, peer.incarnation, standing, peer.evidence);
   }
 
-  /** An order-independent digest of the active nodes, their incarnations and announcements. */
+  /**
+   * An order-independent digest of the active nodes, their incarnations, announcements and reach.
+   */
   long digest(long ownIncarnation) {
     long sum = mix(self, ownIncarnation);
     for (int i = 1; i < all.size(); i++) {
       RosterEntry peer = all.get(i);
       if (!peer.isGone()) {
-        sum += mix(peer, peer.incarnation);
+        sum +=
+            mix(
+                peer,
+                peer.listed == MemberState.UNREACHABLE ? ~peer.incarnation : peer.incarnation);
       }
     }
     return sum;
@@ -282,6 +364,7 @@ final class Roster {
 
   private void remove(RosterEntry peer) {
     byId.remove(peer.id());
+
     all.remove(peer);
     byAddress.remove(peer.node.gossip(), peer);
     PeerObservation watch = peer.watch;

@@ -4,6 +4,8 @@ import io.phial.common.Xxh64;
 import io.phial.membership.MemberState;
 import io.phial.membership.wire.AccusationKind;
 import io.phial.membership.wire.NodeInfo;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +24,7 @@ final class RosterEntry {
   /** Hash of the id, used for observer selection. */
   final long hash;
 
-  // Current state. A null reason means the node has just joined.
+  // The state that gossip has decided. A null reason means the node has just joined.
   MemberState state = MemberState.ALIVE;
   long stateNanos;
   @Nullable String reason;
@@ -40,13 +42,38 @@ final class RosterEntry {
   byte health;
   long heardNanos;
 
-  /** The peer missed its last reachability check and has not been heard since. */
-  boolean missedCall;
+  // The state that this node publishes; see Roster.publish. Null until the peer is listed.
+  @Nullable MemberState listed;
+  long listedNanos;
+  @Nullable String listedReason;
 
-  /** Whether the peer has answered a call, the only proof that both directions work. */
+  // The last direct round trip.
   boolean answered;
-
   long answeredNanos;
+
+  // Whether a ping was answered, directly or not, since the peer joined or returned; and when last.
+  boolean isConfirmed;
+  long confirmedNanos;
+
+  // The pings that wait for an answer, and the nodes that want to hear of it.
+  boolean isPinged;
+  boolean isQueued;
+  int pings;
+  long firstPingNanos;
+  long pingNanos;
+  List<RosterEntry> askers = List.of();
+
+  /** So many pings went unanswered that the peer is UNREACHABLE here. */
+  boolean isLost;
+
+  /** This node declares the peer DEAD unless it answers soon. */
+  boolean isOnTrial;
+
+  /** The peer has closed its connection, as an exiting process does, and not answered since. */
+  boolean hasClosed;
+
+  /** Its port has refused a connection since then. */
+  boolean isRefused;
 
   /** This node observes the peer. */
   boolean observed;
@@ -72,8 +99,38 @@ final class RosterEntry {
     return state == MemberState.DEAD || state == MemberState.LEFT;
   }
 
+  boolean isListedLive() {
+    return listed == MemberState.ALIVE || listed == MemberState.SUSPECT;
+  }
+
+  /** UNREACHABLE by a verdict of silence. */
+  boolean isHeldSilent() {
+    return state == MemberState.UNREACHABLE && !isLossyOnly();
+  }
+
+  boolean hasAnsweredSince(long nanos) {
+    return answered && answeredNanos - nanos >= 0;
+  }
+
+  /** True if this many pings in a row went unanswered, for longer than a tolerated pause. */
+  boolean hasMissed(int count, GossipOptions options, long nowNanos) {
+    return pings > count
+        && nowNanos - firstPingNanos > options.toleratedPauseNanos() + options.intervalNanos();
+  }
+
+  void endPings() {
+    isPinged = false;
+    pings = 0;
+    askers = List.of();
+    isLost = false;
+    isOnTrial = false;
+    hasClosed = false;
+    isRefused = false;
+  }
+
+  /** Explains the listed state. */
   String reason() {
-    String given = reason;
+    String given = listedReason;
     return given == null ? NodeReasonText.joined(birth) : given;
   }
 
@@ -105,12 +162,12 @@ final class RosterEntry {
     return new PeerStatus(
         node,
         incarnation,
-        state,
+        Objects.requireNonNull(listed),
         observed ? phi(nowNanos) : fusedPhi,
         heard ? nowNanos - heardNanos : -1,
         watch == null ? -1 : watch.roundTripNanos,
         observed,
-        !isGone() && silenceNanos(nowNanos) < UNHEARD_BEATS * intervalNanos,
+        !isGone() && !isLost && silenceNanos(nowNanos) < UNHEARD_BEATS * intervalNanos,
         pausing,
         pausing ? pausingReason : reason());
   }

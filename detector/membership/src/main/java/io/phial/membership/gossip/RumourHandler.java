@@ -67,7 +67,10 @@ final class RumourHandler {
       // Other nodes already have these entries, and a rumour for each would fill every beat.
       meet(state.node(), state.birth(), state.incarnation(), false, nowNanos);
     } else if (!gone) {
-      onAlive(state.node(), state.birth(), state.incarnation(), nowNanos);
+      RosterEntry peer = onAlive(state.node(), state.birth(), state.incarnation(), nowNanos);
+      if (peer != null && state.standing() == GossipedNodeState.UNREACHABLE) {
+        roster.doubt(peer, nowNanos);
+      }
     } else if (roster.get(id) == null) {
       rememberGone(by, state, nowNanos);
     } else {
@@ -201,9 +204,16 @@ final class RumourHandler {
   private void revise(RosterEntry peer, Announcement said) {
     if (said.revision() > peer.node.announcement().revision()) {
       peer.node = peer.node.with(said);
-      outbox.event(
-          new PeerEvent(
-              peer.node, peer.incarnation, peer.state, peer.state, peer.fusedPhi, peer.reason()));
+      if (peer.listed != null) {
+        outbox.event(
+            new PeerEvent(
+                peer.node,
+                peer.incarnation,
+                peer.listed,
+                peer.listed,
+                peer.fusedPhi,
+                peer.reason()));
+      }
       // The rumour would displace a verdict that is still on its way.
       if (peer.state != MemberState.UNREACHABLE) {
         gossipSender.hurryOn(new Rumour.Alive(peer.node, peer.birth, peer.incarnation));
@@ -215,7 +225,7 @@ final class RumourHandler {
       NodeInfo node, long birth, long incarnation, boolean news, long nowNanos) {
     RosterEntry peer = roster.add(node, birth, incarnation, nowNanos);
     if (peer != null) {
-      roster.introduce(peer);
+      roster.doubt(peer, nowNanos);
       evict(peer, nowNanos);
       if (news) {
         gossipSender.passOn(new Rumour.Alive(node, birth, incarnation));
@@ -249,7 +259,6 @@ final class RumourHandler {
     if (reborn) {
       peer.health = 0;
       peer.pauseReports = 0;
-      peer.missedCall = false;
     }
     PeerObservation watch = peer.watch;
     if (watch != null) {
@@ -261,8 +270,7 @@ final class RumourHandler {
         watch.observe(options, nowNanos);
       }
     }
-    boolean wasHeldSilent =
-        peer.isGone() || (peer.state == MemberState.UNREACHABLE && !peer.isLossyOnly());
+    boolean wasHeldSilent = peer.isGone() || peer.isHeldSilent();
     if (peer.state != MemberState.ALIVE) {
       roster.relent(peer, 0, NodeReasonText.returned(incarnation), nowNanos);
     }
@@ -380,6 +388,7 @@ final class RumourHandler {
     ObserverVote own = watch.votes.get(gossipSender.self().id());
     boolean refused = own != null && own.isRefused();
     return !refused
+        && !subject.isLost
         && subject.observed
         && watch.beats > 0
         && subject.phi(nowNanos) < options.suspectPhi()

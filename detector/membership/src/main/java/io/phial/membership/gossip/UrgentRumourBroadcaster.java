@@ -29,8 +29,7 @@ final class UrgentRumourBroadcaster {
   private final GossipSender gossipSender;
   private final RandomGenerator random;
   private final List<Rumour> pending = new ArrayList<>();
-  private List<RosterEntry> ring = List.of();
-  private long ringVersion = -1;
+
   private final TokenBucket allowance;
 
   UrgentRumourBroadcaster(
@@ -105,34 +104,19 @@ final class UrgentRumourBroadcaster {
   }
 
   private List<RosterEntry> some() {
-    List<RosterEntry> chosen = new ArrayList<>(ring());
-    chosen.removeIf(RosterEntry::isGone);
-    List<RosterEntry> all = roster.peers();
-    for (int tries = 0; tries < 4 * RANDOM && chosen.size() < RING + RANDOM; tries++) {
-      RosterEntry peer = all.get(random.nextInt(all.size()));
-      if (!peer.isGone() && peer.state != MemberState.UNREACHABLE && !chosen.contains(peer)) {
-        chosen.add(peer);
-      }
-    }
+    List<RosterEntry> live = new ArrayList<>(roster.peers());
+    live.removeIf(peer -> peer.isGone() || peer.listed == MemberState.UNREACHABLE);
+    List<RosterEntry> chosen = successors(live);
+    live.removeAll(chosen);
+    chosen.addAll(Samples.of(live, RANDOM, random));
     return chosen;
   }
 
-  /** This node's successors on the hash ring, skipping DEAD and LEFT nodes. */
-  private List<RosterEntry> ring() {
-    if (ringVersion != roster.version()) {
-      ringVersion = roster.version();
-      ring = successors();
-    }
-    return ring;
-  }
-
-  private List<RosterEntry> successors() {
+  /** This node's successors on the hash ring. */
+  private List<RosterEntry> successors(List<RosterEntry> live) {
     List<RosterEntry> next = new ArrayList<>();
     long self = roster.self().hash;
-    for (RosterEntry peer : roster.peers()) {
-      if (peer.isGone()) {
-        continue;
-      }
+    for (RosterEntry peer : live) {
       int at = next.size();
       while (at > 0 && Long.compareUnsigned(peer.hash - self, next.get(at - 1).hash - self) < 0) {
         at--;

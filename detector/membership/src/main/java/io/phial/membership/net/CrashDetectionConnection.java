@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CrashDetectionConnection {
   private static final long RETRY_MILLIS = 500;
+  private static final int FAILURES_MAX = 20;
 
   private final Vertx vertx;
   private final NetClient client;
@@ -24,6 +25,7 @@ final class CrashDetectionConnection {
   private final long keepAliveMillis;
   private final Consumer<Boolean> onLost;
   private @Nullable NetSocket connection;
+  private int failures;
   private boolean broken;
   private boolean ended;
 
@@ -63,6 +65,7 @@ final class CrashDetectionConnection {
     }
     connection = opened;
     broken = false;
+    forgetFailures();
     opened.exceptionHandler(e -> broken = true);
     opened.closeHandler(
         v -> {
@@ -85,7 +88,16 @@ final class CrashDetectionConnection {
     }
   }
 
+  boolean keepsFailing() {
+    return failures == FAILURES_MAX;
+  }
+
+  void forgetFailures() {
+    failures = 0;
+  }
+
   private void retry() {
+    failures = Math.min(failures + 1, FAILURES_MAX);
     if (!ended) {
       vertx.setTimer(
           RETRY_MILLIS,

@@ -71,4 +71,23 @@ public final class GossipCounts {
   public long countWithheld(Share share) {
     return withheld.getOrDefault(share, 0L);
   }
+
+  /** Returns the sums by name. */
+  public Map<String, Long> totals() {
+    return Map.of(
+        "frames.sent",
+        framesOut.get(),
+        "frames.received",
+        framesIn.get(),
+        "frames.rejected",
+        dropped.values().stream().reduce(0L, Long::sum),
+        "frames.withheld",
+        withheld.values().stream().reduce(0L, Long::sum),
+        "bytes.sent",
+        udpOut.get() + tcpOut.get(),
+        "bytes.received",
+        udpIn.get() + tcpIn.get(),
+        "connections.refused",
+        refused.get());
+  }
 }

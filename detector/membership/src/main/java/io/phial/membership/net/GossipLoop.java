@@ -53,9 +53,9 @@ public final class GossipLoop extends VerticleBase {
    *
    * @param members all known nodes, this one included, sorted by id
    * @param impaired this node must not judge anyone now
-   * @param majority a majority of the roster is reachable
+   * @param majority this node reaches a majority
    * @param incarnation this node's incarnation
-   * @param deaf this node hears none of several others
+   * @param rosterMajority as gossip alone sees it, before {@link #inMinority}
    * @param shutOut the seeds reject this node, and it has found no other peer
    */
   public record Snapshot(
@@ -63,15 +63,15 @@ public final class GossipLoop extends VerticleBase {
       boolean impaired,
       boolean majority,
       long incarnation,
-      boolean deaf,
+      boolean rosterMajority,
       boolean shutOut) {
     /** The placeholder before the first snapshot. It is impaired, which prevents verdicts. */
     public static final Snapshot NONE = new Snapshot(List.of(), true, false, 0);
 
-    /** Creates a snapshot for a node that is neither deaf nor shut out. */
+    /** Creates a snapshot for a node that is not shut out. */
     public Snapshot(
         List<PeerStatus> members, boolean impaired, boolean majority, long incarnation) {
-      this(members, impaired, majority, incarnation, false, false);
+      this(members, impaired, majority, incarnation, majority, false);
     }
 
     /** The ids of the nodes in one of these states. */
@@ -86,30 +86,12 @@ public final class GossipLoop extends VerticleBase {
     /** Returns a copy with only this node, for nodes that gossip but share no store. */
     public Snapshot alone(String id) {
       List<PeerStatus> own = members.stream().filter(m -> m.node().id().equals(id)).toList();
-      return new Snapshot(own, impaired, true, incarnation, deaf, shutOut);
+      return new Snapshot(own, impaired, true, incarnation, true, shutOut);
     }
 
-    /** Returns a copy in which this node is healthy but cannot reach any peer. */
-    public Snapshot cutOff(String id) {
-      List<PeerStatus> seen =
-          members.stream().map(m -> m.node().id().equals(id) ? m : outOfReach(m, id)).toList();
-      return new Snapshot(seen, false, false, incarnation, deaf, shutOut);
-    }
-
-    private static PeerStatus outOfReach(PeerStatus member, String selfId) {
-      return member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT
-          ? new PeerStatus(
-              member.node(),
-              member.incarnation(),
-              MemberState.UNREACHABLE,
-              member.phi(),
-              member.silenceNanos(),
-              member.roundTripNanos(),
-              member.observed(),
-              false,
-              false,
-              selfId + " hears no other node")
-          : member;
+    /** Returns a copy for a node that remembers more nodes than gossip does, and lacks most. */
+    public Snapshot inMinority() {
+      return new Snapshot(members, impaired, false, incarnation, rosterMajority, shutOut);
     }
   }
 
@@ -169,6 +151,7 @@ public final class GossipLoop extends VerticleBase {
   private long snapshotNanos;
   private long pausingVersion;
   private volatile long turnedAway;
+  private volatile List<String> withoutTcp = List.of();
   private boolean joined;
 
   /**
@@ -213,11 +196,6 @@ public final class GossipLoop extends VerticleBase {
   @Override
   public Future<?> stop() {
     return require().stop();
-  }
-
-  /** Keeps an object reachable for as long as this loop is deployed. Thread-safe. */
-  public void hold(Object owner) {
-    context.put(GossipLoop.class, owner);
   }
 
   /** Returns the traffic so far. Thread-safe. */
@@ -265,9 +243,21 @@ public final class GossipLoop extends VerticleBase {
         });
   }
 
-  /** Declares a silent node DEAD on an operator's word. Thread-safe. */
-  public void declareGone(String id, String reason) {
-    context.runOnContext(v -> guarded(() -> membership.declareGone(id, reason, System.nanoTime())));
+  /** See {@link GossipProtocol#declareGone}. Thread-safe. */
+  public Future<Boolean> declareGone(String id, String reason) {
+    Promise<Boolean> isGone = Promise.promise();
+    context.runOnContext(
+        v -> {
+          boolean result = membership.declareGone(id, reason, System.nanoTime());
+          publish();
+          isGone.complete(result);
+        });
+    return isGone.future();
+  }
+
+  /** Returns the ALIVE nodes to which TCP connections keep failing. Thread-safe. */
+  public List<String> withoutTcp() {
+    return withoutTcp;
   }
 
   /** Replaces the seeds. Thread-safe. */
@@ -376,8 +366,7 @@ public final class GossipLoop extends VerticleBase {
     return !events.isEmpty()
         || membership.pausingVersion() != pausingVersion
         || membership.isImpaired() != last.impaired()
-        || membership.hasMajority() != last.majority()
-        || membership.isDeaf() != last.deaf();
+        || membership.hasMajority() != last.majority();
   }
 
   // Frames can be frequent, so publish only on a change or once a second.
@@ -400,8 +389,9 @@ public final class GossipLoop extends VerticleBase {
             membership.isImpaired(),
             membership.hasMajority(),
             membership.incarnation(),
-            membership.isDeaf(),
+            membership.hasMajority(),
             start.isShutOut(members.size() == 1, now));
+    withoutTcp = require().failingAmong(snapshot.ids(MemberState.ALIVE));
     for (PeerEvent event = events.poll(); event != null; event = events.poll()) {
       listener.onMemberEvent(event);
     }

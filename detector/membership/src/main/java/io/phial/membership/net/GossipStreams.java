@@ -19,8 +19,12 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +48,7 @@ final class GossipStreams {
   private static final int SMALL_FRAME_BYTES = 4096;
   private static final int CONNECT_TIMEOUT_MILLIS = 500;
   private static final int STREAMS_MAX = 64;
-  private static final int KEEP_ALIVES_PER_IDLE = 3;
+  private static final int KEEP_ALIVES_PER_IDLE = 2;
   private static final int STRANGER_UNKNOWN_FRAMES_MAX = 8;
   private static final int LENGTH_BYTES = 4;
 
@@ -173,6 +177,21 @@ final class GossipStreams {
               return gone;
             });
     subjects.forEach((id, to) -> crashConnections.computeIfAbsent(id, key -> open(key, to)));
+  }
+
+  /** Returns the nodes to which connections have kept failing while they were among these. */
+  List<String> failingAmong(Set<String> alive) {
+    List<String> failing = new ArrayList<>();
+    crashConnections.forEach(
+        (id, connection) -> {
+          if (!alive.contains(id)) {
+            connection.forgetFailures();
+          } else if (connection.keepsFailing()) {
+            failing.add(id);
+          }
+        });
+    Collections.sort(failing);
+    return failing;
   }
 
   private CrashDetectionConnection open(String id, Endpoint to) {

@@ -21,7 +21,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -165,6 +167,11 @@ final class GossipTransport {
   /** Keeps a connection open to each of these nodes and to no others. */
   void observe(Map<String, Endpoint> subjects) {
     streams.observe(subjects);
+  }
+
+  /** See {@link GossipStreams#failingAmong}. */
+  List<String> failingAmong(Set<String> alive) {
+    return streams.failingAmong(alive);
   }
 
   private void onDatagram(InetSocketAddress sender, byte[] data) {

@@ -8,9 +8,13 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +34,9 @@ public final class SeedResolver {
     InetAddress[] of(String name) throws UnknownHostException;
   }
 
-  private final List<Endpoint> numeric = new ArrayList<>();
-  private final List<Endpoint> names = new ArrayList<>();
+  private final List<Endpoint> numeric = new CopyOnWriteArrayList<>();
+  private final List<Endpoint> names = new CopyOnWriteArrayList<>();
+  private final Map<Endpoint, List<Endpoint>> resolved = new ConcurrentHashMap<>();
   private final Lookup lookup;
   private @Nullable List<Endpoint> last;
   private volatile List<Endpoint> unresolved = List.of();
@@ -39,12 +44,33 @@ public final class SeedResolver {
   /** Creates the resolver without looking anything up. */
   public SeedResolver(List<Endpoint> configured, Lookup lookup) {
     this.lookup = lookup;
-    for (Endpoint seed : configured) {
-      boolean known =
-          NetUtil.isValidIpV4Address(seed.host()) || NetUtil.isValidIpV6Address(seed.host());
+    configured.forEach(this::put);
+    unresolved = List.copyOf(names);
+  }
+
+  /**
+   * Adds a seed, which {@link #follow} reports within two seconds.
+   *
+   * @throws IllegalStateException if there are too many
+   */
+  public void add(Endpoint seed) {
+    if (!resolved.containsKey(seed) && resolved.size() >= ADDRESSES_MAX) {
+      throw new IllegalStateException("there may be at most " + ADDRESSES_MAX + " seeds");
+    }
+    put(seed);
+  }
+
+  private void put(Endpoint seed) {
+    boolean known =
+        NetUtil.isValidIpV4Address(seed.host()) || NetUtil.isValidIpV6Address(seed.host());
+    if (resolved.putIfAbsent(seed, known ? List.of(seed) : List.of()) == null) {
       (known ? numeric : names).add(seed);
     }
-    unresolved = List.copyOf(names);
+  }
+
+  /** Returns the addresses that a seed had at the last look-up. */
+  public List<Endpoint> addressesOf(Endpoint seed) {
+    return resolved.getOrDefault(seed, List.of());
   }
 
   /** The seeds that need no DNS lookup. */
@@ -71,13 +97,17 @@ public final class SeedResolver {
     Set<Endpoint> found = new LinkedHashSet<>(numeric);
     List<Endpoint> unknown = new ArrayList<>();
     for (Endpoint name : names) {
-      InetAddress[] addresses = addresses(name.host());
-      if (addresses.length == 0) {
+      List<Endpoint> addresses =
+          Stream.of(addresses(name.host()))
+              .map(address -> new Endpoint(NetUtil.toAddressString(address), name.port()))
+              .toList();
+      resolved.put(name, addresses);
+      if (addresses.isEmpty()) {
         unknown.add(name);
       }
-      for (InetAddress address : addresses) {
+      for (Endpoint address : addresses) {
         if (found.size() < ADDRESSES_MAX) {
-          found.add(new Endpoint(NetUtil.toAddressString(address), name.port()));
+          found.add(address);
         }
       }
     }
@@ -96,17 +126,15 @@ public final class SeedResolver {
 
   /** Keeps looking the names up on a worker thread, and reports each change of the seeds. */
   public void follow(Vertx vertx, Consumer<List<Endpoint>> onChange) {
-    if (hasNames()) {
-      vertx
-          .executeBlocking(this::resolve, false)
-          .onComplete(
-              done -> {
-                if (done.result() != null) {
-                  onChange.accept(done.result());
-                }
-                vertx.setTimer(LOOKUP_MILLIS, timer -> follow(vertx, onChange));
-              });
-    }
+    vertx
+        .executeBlocking(this::resolve, false)
+        .onComplete(
+            done -> {
+              if (done.result() != null) {
+                onChange.accept(done.result());
+              }
+              vertx.setTimer(LOOKUP_MILLIS, timer -> follow(vertx, onChange));
+            });
   }
 
   private InetAddress[] addresses(String name) {

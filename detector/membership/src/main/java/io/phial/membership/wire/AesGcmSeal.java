@@ -6,10 +6,12 @@ import io.phial.common.WirePrimitives;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts and authenticates frames with AES-GCM (NIST SP 800-38D) and a {@link KeyRing}. A {@link
@@ -38,6 +40,7 @@ public final class AesGcmSeal implements FrameSeal {
   private final byte[] opened = new byte[SCRATCH_BYTES];
   private Map<Integer, GcmKey> keys = Map.of();
   private int usedId;
+  private boolean isNumbered;
   private long salt;
   private long counter;
 
@@ -62,6 +65,7 @@ public final class AesGcmSeal implements FrameSeal {
   public void ring(KeyRing next) {
     keys = GcmKey.all(next, keys);
     usedId = next.usedId();
+    isNumbered = next.isNumbered();
   }
 
   @Override
@@ -119,18 +123,23 @@ public final class AesGcmSeal implements FrameSeal {
     if (!guard.isNew(life, number)) {
       throw new MalformedFrameException(Kind.REPLAYED, "replayed frame");
     }
-    ByteBuffer body = decrypt(key, frame, frameStart, in, life, number);
-    guard.see(life, number);
-    return body;
+    for (GcmKey candidate : isNumbered ? List.of(key) : keys.values()) {
+      ByteBuffer body = decrypt(candidate, frame, frameStart, in, life, number);
+      if (body != null) {
+        guard.see(life, number);
+        return body;
+      }
+    }
+    throw new MalformedFrameException(Kind.WRONG_KEY, "authentication failed");
   }
 
-  private ByteBuffer decrypt(
-      GcmKey key, ByteBuffer frame, int frameStart, ByteBuffer in, long life, long number)
-      throws MalformedFrameException {
+  /** Returns null if the key is wrong. */
+  private @Nullable ByteBuffer decrypt(
+      GcmKey key, ByteBuffer frame, int frameStart, ByteBuffer in, long life, long number) {
     int bodyStart = in.position();
     int length = in.remaining();
     byte[] sealed = length <= SCRATCH_BYTES ? scratch : new byte[length];
-    in.get(sealed, 0, length);
+    in.get(bodyStart, sealed, 0, length);
     byte[] plain = length <= SCRATCH_BYTES ? opened : new byte[length];
     try {
       Cipher cipher = key.opening(life, number);
@@ -138,7 +147,7 @@ public final class AesGcmSeal implements FrameSeal {
       int plainLength = cipher.doFinal(sealed, 0, length, plain, 0);
       return ByteBuffer.wrap(plain, 0, plainLength);
     } catch (AEADBadTagException e) {
-      throw new MalformedFrameException(Kind.WRONG_KEY, "authentication failed");
+      return null;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("decryption failed", e);
     }

@@ -95,7 +95,18 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello
    *
    * @param answer true for the answer
    */
-  record Call(Speaker from, boolean answer) implements Spoken {}
+  record Ping(Speaker from, boolean answer) implements Spoken {}
+
+  /**
+   * Asks a node to ping others for the sender, or names those that have answered it.
+   *
+   * @param answer true for the answer
+   * @param subjects the hashes of their ids
+   */
+  record PingRequest(Speaker from, boolean answer, List<Long> subjects) implements Spoken {
+    /** Maximum subjects per frame. */
+    public static final int SUBJECTS_MAX = 100;
+  }
 
   /**
    * A digest of the sender's roster, used to avoid exchanging identical rosters.

@@ -7,7 +7,6 @@ import io.phial.common.MalformedFrameException;
 import io.phial.common.MalformedFrameException.Kind;
 import io.phial.common.WirePrimitives;
 import io.phial.membership.wire.Frame.Beat;
-import io.phial.membership.wire.Frame.Call;
 import io.phial.membership.wire.Frame.Digest;
 import io.phial.membership.wire.Frame.Echo;
 import io.phial.membership.wire.Frame.Gossip;
@@ -16,6 +15,7 @@ import io.phial.membership.wire.Frame.InquiryReply;
 import io.phial.membership.wire.Frame.Join;
 import io.phial.membership.wire.Frame.JoinReply;
 import io.phial.membership.wire.Frame.Leave;
+import io.phial.membership.wire.Frame.Ping;
 import io.phial.membership.wire.Frame.ShortBeat;
 import io.phial.membership.wire.Frame.Speaker;
 import io.phial.membership.wire.Frame.Sync;
@@ -35,10 +35,11 @@ final class FrameBodyCodec {
 
   private static final int HELLO = 8;
   private static final int STREAM_PACKET = 9;
-  private static final int CALL = 10;
+  private static final int PING = 10;
   private static final int DIGEST = 11;
   private static final int INQUIRY = 15;
   private static final int INQUIRY_REPLY = 16;
+  private static final int PING_REQUEST = 17;
 
   // A short beat packs its flags and health into the low bits of the type.
   private static final int SHORT_BEAT = 0x80;
@@ -85,9 +86,13 @@ final class FrameBodyCodec {
       writeStates(sync.states(), out);
     } else if (frame instanceof ShortBeat beat) {
       writeShort(beat, out);
-    } else if (frame instanceof Call call) {
-      writeHead(CALL, call.from(), out);
-      out.put((byte) (call.answer() ? 1 : 0));
+    } else if (frame instanceof Ping ping) {
+      writeHead(PING, ping.from(), out);
+      out.put((byte) (ping.answer() ? 1 : 0));
+    } else if (frame instanceof Frame.PingRequest request) {
+      writeHead(PING_REQUEST, request.from(), out);
+      out.put((byte) (request.answer() ? 1 : 0)).put((byte) request.subjects().size());
+      request.subjects().forEach(out::putLong);
     } else if (frame instanceof Digest digest) {
       writeHead(DIGEST, digest.from(), out);
       out.putLong(digest.digest());
@@ -117,7 +122,8 @@ final class FrameBodyCodec {
       case LEAVE -> new Leave(readSpeaker(in));
       case HELLO -> new Frame.Hello(readByte(in) != 0);
       case STREAM_PACKET -> StreamPacket.read(in);
-      case CALL -> new Call(readSpeaker(in), readByte(in) != 0);
+      case PING -> new Ping(readSpeaker(in), readByte(in) != 0);
+      case PING_REQUEST -> readPingRequest(in);
       case DIGEST -> readDigest(in);
       default -> throw new MalformedFrameException(Kind.UNKNOWN, "unknown frame type");
     };
@@ -190,6 +196,21 @@ final class FrameBodyCodec {
     List<Rumour> rumours = (type & SHORT_RUMOURS) != 0 ? readRumours(in) : List.of();
     return new ShortBeat(
         life, sequence, echo, hold, type & HEALTH_MAX, (type & SHORT_WANTED) != 0, rumours);
+  }
+
+  private static Frame readPingRequest(ByteBuffer in) throws MalformedFrameException {
+    Speaker from = readSpeaker(in);
+    boolean answer = readByte(in) != 0;
+    int count = readByte(in);
+    if (count > Frame.PingRequest.SUBJECTS_MAX) {
+      throw new MalformedFrameException("too many subjects");
+    }
+    WirePrimitives.need(in, count * Long.BYTES);
+    List<Long> subjects = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      subjects.add(in.getLong());
+    }
+    return new Frame.PingRequest(from, answer, subjects);
   }
 
   private static Digest readDigest(ByteBuffer in) throws MalformedFrameException {

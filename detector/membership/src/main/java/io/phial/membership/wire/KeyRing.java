@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The keys that protect traffic between nodes, plus a permanent random cluster id. The first key
@@ -47,8 +48,14 @@ public final class KeyRing {
 
   private final List<Key> keys;
   private final String clusterId;
+  private final boolean isNumbered;
 
   private KeyRing(List<Key> keys, String clusterId) {
+    this(keys, clusterId, true);
+  }
+
+  private KeyRing(List<Key> keys, String clusterId, boolean isNumbered) {
+    this.isNumbered = isNumbered;
     this.keys = List.copyOf(keys);
     this.clusterId = clusterId;
   }
@@ -56,6 +63,24 @@ public final class KeyRing {
   /** Creates a ring with a copy of one key and no cluster id. */
   public static KeyRing of(int id, byte[] key) {
     return new KeyRing(checked(List.of(key(id, key.clone()))), "");
+  }
+
+  /**
+   * Creates a ring of keys on whose ids the nodes have not agreed. A receiver must try each key.
+   */
+  public static KeyRing unnumbered(List<byte[]> keys) {
+    return new KeyRing(
+        checked(
+            IntStream.range(0, keys.size())
+                .mapToObj(i -> key(i + 1, keys.get(i).clone()))
+                .toList()),
+        "",
+        false);
+  }
+
+  /** Whether an id means the same key on all nodes. */
+  boolean isNumbered() {
+    return isNumbered;
   }
 
   /**

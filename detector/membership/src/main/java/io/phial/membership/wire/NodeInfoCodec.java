@@ -140,7 +140,12 @@ public final class NodeInfoCodec {
   }
 
   static boolean isPrintable(String text) {
-    return text.chars().allMatch(c -> c >= 0x20 && c < 0x7F);
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) < 0x20 || text.charAt(i) >= 0x7F) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static void writeEndpoint(Endpoint endpoint, String hostBefore, ByteBuffer out) {

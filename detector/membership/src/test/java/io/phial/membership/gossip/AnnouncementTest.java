@@ -29,6 +29,7 @@ class AnnouncementTest {
   void join() {
     self.start(List.of(), 0);
     self.onFrame(peer.gossip(), new Frame.Join(new Frame.Speaker("p", 5, 5), peer), 0);
+    self.onFrame(peer.gossip(), new Frame.Ping(new Frame.Speaker("p", 5, 5), true), 0);
   }
 
   private void hear(long birth, long incarnation, long revision) {

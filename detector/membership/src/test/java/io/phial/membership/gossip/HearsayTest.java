@@ -30,6 +30,7 @@ final class HearsayTest {
 
   private void receive(String id, Frame frame) {
     membership.onFrame(new Endpoint("10.0.0.2", 7946), frame, 0);
+    membership.onFrame(new Endpoint("10.0.0.2", 7946), new Frame.Ping(speaker("n2"), true), 0);
     assertThat(membership.members(0)).anyMatch(member -> member.node().id().equals(id));
   }
 

@@ -50,6 +50,7 @@ final class MembershipTableSizesTest {
             .mapToObj(n -> new RosterSyncEntry(node(n), 5, 5, standing, AccusationKind.SILENCE))
             .toList();
     take(new Frame.Sync(TELLER, false, rows));
+    take(new Frame.Ping(TELLER, true));
   }
 
   @Test

@@ -171,8 +171,8 @@ final class GoldenFramesTest {
     frames.put("sync", new Frame.Sync(by, true, List.of(alive, dead)));
     frames.put("sync-answer", new Frame.Sync(by, false, List.of(alive)));
     frames.put("leave", new Frame.Leave(by));
-    frames.put("call", new Frame.Call(by, false));
-    frames.put("call-answer", new Frame.Call(by, true));
+    frames.put("call", new Frame.Ping(by, false));
+    frames.put("call-answer", new Frame.Ping(by, true));
     frames.put("digest", new Frame.Digest(by, 0x0102030405060708L));
     int life = Frame.ShortBeat.life(by);
     frames.put("short-beat", new Frame.ShortBeat(life, 65_535, -1, 0, 2, true, List.of()));
@@ -198,6 +198,7 @@ final class GoldenFramesTest {
     var batch = new StreamPacket.Batch(300, 4_000, 12, true, ByteBuffer.wrap(new byte[] {1, 2}));
     frames.put(
         "stream-batch-relayed", new StreamPacket("n1", "n2", "n3", 7, 9, 5, 5_000, -1, batch));
+    frames.put("ping-request", new Frame.PingRequest(by, false, List.of(1L, -2L)));
     return frames;
   }
 }

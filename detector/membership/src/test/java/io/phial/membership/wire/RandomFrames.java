@@ -20,7 +20,7 @@ final class RandomFrames {
   }
 
   Frame next() {
-    return switch (random.nextInt(14)) {
+    return switch (random.nextInt(15)) {
       case 0 -> beat();
       case 1 ->
           new Frame.Echo(speaker(), number(), hold(), random.nextInt(16), list(4, this::rumour));
@@ -30,7 +30,9 @@ final class RandomFrames {
       case 5 -> new Frame.Sync(speaker(), random.nextBoolean(), list(300, this::state));
       case 6 -> new Frame.Leave(speaker());
       case 7 -> packet();
-      case 8 -> new Frame.Call(speaker(), random.nextBoolean());
+      case 8 -> new Frame.Ping(speaker(), random.nextBoolean());
+      case 14 ->
+          new Frame.PingRequest(speaker(), random.nextBoolean(), list(100, random::nextLong));
       case 9 -> new Frame.Digest(speaker(), random.nextLong());
       case 10 -> shortBeat();
       case 11 -> {

@@ -74,7 +74,7 @@ public record Webhooks(
    * are partial.
    */
   static boolean speaks(SlotOwners slotOwners, GossipLoop.Snapshot now) {
-    return (now.majority() || slotOwners.isOwnSide())
+    return (now.rosterMajority() || slotOwners.isOwnSide())
         && !now.impaired()
         && slotOwners.selfId().equals(ViewCoordinator.coordinator(now.members()));
   }

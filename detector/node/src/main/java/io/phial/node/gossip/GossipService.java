@@ -19,8 +19,8 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,13 +40,18 @@ public final class GossipService implements MembershipSource {
 
   private static final long JOIN_CHECK_MILLIS = 5_000;
 
+  /** Gossip's snapshot, and the same with the majority of the remembered nodes. */
+  private record Counted(GossipLoop.Snapshot heard, GossipLoop.Snapshot result) {}
+
   private final Vertx vertx;
   private final NodeConfig config;
   private final MeterRegistry meters;
   private final MisconfigurationReport problems;
   private final SeedResolver seedNames;
   private volatile @Nullable GossipLoop loop;
-  private volatile @Nullable SoleSurvivorCheck soleSurvivor;
+  private volatile UnaryOperator<GossipLoop.Snapshot> withMajority = UnaryOperator.identity();
+  private volatile Counted counted =
+      new Counted(GossipLoop.Snapshot.NONE, GossipLoop.Snapshot.NONE);
   private volatile @Nullable PeerPortCheck peerPorts;
 
   /** Creates the service without opening the port. */
@@ -91,7 +96,9 @@ public final class GossipService implements MembershipSource {
   public Future<Void> discover(List<Endpoint> remembered) {
     List<Endpoint> known = isEmbedded() ? List.of() : remembered;
     Future<Void> found = opened().discover(union(seedNames.numeric(), known), seedNames.hasNames());
-    seedNames.follow(vertx, seeds -> opened().seeds(union(seeds, known)));
+    if (seedNames.hasNames()) {
+      seedNames.follow(vertx, seeds -> opened().seeds(union(seeds, known)));
+    }
     return found.recover(GossipService::refuseStart);
   }
 
@@ -111,18 +118,17 @@ public final class GossipService implements MembershipSource {
   /**
    * Joins the cluster.
    *
-   * @param storeSize how many nodes share the store, this one included
-   * @param hazelcastMembers their ids; empty without Hazelcast
+   * @param majority corrects the majority in a snapshot
+   * @param hazelcastMembers the ids of the nodes that share the store; empty without Hazelcast
    */
-  public void join(IntSupplier storeSize, Supplier<Set<String>> hazelcastMembers) {
+  public void join(
+      UnaryOperator<GossipLoop.Snapshot> majority, Supplier<Set<String>> hazelcastMembers) {
     String id = config.node().id();
+    withMajority = majority;
     opened().join();
     new LonelinessCheck(id, problems, System.nanoTime()).start(vertx, opened(), seedNames);
     var check = new SplitStoreCheck(id, hazelcastMembers, problems, System.nanoTime());
     vertx.setPeriodic(JOIN_CHECK_MILLIS, timer -> check.look(heard(), System.nanoTime()));
-    SoleSurvivorCheck started = new SoleSurvivorCheck(id, storeSize, this::heard);
-    soleSurvivor = started;
-    started.start(vertx);
     peerPorts = PeerPortCheck.start(vertx, id, this::heard);
   }
 
@@ -149,9 +155,16 @@ public final class GossipService implements MembershipSource {
   }
 
   @Override
+  @SuppressWarnings(
+      "ReferenceEquality") // Comparing all members would cost more than counting them.
   public GossipLoop.Snapshot all() {
-    SoleSurvivorCheck check = soleSurvivor;
-    return check == null ? heard() : check.seen(heard());
+    GossipLoop.Snapshot now = heard();
+    Counted last = counted;
+    if (last.heard != now) {
+      last = new Counted(now, withMajority.apply(now));
+      counted = last;
+    }
+    return last.result;
   }
 
   @Override

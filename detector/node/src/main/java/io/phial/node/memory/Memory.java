@@ -107,6 +107,7 @@ public final class Memory {
     antiEntropy = new AntiEntropy(id, replica, peers, loop, new Results());
     writer = new DiskWriter(replica, disk, loop, antiEntropy::fetchHistory);
     nodes = new RememberedNodes(id, this, options.isShared);
+    listeners.add(nodes::onRows);
     acknowledgements = new Acknowledgements(id, replica, writer, peers, nodes, loop);
   }
 

@@ -3,6 +3,8 @@ package io.phial.node.memory;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.core.memory.Row;
+import io.phial.membership.MemberState;
+import io.phial.membership.net.GossipLoop;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,6 +32,10 @@ public final class RememberedNodes {
   private final boolean isShared;
   private final Set<String> compared = new HashSet<>();
   private final Map<String, Long> absentSinceNanos = new HashMap<>();
+
+  /** A copy of the ids that needs no lock; empty while no majority is possible. */
+  private volatile Set<String> voters = Set.of();
+
   private volatile boolean isCaughtUp;
   private volatile boolean hasComparedWithOther;
 
@@ -52,8 +58,15 @@ public final class RememberedNodes {
 
   /** Returns whether more than half of them are among these nodes. */
   boolean isMajority(Collection<String> nodes) {
-    Set<String> all = ids();
-    return !isSeekingCluster() && 2 * all.stream().filter(nodes::contains).count() > all.size();
+    return isMostOf(currentVoters(), nodes);
+  }
+
+  private Set<String> currentVoters() {
+    return isSeekingCluster() ? Set.of() : ids();
+  }
+
+  private static boolean isMostOf(Set<String> all, Collection<String> nodes) {
+    return 2 * all.stream().filter(nodes::contains).count() > all.size();
   }
 
   /** A disk that knows no cluster may have replaced a lost one, so it must not found one alone. */
@@ -66,6 +79,35 @@ public final class RememberedNodes {
     Set<String> nodes = new HashSet<>(others);
     nodes.add(selfId);
     return isMajority(nodes);
+  }
+
+  /**
+   * Returns the other nodes that are likely to answer, in order. A node that starts shares the
+   * store before gossip lists it, or the others.
+   */
+  public List<String> peers(GossipLoop.Snapshot gossip, Set<String> inStore) {
+    Set<String> ids = new TreeSet<>(inStore);
+    gossip.members().forEach(member -> ids.remove(member.node().id()));
+    ids.addAll(gossip.ids(MemberState.ALIVE, MemberState.SUSPECT));
+    ids.remove(selfId);
+    return List.copyOf(ids);
+  }
+
+  /**
+   * Takes the majority from gossip's snapshot unless most remembered nodes are in reach. Gossip
+   * alone leaves out DEAD nodes, and knows none after a restart. Takes no lock.
+   */
+  public GossipLoop.Snapshot withMajority(GossipLoop.Snapshot gossip, Set<String> inStore) {
+    Set<String> reached = new HashSet<>(peers(gossip, inStore));
+    reached.add(selfId);
+    return !isShared || isMostOf(voters, reached) ? gossip : gossip.inMinority();
+  }
+
+  /** Call on the loop with the rows that have changed. */
+  void onRows(List<Row> rows) {
+    if (rows.stream().anyMatch(row -> row.text().kind().equals(KIND))) {
+      voters = currentVoters();
+    }
   }
 
   /** Returns whether this node has compared its facts with a majority since it started. */

@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * in. Gossip decides membership; the shared store only decides which write came first. Hints
  * trigger an immediate read. In case one is lost, the view is also read whenever the store's epoch
  * differs from the local one.
+ *
+ * <p>A view needs only the majority of gossip's roster. The first node of a cluster that restarts
+ * needs one to take reports at all, although it judges as a minority.
  */
 public final class ViewCoordinator extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(ViewCoordinator.class);
@@ -177,10 +180,10 @@ public final class ViewCoordinator extends VerticleBase {
     View current = slotOwners.view();
     View base = stored;
     Set<String> reached =
-        now.majority() ? living(now) : now.ids(MemberState.ALIVE, MemberState.SUSPECT);
+        now.rosterMajority() ? living(now) : now.ids(MemberState.ALIVE, MemberState.SUSPECT);
     long at = clock.getAsLong();
     boolean lone =
-        (!now.majority() || hasEndedNode(current, now))
+        (!now.rosterMajority() || hasEndedNode(current, now))
             && !now.impaired()
             && !stopped
             && drained == null;
@@ -205,7 +208,9 @@ public final class ViewCoordinator extends VerticleBase {
     slotOwners.adoptOwnSide(next);
     LOG.warn(
         "{} epoch={} nodes={}",
-        now.majority() ? "continuing without the store" : "split: continuing without a majority",
+        now.rosterMajority()
+            ? "continuing without the store"
+            : "split: continuing without a majority",
         next.epoch(),
         reached);
     listener.onView(current, next);
@@ -222,7 +227,7 @@ public final class ViewCoordinator extends VerticleBase {
 
   /** Whether the local view stands in for the one that the majority is about to write. */
   private boolean isAheadOfStore(GossipLoop.Snapshot now) {
-    return slotOwners.isOwnSide() && now.majority() && hasEndedNode(stored, now);
+    return slotOwners.isOwnSide() && now.rosterMajority() && hasEndedNode(stored, now);
   }
 
   /**
@@ -287,7 +292,7 @@ public final class ViewCoordinator extends VerticleBase {
   private Set<String> heirs(View current) {
     GossipLoop.Snapshot now = gossip.get();
     Set<String> heirs = new HashSet<>();
-    if (now.impaired() || !now.majority()) {
+    if (now.impaired() || !now.rosterMajority()) {
       return heirs;
     }
     for (PeerStatus member : now.members()) {
@@ -376,14 +381,14 @@ public final class ViewCoordinator extends VerticleBase {
     boolean waited =
         !outdated || isOnlyStore || clock.getAsLong() - outdatedSinceNanos >= OUTDATED_NANOS;
     return !slotOwners.isConfirmed()
-        && gossip.get().majority()
+        && gossip.get().rosterMajority()
         && !isAheadOfStore(gossip.get())
         && waited;
   }
 
   private void coordinate() {
     GossipLoop.Snapshot now = gossip.get();
-    if (busy || stopped || !store.isUsable() || now.impaired() || !now.majority()) {
+    if (busy || stopped || !store.isUsable() || now.impaired() || !now.rosterMajority()) {
       return;
     }
     boolean isUnconfirmed = slotOwners.view() != null && !slotOwners.isConfirmed();
