@@ -38,6 +38,7 @@
     <module>detector/phi</module>
     <module>detector/protocol</module>
     <module>detector/membership</module>
+    <module>detector/membership-shaded</module>
     <module>detector/core</module>
     <module>detector/client</module>
     <module>detector/agent</module>
@@ -926,6 +927,7 @@
                   <exclude>io.phial.membership.gossip</exclude>
                   <exclude>io.phial.membership.wire</exclude>
                   <exclude>io.phial.membership.net</exclude>
+                  <exclude>io.phial.membership.shaded</exclude>
                   <exclude>io.phial.client.FailedChecks</exclude>
                   <exclude>io.phial.client.access.AccessProblems</exclude>
                   <exclude>io.phial.client.access.Credentials</exclude>

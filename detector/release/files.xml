@@ -71,6 +71,7 @@
     <library module="detector/phi" id="phial-phi"/>
     <library module="detector/protocol" id="phial-protocol"/>
     <library module="detector/membership" id="phial-membership"/>
+    <library module="detector/membership-shaded" id="phial-membership-shaded"/>
     <library module="detector/client" id="phial-client"/>
     <library module="detector/spring-boot-starter" id="phial-spring-boot-starter"/>
     <library module="chaos-tests/harness" id="phial-chaos-harness"/>

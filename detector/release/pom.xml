@@ -22,6 +22,11 @@
   <dependencies>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-membership-shaded</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-agent</artifactId>
       <version>${project.version}</version>
     </dependency>

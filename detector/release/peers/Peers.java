@@ -11,8 +11,8 @@ public class Peers {
     while (first.members().stream().filter(it -> it.state() == MemberState.ALIVE).count() < 2) {
       Thread.sleep(100);
     }
-    second.close().await();
-    first.close().await();
+    second.close().join();
+    first.close().join();
 
     var detector = new PhiAccrualDetector();
     detector.heartbeat();
@@ -28,6 +28,6 @@ public class Peers {
             .setKey("AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=")
             .setHost(host)
             .addSeed("127.0.0.40:" + MembershipOptions.DEFAULT_PORT);
-    return Membership.join(options).await();
+    return Membership.join(options).join();
   }
 }
