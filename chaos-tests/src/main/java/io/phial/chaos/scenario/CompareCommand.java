@@ -8,9 +8,11 @@ import io.phial.harness.Event;
 import io.phial.harness.Isolation;
 import io.phial.harness.Member;
 import io.phial.harness.NetLab;
+import io.phial.harness.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -44,6 +46,19 @@ public final class CompareCommand implements Callable<Integer> {
       Stream.of("pekko", "hazelcast", "jgroups", "scalecube")
           .flatMap(kind -> Stream.of(kind, kind + "-tuned"))
           .toList();
+
+  /** Runs Serf, and with it memberlist, at its defaults. Its log has the verdicts. */
+  private static final String SERF =
+      """
+      self=$1
+      shift
+      for member; do
+        [ "${member%%=*}" = "$self" ] && own=${member#*=} || seeds="$seeds -retry-join=${member#*=}"
+      done
+      serf agent -node="$self" -bind="$own" -retry-interval=1s $seeds | sed -uE \\
+        -e 's/.*EventMemberJoin: ([^ ]+).*/{"member":"\\1","state":"alive"}/' \\
+        -e 's/.*EventMember(Failed|Leave): ([^ ]+).*/{"member":"\\2","state":"dead"}/'
+      """;
 
   /** Traffic and processor time are measured for this many seconds before the first fault. */
   private static final double IDLE = 15;
@@ -126,7 +141,8 @@ public final class CompareCommand implements Callable<Integer> {
         "", all.cluster(), List.of(), all.warmUp(), all.duration(), steps, Map.of());
   }
 
-  private Map<String, Program> programs(Scenario scenario) throws InterruptedException {
+  private Map<String, Program> programs(Scenario scenario)
+      throws IOException, InterruptedException {
     Map<String, Program> all = new LinkedHashMap<>();
     all.put("phial", new Program.Phial("", scenario.cluster().zones()));
     all.put(
@@ -152,6 +168,7 @@ public final class CompareCommand implements Callable<Integer> {
               kind);
       all.put(kind, new Program.Adapter(command));
     }
+    all.put("serf", new Program.Adapter(List.of("sh", "-c", SERF, "sh")));
     adapters.forEach(
         (key, command) ->
             all.put(key, new Program.Adapter(List.of("sh", "-c", command + " \"$@\"", "sh"))));
@@ -161,6 +178,12 @@ public final class CompareCommand implements Callable<Integer> {
     all.keySet().removeIf(key -> !only.isEmpty() && !only.contains(key));
     if (!Files.exists(jar) && !Collections.disjoint(all.keySet(), BUILT_IN)) {
       throw new IllegalArgumentException(jar + " is missing; build it or set --adapters-jar");
+    }
+    if (all.containsKey("serf")
+        && Tool.attempt(Duration.ofMinutes(1), List.of("sh", "-c", "command -v serf")).exitCode()
+            != 0) {
+      throw new IllegalArgumentException(
+          "serf is missing; install it, or leave it out with --only");
     }
     String obstacle = NetLab.obstacle().orElse("");
     if (!obstacle.isEmpty()) {

@@ -43,6 +43,7 @@ public final class ScenarioFile {
           "hazelcast-hung",
           "inbound-loss",
           "kill-and-hang",
+          "most-members-lost",
           "rolling-restart",
           "slow-nodes",
           "storm",
