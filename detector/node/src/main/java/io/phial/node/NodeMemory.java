@@ -189,7 +189,9 @@ final class NodeMemory implements Loop, Peers {
 
   @Override
   public boolean hasOtherSeeds() {
-    return gossip.hasOtherSeeds();
+    // Rows without an earlier process are a restored backup, which is meant to found a cluster.
+    boolean isRestored = disk.previous() == null && memory.hasLoadedRows();
+    return !isRestored && gossip.hasOtherSeeds();
   }
 
   @Override

@@ -482,7 +482,12 @@ public final class Memory {
 
   /** Returns whether this node may be the first of a cluster that has no disk to tell it so. */
   public boolean mayLackCluster() {
-    return options.isShared && loadedMillis == 0 && isYoung() && nodes.hasMetNobody();
+    return options.isShared && !hasLoadedRows() && isYoung() && nodes.hasMetNobody();
+  }
+
+  /** Returns whether the disk had any rows at the start. */
+  public boolean hasLoadedRows() {
+    return loadedMillis != 0;
   }
 
   /** Returns whether the seeds may belong to a cluster, and are still worth waiting for. */
