@@ -7,6 +7,7 @@ import static io.phial.membership.MemberState.UNREACHABLE;
 
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.chaos.sim.SimCluster.Verdict;
+import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayDeque;
@@ -33,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Agreement: 30 s after the network has healed, all list exactly the running members as live,
  *       provided that a seed runs.
  *   <li>One majority: with a fixed quorum, two sides never both claim it for more than 15 s.
- *   <li>Accuracy: nobody lists a member as UNREACHABLE with which it has had a link all along.
+ *   <li>Accuracy: nobody lists a member as UNREACHABLE, or as DEAD from silence, with which it has
+ *       had a link all along.
  * </ol>
  *
  * <p>Under packet loss the times are only measured, and just the state at the end must be right.
@@ -45,6 +47,7 @@ final class MembershipPromise {
   /** The times are promised up to this size. */
   private static final int MEMBERS_MAX = 100;
 
+  private static final Network.Profile FAR = new Network.Profile("far", 40, 1, 0, 0, 0, 0, 1e8);
   private static final int SMALL_MAX = 16;
   private static final double STEP_SECONDS = 0.5;
   private static final int WAIT_SECONDS_MAX = 180;
@@ -94,7 +97,11 @@ final class MembershipPromise {
     isTimed = loss == 0 && size <= MEMBERS_MAX;
     int quorum = random.nextBoolean() ? size / 2 + 1 : 0;
     cluster =
-        new SimCluster(seed, GossipOptions.defaults().withQuorum(quorum), Network.Profile.LAN, 1);
+        new SimCluster(
+            seed,
+            GossipOptions.defaults().withQuorum(quorum),
+            random.nextInt(4) == 0 ? FAR : Network.Profile.LAN,
+            1);
     cluster.out = out;
     members = cluster.nodes;
     sides = new int[size];
@@ -250,7 +257,12 @@ final class MembershipPromise {
     if (observer != subject && wasLive != verdict.is(ALIVE, SUSPECT)) {
       changedNanos[observer][subject] = verdict.atNanos();
     }
-    if (loss == 0 && verdict.is(UNREACHABLE) && !wasApart[observer][subject]) {
+    boolean isOfSilence =
+        verdict.is(UNREACHABLE)
+            || (wasLive
+                && verdict.is(MemberState.DEAD)
+                && verdict.event().reason().contains("evidence: silence"));
+    if (loss == 0 && isOfSilence && !wasApart[observer][subject]) {
       violated("accuracy", verdict.toString());
     }
   }

@@ -252,4 +252,25 @@ class NetworkFaultsTest extends ScriptedCluster {
     assertAllAliveAfterHealing(40);
     assertConverged();
   }
+
+  @Property
+  void shouldNotBeBoundByANodeThatWasCutOffOnASlowNetwork(@ForAll long seed) {
+    start(seed, 10, GossipOptions.defaults(), new Profile("far", 70, 1, 0, 0, 0, 0, 1e8));
+    run(20);
+    network(partition(List.of(n(1))));
+    run(20);
+    n(1).membership.declareGone("n2", "removed", n(1).clock());
+    assertAllAliveAfterHealing(20);
+    assertVerdicts(UNREACHABLE, DEAD).allMatch(v -> v.subject() == n(1) || v.observer() == n(1));
+  }
+
+  @Property
+  void shouldSettleWhenOnlyOneNodeReachesBothSides(@ForAll long seed) {
+    warm(seed, 9);
+    network(cut((a, b) -> a.index != 8 && b.index != 8 && (a.index < 3) != (b.index < 3)));
+    run(60);
+    long settledNanos = cluster.time.now();
+    run(60);
+    assertVerdicts(UNREACHABLE, DEAD).noneMatch(v -> v.atNanos() > settledNanos);
+  }
 }

@@ -230,6 +230,8 @@ class NodeFaultsTest extends ScriptedCluster {
     run(60);
     assertState(allBut(), others, UNREACHABLE);
     others.forEach(node -> n(1).membership.declareGone(node.id, "removed", n(1).clock()));
+    run(0.01);
+    n(1).leave();
     run(15);
     assertConverged();
   }
@@ -470,5 +472,50 @@ class NodeFaultsTest extends ScriptedCluster {
       run(1);
       assertThat(allBut()).noneMatch(node -> member(node, n(2)).pausing());
     }
+  }
+
+  @Property
+  void shouldNoticeFailuresAlthoughItKeepsStalling(@ForAll long seed) {
+    warm(seed, 6);
+    List<SimNode> others = allBut(n(1));
+    others.forEach(SimNode::powerOff);
+    for (int i = 0; i < 5; i++) {
+      n(1).pause(Scheduler.nanos(1.2));
+      run(3);
+    }
+    assertState(List.of(n(1)), others, UNREACHABLE);
+  }
+
+  @Property(tries = 3)
+  void shouldNoticeCrashesWithinAToleratedPause(@ForAll long seed) {
+    start(
+        seed,
+        20,
+        GossipOptions.defaults().withToleratedPause(Scheduler.nanos(60)),
+        Network.Profile.LAN);
+    run(20);
+    List<SimNode> others = allBut(n(1));
+    others.forEach(SimNode::kill);
+    run(15);
+    assertThat(others).extracting(it -> member(n(1), it).state()).isSubsetOf(UNREACHABLE, DEAD);
+  }
+
+  @Property
+  void shouldDeclareNodesDeadWithItsQuorum(@ForAll long seed) {
+    start(seed, 7, GossipOptions.defaults().withQuorum(3), Network.Profile.LAN);
+    run(20);
+    allBut(n(1), n(2), n(3)).forEach(SimNode::powerOff);
+    run(25);
+    assertConverged();
+  }
+
+  @Property
+  void shouldProveACrashAfterALongHang(@ForAll long seed) {
+    warm(seed, 2);
+    n(2).pause();
+    run(40);
+    n(2).kill();
+    run(4);
+    assertConverged();
   }
 }

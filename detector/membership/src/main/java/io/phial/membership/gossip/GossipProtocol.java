@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class GossipProtocol {
   private static final int GREETINGS_MAX = 16;
 
+  /** After a longer time without answers, a peer behind a cut may close a connection as idle. */
+  private static final long CLOSE_NANOS_MAX = 15 * Nanos.SECOND;
+
   private final GossipOptions options;
   private final RandomGenerator random;
   private final GossipActions outbox;
@@ -206,6 +209,7 @@ public final class GossipProtocol {
         known.heard ? Nanos.later(known.heardNanos, known.stateNanos) : known.stateNanos;
     return (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT)
         && !known.isLost
+        && known.pings <= Pinger.LOST_PINGS
         && (!isImpaired() || lastInputNanos - knownNanos < options.suspectSilenceNanosMin());
   }
 
@@ -352,7 +356,8 @@ public final class GossipProtocol {
     if (peer == null || peer.isGone()) {
       return;
     }
-    peer.isRefused |= peer.hasClosed && result == ProbeResult.REFUSED;
+    peer.isRefused |=
+        (peer.hasClosed || peer.pings > Pinger.LOST_PINGS) && result == ProbeResult.REFUSED;
     boolean isLastProof = peer.hasClosed && peer.pings > Pinger.OVERDUE_PINGS;
     if (isLastProof && result == ProbeResult.REFUSED) {
       judge.declareDead(peer, AccusationKind.REFUSED, NodeReasonText.crashed(), nowNanos);
@@ -379,6 +384,8 @@ public final class GossipProtocol {
   private void onAccepted(RosterEntry peer, long nowNanos) {
     PeerObservation watch = roster.watch(peer);
     watch.closed = false;
+    watch.accepted = true;
+    watch.acceptedNanos = nowNanos;
     ObserverVote own = watch.votes.get(gossipSender.self().id());
     if (own != null && own.isRefused()) {
       judge.withdraw(peer);
@@ -401,7 +408,7 @@ public final class GossipProtocol {
     if (peer == null || peer.isGone()) {
       return;
     }
-    if (closed && (peer.isListedLive() || nowNanos - peer.listedNanos < options.reprobeNanos())) {
+    if (closed && wasInReach(peer, nowNanos)) {
       pinger.ping(peer, nowNanos);
       peer.hasClosed = true;
     }
@@ -415,6 +422,14 @@ public final class GossipProtocol {
     judge.probe(peer, nowNanos);
     judge.toOtherObservers(
         peer, new Rumour.ProbeRequest(peer.id(), peer.incarnation, gossipSender.self().id()));
+  }
+
+  /** The port of a process that hangs still accepts probes. */
+  private static boolean wasInReach(RosterEntry peer, long nowNanos) {
+    PeerObservation watch = peer.watch;
+    return peer.pings == 0
+        || nowNanos - peer.firstPingNanos < CLOSE_NANOS_MAX
+        || (watch != null && watch.accepted && nowNanos - watch.acceptedNanos < CLOSE_NANOS_MAX);
   }
 
   /** Runs periodic work. Call every {@link GossipOptions#tickNanos}. */
@@ -473,15 +488,16 @@ public final class GossipProtocol {
    * Declares a node DEAD on an operator's word, which needs no majority, and tells the others. If
    * it returns after all, it learns of that like any other node.
    *
-   * @return false if the node is unknown or ALIVE
+   * @return false if the node is unknown, or still answers
    */
   public boolean declareGone(String nodeId, String reason, long nowNanos) {
     RosterEntry peer = roster.get(nodeId);
-    if (!running || peer == null || peer.listed == MemberState.ALIVE) {
+    if (!running || peer == null || (peer.isListedLive() && peer.pings <= Pinger.OVERDUE_PINGS)) {
       return false;
     }
     if (!peer.isGone()) {
-      judge.declareDead(peer, peer.evidence, reason, nowNanos);
+      judge.declareDead(peer, AccusationKind.SILENCE, reason, nowNanos);
+      gossipSender.flush(nowNanos);
     }
     return true;
   }

@@ -222,6 +222,7 @@ final class HeartbeatExchange {
     if (newer && measurable && sequence - echoSequence <= SENT_MAX) {
       long sent = sentNanos[(int) (echoSequence % SENT_MAX)];
       watch.roundTripNanos = Math.max(0, nowNanos - sent - holdNanos);
+      peer.noteRoundTrip(watch.roundTripNanos);
       pinger.onRoundTrip(peer, sent, nowNanos);
     }
   }

@@ -32,6 +32,10 @@ final class Majority {
       reached += isInReach(peer, nowNanos) ? 1 : 0;
       expected += peer.isListedLive() || peer.listed == MemberState.UNREACHABLE ? 1 : 0;
     }
+    return isEnough(reached, expected);
+  }
+
+  private boolean isEnough(long reached, int expected) {
     return options.quorum() > 0 ? reached >= options.quorum() : 2 * reached > expected;
   }
 
@@ -61,7 +65,7 @@ final class Majority {
                     .filter(peer -> !peer.isGone() && peer.hasAnsweredSince(sinceNanos))
                     .count()
             : 0;
-    boolean isProven = 2 * answers > roster.expected() && answers >= options.quorum();
+    boolean isProven = answers > 1 && isEnough(answers, roster.expected());
     if (!isProven
         || !watch.hasMajority
         || nowNanos - watch.countedNanos > options.intervalNanos()) {

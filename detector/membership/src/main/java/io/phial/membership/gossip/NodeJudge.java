@@ -79,7 +79,8 @@ final class NodeJudge {
   /** Looks for proof that the peers which answer no ping are DEAD. */
   void judgeUnanswered(long nowNanos) {
     for (RosterEntry peer : pinger.pinged()) {
-      if (peer.hasClosed) {
+      // A tolerated pause must not hide a crash.
+      if (peer.hasClosed || (peer.pings > Pinger.LOST_PINGS && peer.isListedLive())) {
         probe(peer, nowNanos);
       }
       boolean wasOnTrial = peer.isOnTrial;

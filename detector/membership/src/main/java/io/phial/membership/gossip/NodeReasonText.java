@@ -64,6 +64,10 @@ final class NodeReasonText {
         + "; a majority answers pings, but it does not; evidence: silence";
   }
 
+  static String refusing() {
+    return "it answers no ping; evidence: probe refused";
+  }
+
   static String crashed() {
     return "it closed its connection and answers no ping; evidence: probe refused";
   }

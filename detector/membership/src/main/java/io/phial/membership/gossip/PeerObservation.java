@@ -57,6 +57,8 @@ final class PeerObservation {
   boolean probed;
   long probedNanos;
   int refusals;
+  boolean accepted;
+  long acceptedNanos;
 
   // The peer closed its connection cleanly while still sending beats, as an exiting process does.
   boolean closed;

@@ -4,7 +4,9 @@ import io.phial.membership.MemberState;
 import io.phial.membership.wire.Frame;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -93,10 +95,8 @@ final class Pinger {
 
   /** Others may have failed during this node's stall, and the answers that wait here are old. */
   void onStall(long nowNanos) {
-    pinged.forEach(peer -> peer.pings = 0);
-    scannedTransitions = -1;
     wantsAll = true;
-    allNanos = nowNanos + intervalNanos;
+    allNanos = nowNanos + options.tickNanos();
   }
 
   /** Notes a verdict against a live peer. In a large cluster, a few of them are normal. */
@@ -126,8 +126,10 @@ final class Pinger {
     if (!peer.answered || atNanos - peer.answeredNanos > 0) {
       peer.answered = true;
       peer.answeredNanos = atNanos;
+      peer.relay = null;
     }
     if (peer.isPinged && atNanos - peer.firstPingNanos >= 0) {
+      peer.noteRoundTrip(nowNanos - peer.firstPingNanos);
       peer.askers.forEach(asker -> tellReached(asker, List.of(peer.hash)));
       confirm(peer, nowNanos);
     }
@@ -150,6 +152,7 @@ final class Pinger {
     for (RosterEntry subject : roster.withHashes(request.subjects())) {
       if (request.answer()) {
         if (subject.pings > ASK_PINGS) {
+          subject.relay = from;
           confirm(subject, nowNanos);
         }
       } else if (subject.hasAnsweredSince(nowNanos - intervalNanos)) {
@@ -269,10 +272,14 @@ final class Pinger {
 
   private void askHelpers(long nowNanos) {
     List<Long> subjects = new ArrayList<>();
+    Set<RosterEntry> asked = new LinkedHashSet<>();
     int helpers = 1;
     for (RosterEntry peer : pinged) {
       if (peer.pings > ASK_PINGS && nowNanos - peer.pingNanos <= intervalNanos) {
         subjects.add(peer.hash);
+        if (peer.relay != null && asked.size() < HELPERS) {
+          asked.add(peer.relay);
+        }
         helpers = isUrgent(peer) ? HELPERS : helpers;
       }
     }
@@ -283,8 +290,8 @@ final class Pinger {
               false,
               Samples.of(subjects, Frame.PingRequest.SUBJECTS_MAX, random));
       List<RosterEntry> near = roster.peers().stream().filter(Pinger::isNear).toList();
-      Samples.of(near, helpers, random)
-          .forEach(helper -> gossipSender.send(helper.node.gossip(), request));
+      asked.addAll(Samples.of(near, helpers, random));
+      asked.forEach(helper -> gossipSender.send(helper.node.gossip(), request));
     }
   }
 

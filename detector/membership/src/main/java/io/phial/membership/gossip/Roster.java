@@ -134,11 +134,11 @@ final class Roster {
    */
   void publish(RosterEntry peer, long nowNanos) {
     boolean isAccused = peer.state == MemberState.UNREACHABLE;
-    boolean isLate = peer.pings > 0 && nowNanos - peer.firstPingNanos >= options.latenessNanosMax();
+    boolean isLate = peer.isLate(options, nowNanos);
     if (peer.isGone() || (isAccused && (isLate || peer.isLossyOnly()))) {
       list(peer, peer.state, peer.reason, nowNanos);
     } else if (peer.isRefused && isLate) {
-      list(peer, MemberState.UNREACHABLE, NodeReasonText.crashed(), nowNanos);
+      list(peer, MemberState.UNREACHABLE, NodeReasonText.refusing(), nowNanos);
     } else if (peer.isLost) {
       list(peer, MemberState.UNREACHABLE, NodeReasonText.unanswered(), nowNanos);
     } else if (peer.isConfirmed && !isAccused && !peer.isRefused) {
@@ -221,6 +221,7 @@ final class Roster {
     if (wasGone != peer.isGone()) {
       peer.acquit();
       peer.endPings();
+      peer.relay = null;
       expected += wasGone ? 1 : -1;
       gone += wasGone ? -1 : 1;
       version++;

@@ -55,6 +55,12 @@ final class RosterEntry {
   boolean isConfirmed;
   long confirmedNanos;
 
+  /** The node through which the last answer came, or null if it came directly. */
+  @Nullable RosterEntry relay;
+
+  /** The shortest round trip so far, up to half a second. */
+  private int roundTripNanosMin = 500_000_000;
+
   // The pings that wait for an answer, and the nodes that want to hear of it.
   boolean isPinged;
   boolean isQueued;
@@ -118,6 +124,16 @@ final class RosterEntry {
         && nowNanos - firstPingNanos > options.toleratedPauseNanos() + options.intervalNanos();
   }
 
+  void noteRoundTrip(long nanos) {
+    roundTripNanosMin = (int) Math.min(roundTripNanosMin, nanos);
+  }
+
+  /** True if the answer to a ping should have come by now, the way that the last one did. */
+  boolean isLate(GossipOptions options, long nowNanos) {
+    return pings > (relay == null ? 0 : Pinger.OVERDUE_PINGS)
+        && nowNanos - firstPingNanos >= options.latenessNanosMax() + roundTripNanosMin;
+  }
+
   void endPings() {
     isPinged = false;
     pings = 0;
@@ -174,6 +190,8 @@ final class RosterEntry {
 
   void shift(long stallNanos) {
     stateNanos += stallNanos;
+    listedNanos += stallNanos;
+    firstPingNanos += isPinged ? stallNanos : 0;
     if (watch != null) {
       watch.shift(stallNanos, observed);
     }

@@ -355,6 +355,21 @@ final class RumourHandler {
       contradict(from, verdict, subject);
       return;
     }
+    if (to == MemberState.DEAD
+        && verdict.kind() == AccusationKind.SILENCE
+        && subject.isListedLive()) {
+      // It may come from the other side of a partition. The next copy counts if a ping has failed.
+      gossipSender.tell(subject.node.gossip(), verdict);
+      if (subject.state != MemberState.UNREACHABLE) {
+        roster.move(
+            subject,
+            MemberState.UNREACHABLE,
+            verdict.phi(),
+            NodeReasonText.told(verdict, by.id()),
+            nowNanos);
+      }
+      return;
+    }
     subject.incarnation = verdict.incarnation();
     subject.evidence = verdict.kind();
     String reason =
