@@ -2,6 +2,7 @@ package io.phial.membership;
 
 import io.phial.Endpoint;
 import io.phial.common.DurationText;
+import io.phial.common.MalformedFrameException.Kind;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.net.GossipSeal;
@@ -39,12 +40,7 @@ final class Joiner {
 
   private static final MisconfigurationReport.Names NAMES =
       new MisconfigurationReport.Names(
-          "the key and the cluster's name",
-          "the cluster's name",
-          "the key",
-          "id",
-          "the seeds",
-          "the port");
+          "the key", "the cluster's name", "the key", "id", "the seeds", "the port");
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration ROSTER_WAIT = Duration.ofSeconds(2);
   private static final long POLL_MILLIS = 20;
@@ -107,10 +103,7 @@ final class Joiner {
       await(isChecked, System.nanoTime() + ROSTER_WAIT.toNanos());
       loop.join();
       awaitStep(() -> !joined.list.members().isEmpty());
-      await(
-          () ->
-              !loop.hasFound() || joined.list.members().stream().filter(Member::isLive).count() > 1,
-          System.nanoTime() + ROSTER_WAIT.toNanos());
+      awaitPeer(loop, joined.list, joined.address.advertised());
       new LonelinessCheck(joined.list.self().id(), problems, System.nanoTime())
           .start(vertx, loop, names);
       vertx.exceptionHandler(null);
@@ -209,8 +202,18 @@ final class Joiner {
       throws InterruptedException {
 
     BooleanSupplier mayFound = () -> seeds.isEmpty() || loop.isSeed(own);
-    await(() -> loop.hasFound() || loop.isRefused() || mayFound.getAsBoolean(), deadlineNanos);
-    if (!loop.hasFound() && loop.isRefused()) {
+    // An old address of a seed may belong to another cluster by now. That alone ends no join.
+    BooleanSupplier hasWrongKey = () -> loop.refusals().containsValue(Kind.WRONG_KEY);
+    BooleanSupplier isHopeless =
+        () ->
+            !loop.refusals().isEmpty()
+                && loop.refusals().keySet().containsAll(loop.otherSeeds())
+                && (hasWrongKey.getAsBoolean() || !names.hasNames());
+    await(
+        () -> loop.hasFound() || isHopeless.getAsBoolean() || mayFound.getAsBoolean(),
+        deadlineNanos);
+    if (!loop.hasFound()
+        && (mayFound.getAsBoolean() ? hasWrongKey.getAsBoolean() : !loop.refusals().isEmpty())) {
       throw new JoinException(String.join("; ", problems.present(System.nanoTime())));
     } else if (!loop.hasFound() && !mayFound.getAsBoolean()) {
       throw new JoinException(
@@ -224,6 +227,22 @@ final class Joiner {
               + " to its seeds");
     }
     await(loop.confirmId());
+  }
+
+  /** A seed answers an inquiry at its source, but all else goes to the advertised address. */
+  private void awaitPeer(GossipLoop loop, MemberList list, Endpoint own)
+      throws InterruptedException {
+    BooleanSupplier hasPeer = () -> !loop.hasFound() || list.hasMetPeer();
+    await(hasPeer, System.nanoTime() + ROSTER_WAIT.toNanos());
+    if (!loop.isSeed(own) && !loop.otherSeeds().isEmpty()) {
+      await(hasPeer, deadlineNanos);
+      if (!hasPeer.getAsBoolean()) {
+        throw new JoinException(
+            "a seed has answered, but no member reaches this one at "
+                + own
+                + ": check that address, and that its port is open for UDP and TCP");
+      }
+    }
   }
 
   private void await(Future<?> step) throws InterruptedException {

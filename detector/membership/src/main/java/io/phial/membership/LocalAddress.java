@@ -6,10 +6,13 @@ import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -18,8 +21,10 @@ import java.util.stream.Stream;
  * @param bind where it listens
  * @param advertised where the others send
  * @param mapsOwnName false if the user has given {@value #OWN_NAME} as a number, and so means it
+ * @param inner the addresses of this machine at which it listens
  */
-record LocalAddress(Endpoint bind, Endpoint advertised, boolean mapsOwnName) {
+record LocalAddress(
+    Endpoint bind, Endpoint advertised, boolean mapsOwnName, Set<InetAddress> inner) {
   /** Debian and Ubuntu give the machine's own name this address. */
   private static final String OWN_NAME = "127.0.1.1";
 
@@ -49,8 +54,14 @@ record LocalAddress(Endpoint bind, Endpoint advertised, boolean mapsOwnName) {
               + outer
               + ": set one address as the host or as the advertised address");
     }
+    Set<InetAddress> inner =
+        local.isAnyLocalAddress()
+            ? NetworkInterface.networkInterfaces()
+                .flatMap(NetworkInterface::inetAddresses)
+                .collect(Collectors.toSet())
+            : Set.of(local);
     return new LocalAddress(
-        bind, new Endpoint(NetUtil.toAddressString(outerHost), outer.port()), mapsOwnName);
+        bind, new Endpoint(NetUtil.toAddressString(outerHost), outer.port()), mapsOwnName, inner);
   }
 
   /** Returns the address under which the members know a seed, which may be this one. */
@@ -58,7 +69,13 @@ record LocalAddress(Endpoint bind, Endpoint advertised, boolean mapsOwnName) {
     if (mapsOwnName && isOwnName(seed)) {
       return seed.port() == bind.port() ? advertised : new Endpoint(advertised.host(), seed.port());
     }
-    return seed.equals(bind) ? advertised : seed;
+    InetAddress host = NetUtil.createInetAddressFromIpAddressString(seed.host());
+    if (host == null) {
+      return seed;
+    }
+    return seed.port() == bind.port() && inner.contains(host)
+        ? advertised
+        : new Endpoint(NetUtil.toAddressString(host), seed.port());
   }
 
   private static boolean isOwnName(Endpoint seed) {

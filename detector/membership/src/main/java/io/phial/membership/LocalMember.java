@@ -26,6 +26,10 @@ final class LocalMember implements Membership {
   private static final long POLL_MILLIS = 50;
   private static final int NAMED_MAX = 10;
 
+  /** For rare results. A handler may wait for one, and the common pool may be busy. */
+  private static final Executor NEW_THREAD =
+      task -> new Thread(task, "phial-membership-result").start();
+
   private final MembershipOptions options;
   private final Joiner.Joined gossip;
   private final MemberList list;
@@ -166,7 +170,7 @@ final class LocalMember implements Membership {
     } else {
       request.accept(result);
     }
-    return result.whenCompleteAsync((value, failure) -> unanswered.remove(fail));
+    return result.whenCompleteAsync((value, failure) -> unanswered.remove(fail), NEW_THREAD).copy();
   }
 
   @Override
@@ -226,7 +230,7 @@ final class LocalMember implements Membership {
                 ownThread.shutdown();
               })
           .eventually(gossip.vertx()::close)
-          .onComplete(done -> closed.completeAsync(() -> null));
+          .onComplete(done -> closed.completeAsync(() -> null, NEW_THREAD));
     }
     return closed.copy();
   }

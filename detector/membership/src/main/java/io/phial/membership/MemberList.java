@@ -38,6 +38,7 @@ final class MemberList implements GossipLoop.Listener {
   private volatile List<Member> members = List.of();
   private volatile LocalStatus status = LocalStatus.MAJORITY;
   private volatile boolean isClosed;
+  private volatile boolean hasMetPeer;
   private final Map<MemberState, Long> verdicts = new EnumMap<>(MemberState.class);
 
   MemberList(String selfId) {
@@ -50,6 +51,11 @@ final class MemberList implements GossipLoop.Listener {
 
   synchronized Member self() {
     return Objects.requireNonNull(byId.get(selfId), "the member must have joined");
+  }
+
+  /** Whether another member has answered, even one whose health check fails. */
+  boolean hasMetPeer() {
+    return hasMetPeer;
   }
 
   LocalStatus status() {
@@ -125,6 +131,9 @@ final class MemberList implements GossipLoop.Listener {
     if (next != status) {
       status = next;
       statusListeners.removeIf(it -> !it.offer(next));
+    }
+    if (!hasMetPeer && now.ids(MemberState.ALIVE).size() > 1) {
+      hasMetPeer = true;
     }
   }
 

@@ -110,8 +110,8 @@ public interface Membership {
    * Adds a {@linkplain MembershipOptions#addSeed seed} for as long as this member runs. If it is in
    * another cluster with the same name and key, the two merge.
    *
-   * @return a future that completes when a member at that address is live, and fails with a {@link
-   *     JoinException} after the join timeout. The seed is still tried after that.
+   * @return a future that completes when a member that advertises that address is live, and fails
+   *     with a {@link JoinException} after the join timeout. The seed is still tried after that.
    * @throws IllegalArgumentException if the address is malformed
    * @throws IllegalStateException if this member has 64 seeds
    */

@@ -402,7 +402,7 @@ class MembershipTest {
   @Test
   void shouldKnowItsOwnHostNameAmongTheSeeds() {
     var own = new Endpoint("10.0.0.1", 7946);
-    assertThat(new LocalAddress(own, own, true).asKnown(new Endpoint("127.0.1.1", 7946)))
+    assertThat(new LocalAddress(own, own, true, Set.of()).asKnown(new Endpoint("127.0.1.1", 7946)))
         .isEqualTo(own);
   }
 
@@ -423,5 +423,25 @@ class MembershipTest {
         .filteredOn(
             it -> !before.contains(it) && !it.getName().matches(".*-join|globalEvent.*|ForkJoin.*"))
         .hasSizeLessThanOrEqualTo(6);
+  }
+
+  @Test
+  void shouldSayWhatToDoAboutAnAdvertisedAddressThatNobodyReaches() throws Exception {
+    join(options("a"));
+    MembershipOptions wrong = options("b").setAdvertisedAddress("127.0.0.1:" + Ports.freePort());
+    assertRefused(wrong.setJoinTimeout(Duration.ofSeconds(5)), "no member reaches this one");
+  }
+
+  @Test
+  void shouldFoundAClusterAlthoughASeedBelongsToAnother() throws Exception {
+    join(options("a").setClusterName("shop"));
+    Membership b = join(options("b").setClusterName("bank").addSeed("127.0.0.1"));
+    until("the problem", () -> b.problems().toString().contains("another cluster"));
+  }
+
+  @Test
+  void shouldFoundAClusterAtItsInnerAddress() throws Exception {
+    Membership a = join(options("a").setAdvertisedAddress("127.0.0.2:9"));
+    assertThat(a.self().address().getPort()).isEqualTo(9);
   }
 }

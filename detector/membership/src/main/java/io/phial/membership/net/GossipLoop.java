@@ -293,9 +293,9 @@ public final class GossipLoop extends VerticleBase {
     return !start.found().isEmpty();
   }
 
-  /** True if a seed has rejected this node's gossip. Thread-safe. */
-  public boolean isRefused() {
-    return start.isRefused();
+  /** Returns why seeds have rejected this node's gossip, by address. Thread-safe. */
+  public Map<Endpoint, Kind> refusals() {
+    return start.refusals();
   }
 
   /** Changes what this node says about itself. Thread-safe. */

@@ -9,7 +9,9 @@ import io.phial.membership.wire.NodeInfo;
 import io.vertx.core.Promise;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +37,8 @@ final class PreJoinPhase {
   private boolean more;
   private @Nullable Promise<Void> outcome;
   private long begunNanos;
-  private volatile boolean refused;
+  private final Map<Endpoint, Kind> refusals = new ConcurrentHashMap<>();
+  private boolean refused;
   private long refusedNanos;
   private boolean accepted;
   private volatile Set<Endpoint> found = Set.of();
@@ -62,6 +65,7 @@ final class PreJoinPhase {
 
   void seeds(Collection<Endpoint> now) {
     seeds = List.copyOf(now);
+    refusals.keySet().retainAll(seeds);
     discovery.seeds(now);
   }
 
@@ -79,9 +83,9 @@ final class PreJoinPhase {
     return found;
   }
 
-  /** True if a seed has ever rejected this node. Thread-safe. */
-  boolean isRefused() {
-    return refused;
+  /** Returns why seeds have rejected this node, by address. Thread-safe. */
+  Map<Endpoint, Kind> refusals() {
+    return Map.copyOf(refusals);
   }
 
   void onTick(long nowNanos) {
@@ -129,6 +133,7 @@ final class PreJoinPhase {
     }
     problems.onGossipRefused(other, reason, nowNanos);
     if (byOther) {
+      refusals.put(other, reason);
       refused = true;
       refusedNanos = nowNanos;
     }
