@@ -189,9 +189,9 @@ final class NodeMemory implements Loop, Peers {
 
   @Override
   public boolean hasOtherSeeds() {
-    // Rows without an earlier process are a restored backup, which is meant to found a cluster.
-    boolean isRestored = disk.previous() == null && memory.hasLoadedRows();
-    return !isRestored && gossip.hasOtherSeeds();
+    // A restored backup is meant to found a cluster.
+    SavedMemory.LastProcess previous = disk.previous();
+    return (previous == null || !previous.isBackup()) && gossip.hasOtherSeeds();
   }
 
   @Override

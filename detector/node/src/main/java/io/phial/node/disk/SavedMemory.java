@@ -23,7 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SavedMemory implements Disk {
   /** The process that used the disk before this one. Times are Unix milliseconds. */
-  public record LastProcess(String node, long startedAtMillis, long seenAtMillis) {}
+  public record LastProcess(String node, long startedAtMillis, long seenAtMillis) {
+    /** Whether it stands for a restored backup, which has only the moment at which it was taken. */
+    public boolean isBackup() {
+      return startedAtMillis == seenAtMillis;
+    }
+  }
 
   private final Database database;
   private final String node;

@@ -482,12 +482,7 @@ public final class Memory {
 
   /** Returns whether this node may be the first of a cluster that has no disk to tell it so. */
   public boolean mayLackCluster() {
-    return options.isShared && !hasLoadedRows() && isYoung() && nodes.hasMetNobody();
-  }
-
-  /** Returns whether the disk had any rows at the start. */
-  public boolean hasLoadedRows() {
-    return loadedMillis != 0;
+    return options.isShared && loadedMillis == 0 && isYoung() && nodes.hasMetNobody();
   }
 
   /** Returns whether the seeds may belong to a cluster, and are still worth waiting for. */
