@@ -79,7 +79,6 @@ final class SimProcess {
   private boolean isInMinority;
   private boolean isCatchingUp;
   private final List<PeerEvent> memberEvents = new ArrayList<>();
-
   private GossipLoop.Snapshot heard = GossipLoop.Snapshot.NONE;
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
   private long gossipNanos;
@@ -114,7 +113,6 @@ final class SimProcess {
     mergeWatch =
         new StoreMergeWatch(
             (task, millis) -> inbox.later(millis * MILLI, task), store, routing::reload);
-
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
     connector = new SimConnector(this);
@@ -160,7 +158,6 @@ final class SimProcess {
     alerts.start();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
-
     inbox.every(CHECKPOINT_NANOS, this::checkpoint);
   }
 

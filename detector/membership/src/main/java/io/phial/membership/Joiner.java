@@ -200,7 +200,6 @@ final class Joiner {
   /** Only a seed may found the cluster. Otherwise a wrong address would make a second one. */
   private void findPeers(GossipLoop loop, List<Endpoint> seeds, Endpoint own)
       throws InterruptedException {
-
     BooleanSupplier mayFound = () -> seeds.isEmpty() || loop.isSeed(own);
     // An old address of a seed may belong to another cluster by now. That alone ends no join.
     BooleanSupplier hasWrongKey = () -> loop.refusals().containsValue(Kind.WRONG_KEY);

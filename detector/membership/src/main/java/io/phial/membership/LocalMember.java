@@ -234,4 +234,9 @@ final class LocalMember implements Membership {
     }
     return closed.copy();
   }
+
+  /** Completes when the member is closed, by whomever. */
+  CompletableFuture<Void> whenClosed() {
+    return closed.copy();
+  }
 }

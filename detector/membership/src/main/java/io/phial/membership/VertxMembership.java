@@ -49,7 +49,7 @@ public final class VertxMembership extends VerticleBase {
     vertx
         .deployVerticle(link)
         .onFailure(e -> link.leave())
-        .onSuccess(id -> result.future().onFailure(e -> vertx.undeploy(id)));
+        .onSuccess(id -> link.whenOver().onComplete(over -> vertx.undeploy(id)));
     return result.future();
   }
 
@@ -83,5 +83,10 @@ public final class VertxMembership extends VerticleBase {
         new JoinException(
             "Vert.x was closed, or the verticle undeployed, before the member had joined"));
     return Future.fromCompletionStage(joined.thenCompose(Membership::close)).otherwiseEmpty();
+  }
+
+  private Future<Void> whenOver() {
+    return Future.fromCompletionStage(
+        joined.thenCompose(member -> ((LocalMember) member).whenClosed()));
   }
 }

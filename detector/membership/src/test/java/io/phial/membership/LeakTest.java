@@ -40,6 +40,7 @@ class LeakTest {
         joinAndClose(vertx, first);
       }
       assertThat(seed.members()).hasSize(AT_ONCE + 1);
+      until("the verticles to go", () -> vertx.deploymentIDs().size() == 1);
       until("the threads to end", () -> threads() <= threads + SLACK);
       until("the sockets to close", () -> files() <= files + SLACK);
       until("the buffers to be freed", () -> directBytes() <= bytes + SLACK_BYTES);

@@ -499,7 +499,6 @@ public final class Router {
   }
 
   void onStreamLost(String peer, long nowNanos) {
-
     for (Request request : requests.values()) {
       request.sentTo = peer.equals(request.sentTo) ? null : request.sentTo;
     }

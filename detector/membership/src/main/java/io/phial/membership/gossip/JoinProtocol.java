@@ -76,7 +76,6 @@ final class JoinProtocol {
     roster.tidy();
     List<Endpoint> missing = new ArrayList<>();
     List<Endpoint> absentSeeds = new ArrayList<>(seeds);
-
     for (RosterEntry peer : roster.peers()) {
       if (peer.state == MemberState.DEAD) {
         missing.add(peer.node.gossip());

@@ -134,7 +134,6 @@ final class NodeJudge {
     String self = gossipSender.self().id();
     ObserverVote own = watch.votes.get(self);
     if (own != null && own.isRefused() && nowNanos - own.atNanos() <= options.voteNanosMax()) {
-
       accuse(
           subject,
           watch,
@@ -154,7 +153,6 @@ final class NodeJudge {
           self,
           new ObserverVote(
               AccusationKind.SILENCE, subject.incarnation, phi, watch.sequence, nowNanos));
-
       accuse(subject, watch, AccusationKind.SILENCE, phi, nowNanos);
     } else if (own != null) {
       withdraw(subject);

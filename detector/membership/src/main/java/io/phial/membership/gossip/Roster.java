@@ -20,7 +20,6 @@ final class Roster {
   private final GossipActions outbox;
   private final RosterEntry self;
   private final Map<String, RosterEntry> byId = new HashMap<>();
-
   private final Map<Endpoint, RosterEntry> byAddress = new HashMap<>();
 
   /** All entries, starting with this node's. */
@@ -116,7 +115,6 @@ final class Roster {
     }
     RosterEntry peer = new RosterEntry(node, birth, incarnation, nowNanos);
     byId.put(node.id(), peer);
-
     all.add(peer);
     expected++;
     version++;
@@ -365,7 +363,6 @@ final class Roster {
 
   private void remove(RosterEntry peer) {
     byId.remove(peer.id());
-
     all.remove(peer);
     byAddress.remove(peer.node.gossip(), peer);
     PeerObservation watch = peer.watch;

@@ -29,7 +29,6 @@ final class UrgentRumourBroadcaster {
   private final GossipSender gossipSender;
   private final RandomGenerator random;
   private final List<Rumour> pending = new ArrayList<>();
-
   private final TokenBucket allowance;
 
   UrgentRumourBroadcaster(
