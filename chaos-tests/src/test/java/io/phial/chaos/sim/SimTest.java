@@ -141,4 +141,10 @@ class SimTest {
       assertThat(fault.falseDeaths(7, 30)).as(fault.text()).isZero();
     }
   }
+
+  /** After a cut had moved, the node before a deaf one had it as DEAD, so nobody pinged it. */
+  @Test
+  void shouldKeepThePromiseWhileListsDiffer() {
+    run(0, "--promise", "--seed", "2746");
+  }
 }

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *       survivor on each side of a partition pings one of them.
  *   <li>Without an answer, it asks other nodes to ping for it. If they get none either, they ask
  *       further ones, so the doubt reaches all.
- *   <li>A node that misses two peers within a few seconds pings all peers.
+ *   <li>A node that misses or regains two peers within a few seconds pings all peers. The ring has
+ *       gaps while the nodes' lists differ, so it repeats that until they have been compared.
  *   <li>A peer that answers neither directly nor through others is UNREACHABLE here. That binds no
  *       other node. It is pinged less often until it answers or is gone.
  * </ol>
@@ -37,6 +38,7 @@ final class Pinger {
   private static final int SLOW_BEATS = 4;
   private static final int SLOW_PINGS_PER_BEAT_MAX = 5;
   private static final int TOGETHER_BEATS = 20;
+  private static final int REPEAT_BEATS = 8;
   private static final int PINGS_PER_TICK_MAX = 48;
   private static final int HELPERS = 4;
   private static final double LARGE = 100;
@@ -56,6 +58,7 @@ final class Pinger {
   private @Nullable RosterEntry successor;
   private long scannedTransitions = -1;
   private double misses;
+  private long settledNanos;
   private long missedNanos;
   private boolean wantsAll;
   private long allNanos;
@@ -71,6 +74,7 @@ final class Pinger {
   void start(long nowNanos) {
     roundNanos = nowNanos;
     allNanos = nowNanos;
+    settledNanos = nowNanos;
   }
 
   /** Pings a peer until it answers, unless that has begun already. */
@@ -99,7 +103,9 @@ final class Pinger {
     allNanos = nowNanos + options.tickNanos();
   }
 
-  /** Notes a verdict against a live peer. In a large cluster, a few of them are normal. */
+  /**
+   * Notes that a peer has failed or returned. In a large cluster, a few such changes are normal.
+   */
   void onVerdict(long nowNanos) {
     countMiss(Math.min(1, LARGE / roster.expected()), nowNanos);
   }
@@ -111,6 +117,7 @@ final class Pinger {
     if (misses >= 2) {
       wantsAll = true;
       misses = 1;
+      settledNanos = nowNanos + options.syncNanos() * 5 / 4;
     }
   }
 
@@ -177,6 +184,11 @@ final class Pinger {
 
   void onTick(long nowNanos) {
     pingsLeft = PINGS_PER_TICK_MAX;
+    if (settledNanos - nowNanos > 0) {
+      wantsAll |=
+          nowNanos - allNanos
+              > REPEAT_BEATS * intervalNanos * Math.max(1, (long) (roster.expected() / LARGE));
+    }
     if (wantsAll && nowNanos - allNanos >= 0) {
       wantsAll = false;
       allNanos = nowNanos + SLOW_BEATS * intervalNanos;

@@ -31,8 +31,8 @@ final class Roster {
   /** Gets each peer whose listing waits for a ping. */
   private ObjLongConsumer<RosterEntry> onDoubt = (peer, nowNanos) -> {};
 
-  /** Gets the time whenever a verdict takes a peer off the live ones. */
-  private LongConsumer onFailure = nowNanos -> {};
+  /** Gets the time whenever a verdict takes a peer off the live ones, or a failed one returns. */
+  private LongConsumer onVerdict = nowNanos -> {};
 
   private int expected = 1;
   private int gone;
@@ -83,9 +83,9 @@ final class Roster {
     return transitions;
   }
 
-  void listen(ObjLongConsumer<RosterEntry> doubts, LongConsumer failures) {
+  void listen(ObjLongConsumer<RosterEntry> doubts, LongConsumer verdicts) {
     onDoubt = doubts;
-    onFailure = failures;
+    onVerdict = verdicts;
   }
 
   /** Number of nodes that are neither DEAD nor LEFT, including this one. */
@@ -158,11 +158,11 @@ final class Roster {
     peer.listedReason = reason;
     outbox.event(
         new PeerEvent(peer.node, peer.incarnation, from, to, peer.fusedPhi, peer.reason()));
-    if (wasLive
-        && !peer.isListedLive()
-        && to != MemberState.LEFT
-        && peer.pings <= Pinger.OVERDUE_PINGS) {
-      onFailure.accept(nowNanos);
+    boolean hasFailed = wasLive && !peer.isListedLive() && to != MemberState.LEFT;
+    boolean isBack =
+        peer.isListedLive() && (from == MemberState.UNREACHABLE || from == MemberState.DEAD);
+    if (isBack || (hasFailed && peer.pings <= Pinger.OVERDUE_PINGS)) {
+      onVerdict.accept(nowNanos);
     }
   }
 
