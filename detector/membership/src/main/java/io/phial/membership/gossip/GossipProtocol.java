@@ -358,6 +358,7 @@ public final class GossipProtocol {
     }
     peer.isRefused |=
         (peer.hasClosed || peer.pings > Pinger.LOST_PINGS) && result == ProbeResult.REFUSED;
+    roster.publish(peer, nowNanos);
     boolean isLastProof = peer.hasClosed && peer.pings > Pinger.OVERDUE_PINGS;
     if (isLastProof && result == ProbeResult.REFUSED) {
       judge.declareDead(peer, AccusationKind.REFUSED, NodeReasonText.crashed(), nowNanos);
@@ -411,6 +412,7 @@ public final class GossipProtocol {
     if (closed && wasInReach(peer, nowNanos)) {
       pinger.ping(peer, nowNanos);
       peer.hasClosed = true;
+      judge.probe(peer, nowNanos);
     }
     if (!peer.observed) {
       return;

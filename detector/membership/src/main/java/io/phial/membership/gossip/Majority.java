@@ -9,6 +9,8 @@ final class Majority {
   /** When a partition heals, some nodes answer first. The others get this long to follow. */
   private static final int SETTLE_BEATS = 3;
 
+  private static final int DEAD_COUNTS_BEATS = 60;
+
   private final GossipOptions options;
   private final Roster roster;
   private final Pinger pinger;
@@ -65,7 +67,8 @@ final class Majority {
                     .filter(peer -> !peer.isGone() && peer.hasAnsweredSince(sinceNanos))
                     .count()
             : 0;
-    boolean isProven = answers > 1 && isEnough(answers, roster.expected());
+    boolean isProven =
+        answers > 1 && isEnough(answers, roster.expected() + latelyDead(subject, nowNanos));
     if (!isProven
         || !watch.hasMajority
         || nowNanos - watch.countedNanos > options.intervalNanos()) {
@@ -77,5 +80,20 @@ final class Majority {
       pinger.pingAllUnlessBusy(nowNanos);
     }
     return nowNanos - watch.majorityNanos >= SETTLE_BEATS * options.intervalNanos();
+  }
+
+  /**
+   * DEAD nodes still count for a while, or a cut that moves would halve the majority. That delays
+   * no verdict for longer than the same time.
+   */
+  private int latelyDead(RosterEntry subject, long nowNanos) {
+    long sinceNanos = nowNanos - DEAD_COUNTS_BEATS * options.intervalNanos();
+    return subject.listedNanos - sinceNanos < 0
+        ? 0
+        : (int)
+            roster.peers().stream()
+                .filter(peer -> peer.state == MemberState.DEAD && peer.stateNanos - sinceNanos > 0)
+                .filter(roster::holdsAddress)
+                .count();
   }
 }

@@ -78,6 +78,11 @@ final class Roster {
     return peers().stream().filter(peer -> Arrays.binarySearch(sorted, peer.hash) >= 0).toList();
   }
 
+  /** Whether no other node has taken the address of a peer. */
+  boolean holdsAddress(RosterEntry peer) {
+    return byAddress.get(peer.node.gossip()) == peer;
+  }
+
   /** Increases whenever a peer's decided or listed state changes. */
   long transitions() {
     return transitions;
@@ -135,7 +140,7 @@ final class Roster {
     boolean isLate = peer.isLate(options, nowNanos);
     if (peer.isGone() || (isAccused && (isLate || peer.isLossyOnly()))) {
       list(peer, peer.state, peer.reason, nowNanos);
-    } else if (peer.isRefused && isLate) {
+    } else if (peer.isRefused && (isLate || peer.relay == null)) {
       list(peer, MemberState.UNREACHABLE, NodeReasonText.refusing(), nowNanos);
     } else if (peer.isLost) {
       list(peer, MemberState.UNREACHABLE, NodeReasonText.unanswered(), nowNanos);
