@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 # A node that hears none of several peers blames itself. With one peer it cannot tell whose fault
-# the silence is, so only its stall guard keeps it from blaming the peer.
+# the silence is, so only its stall guard and its pings keep it from blaming the peer.
 description: One of two nodes freezes again and again. When it wakes, it does not blame the other.
 cluster: {nodes: 2}
 duration: 100

@@ -518,4 +518,13 @@ class NodeFaultsTest extends ScriptedCluster {
     run(4);
     assertConverged();
   }
+
+  /** Pings keep the peer live anyway. Only the stall guard also spares it the suspicion. */
+  @Property
+  void shouldNotEvenSuspectItsOnlyPeerAfterItsOwnStall(@ForAll long seed) {
+    warm(seed, 2);
+    n(1).pause(Scheduler.nanos(10));
+    run(20);
+    assertVerdicts(SUSPECT).noneMatch(v -> v.observer() == n(1));
+  }
 }
