@@ -147,4 +147,10 @@ class SimTest {
   void shouldKeepThePromiseWhileListsDiffer() {
     run(0, "--promise", "--seed", "2746");
   }
+
+  /** A node behind a partial cut got no copy of a verdict. */
+  @Test
+  void shouldKeepThePromiseWhenAVerdictIsMissed() {
+    run(0, "--promise", "--seed", "9146");
+  }
 }

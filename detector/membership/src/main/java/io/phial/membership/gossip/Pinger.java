@@ -110,6 +110,11 @@ final class Pinger {
     countMiss(Math.min(1, LARGE / roster.expected()), nowNanos);
   }
 
+  /** Keeps pinging all peers until the next comparison of rosters is over. */
+  private void unsettle(long nowNanos) {
+    settledNanos = nowNanos + options.syncNanos() * 5 / 4;
+  }
+
   private void countMiss(double weight, long nowNanos) {
     boolean isTogether = misses > 0 && nowNanos - missedNanos < TOGETHER_BEATS * intervalNanos;
     misses = (isTogether ? misses : 0) + weight;
@@ -117,7 +122,7 @@ final class Pinger {
     if (misses >= 2) {
       wantsAll = true;
       misses = 1;
-      settledNanos = nowNanos + options.syncNanos() * 5 / 4;
+      unsettle(nowNanos);
     }
   }
 
@@ -160,6 +165,11 @@ final class Pinger {
       if (request.answer()) {
         if (subject.pings > ASK_PINGS) {
           subject.relay = from;
+          // Behind a broken link, this node may miss the verdicts about peers that it does not
+          // observe.
+          if (roster.expected() > options.observers() + 1) {
+            unsettle(nowNanos);
+          }
           confirm(subject, nowNanos);
         }
       } else if (subject.hasAnsweredSince(nowNanos - intervalNanos)) {
