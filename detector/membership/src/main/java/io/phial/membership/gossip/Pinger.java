@@ -40,6 +40,10 @@ final class Pinger {
   private static final int TOGETHER_BEATS = 20;
   private static final int REPEAT_BEATS = 8;
   private static final int PINGS_PER_TICK_MAX = 48;
+
+  /** The full speed is back after 80 punctual ticks. */
+  private static final double PACE_GROWTH = 1.05;
+
   private static final int HELPERS = 4;
   private static final double LARGE = 100;
   private static final int ASKERS_MAX = 16;
@@ -54,6 +58,9 @@ final class Pinger {
   private final ArrayDeque<RosterEntry> pinged = new ArrayDeque<>();
 
   private int pingsLeft = PINGS_PER_TICK_MAX;
+  private double pingsPerTick = PINGS_PER_TICK_MAX;
+  private long tickNanos;
+  private long lateNanos;
   private long roundNanos;
   private @Nullable RosterEntry successor;
   private long scannedTransitions = -1;
@@ -72,6 +79,8 @@ final class Pinger {
   }
 
   void start(long nowNanos) {
+    tickNanos = nowNanos;
+    lateNanos = nowNanos - intervalNanos;
     roundNanos = nowNanos;
     allNanos = nowNanos;
     settledNanos = nowNanos;
@@ -192,8 +201,24 @@ final class Pinger {
         asker.node.gossip(), new Frame.PingRequest(gossipSender.speaker(), true, subjects));
   }
 
+  /**
+   * A node whose ticks keep coming late lacks processor time, and so may its neighbours. Pinging
+   * all at full speed would starve them further. So it starts slowly again, as TCP does after a
+   * timeout.
+   */
+  private void pace(long nowNanos) {
+    if (nowNanos - tickNanos <= 2 * options.tickNanos()) {
+      pingsPerTick = Math.min(PINGS_PER_TICK_MAX, pingsPerTick * PACE_GROWTH);
+    } else {
+      pingsPerTick = tickNanos - lateNanos < intervalNanos ? 1 : pingsPerTick;
+      lateNanos = nowNanos;
+    }
+    tickNanos = nowNanos;
+    pingsLeft = (int) pingsPerTick;
+  }
+
   void onTick(long nowNanos) {
-    pingsLeft = PINGS_PER_TICK_MAX;
+    pace(nowNanos);
     if (settledNanos - nowNanos > 0) {
       wantsAll |=
           nowNanos - allNanos

@@ -344,6 +344,10 @@ public final class GossipLoop extends VerticleBase {
           seal.followKeys();
           if (joined) {
             guarded(() -> membership.onTick(System.nanoTime()));
+            // This looks at every peer, which is too much for each frame.
+            if (membership.hasMajority() != snapshot.majority()) {
+              guarded(() -> publishNow(System.nanoTime()));
+            }
 
           } else {
             start.onTick(System.nanoTime());
@@ -365,8 +369,7 @@ public final class GossipLoop extends VerticleBase {
     Snapshot last = snapshot;
     return !events.isEmpty()
         || membership.pausingVersion() != pausingVersion
-        || membership.isImpaired() != last.impaired()
-        || membership.hasMajority() != last.majority();
+        || membership.isImpaired() != last.impaired();
   }
 
   // Frames can be frequent, so publish only on a change or once a second.

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -133,7 +134,15 @@ public final class SeedResolver {
               if (done.result() != null) {
                 onChange.accept(done.result());
               }
-              vertx.setTimer(LOOKUP_MILLIS, timer -> follow(vertx, onChange));
+              vertx.setTimer(
+                  LOOKUP_MILLIS,
+                  timer -> {
+                    try {
+                      follow(vertx, onChange);
+                    } catch (RejectedExecutionException closing) {
+                      // Vert.x ends its workers before its timers.
+                    }
+                  });
             });
   }
 

@@ -19,6 +19,7 @@ final class BusyNodeTest {
       new GossipProtocol(options, node(1), 5, new Random(1), new Outbox());
   private final List<Long> beatNanos = new ArrayList<>();
   private long nowNanos;
+  private int pings;
 
   private static NodeInfo node(int number) {
     Endpoint at = new Endpoint("10.0.0." + number, 7946);
@@ -38,9 +39,34 @@ final class BusyNodeTest {
     }
   }
 
+  @Test
+  void shouldPingSlowlyWhileItsTicksKeepComingLate() {
+    membership.start(List.of(), 0);
+    for (int i = 2; i <= 100; i++) {
+      membership.onFrame(
+          node(i).gossip(), new Frame.Join(new Frame.Speaker("n" + i, 5, 5), node(i)), 0);
+    }
+
+    assertThat(mostPingsPerTick(200, options.tickNanos())).isGreaterThan(20);
+    mostPingsPerTick(2, 3 * options.tickNanos());
+    assertThat(mostPingsPerTick(200, 3 * options.tickNanos())).isOne();
+  }
+
+  private int mostPingsPerTick(int ticks, long gapNanos) {
+    int most = 0;
+    for (int i = 0; i < ticks; i++) {
+      pings = 0;
+      nowNanos += gapNanos;
+      membership.onTick(nowNanos);
+      most = Math.max(most, pings);
+    }
+    return most;
+  }
+
   private final class Outbox extends IgnoredActions {
     @Override
     public void datagram(Endpoint to, Frame frame) {
+      pings += frame instanceof Frame.Ping ? 1 : 0;
       if (frame instanceof Frame.Beat) {
         beatNanos.add(nowNanos);
       }
