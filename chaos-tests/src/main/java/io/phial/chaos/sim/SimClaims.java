@@ -3,6 +3,7 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 import static io.phial.membership.MemberState.DEAD;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
@@ -97,6 +98,8 @@ class SimClaims {
   @Tag(ClaimSuite.CAPACITY)
   @Tag(ClaimSuite.SLOW)
   void veryLargeCluster(Claims claims) {
+    assumeTrue(
+        Runtime.getRuntime().maxMemory() > 9L << 30, "25 million roster entries need java -Xmx12g");
     measure(claims, 5_000, "5,000");
   }
 
