@@ -21,6 +21,7 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class ExpectationCounts {
 
   private static final String OPERATION = "expectation-counts";
-  private static final Duration TIMEOUT = Duration.ofMillis(500);
   private static final long METRICS_MILLIS = 5_000;
   private static final long SHARED_NANOS = 300_000_000L;
 
@@ -46,8 +46,8 @@ public final class ExpectationCounts {
   /**
    * What one node counted.
    *
-   * @param live by {@link Expectation#text}, for all groups and for the single clients that are
-   *     live
+   * @param live by {@link Expectation#text}, for the groups with members and for the single clients
+   *     that are live
    * @param known a hash of the expectations that it has counted
    * @param settings the node's {@link Expectations#settingsHash}
    * @param slots how many slots it has counted
@@ -66,6 +66,7 @@ public final class ExpectationCounts {
   private final ClusterQueries queries;
   private final NodeBus bus;
   private final MultiGauge spare;
+  private Map<String, Long> lastSeries = Map.of();
   private final GroupScan scan = new GroupScan();
   private final Map<String, Integer> settingsOfPeers = new ConcurrentHashMap<>();
   private final Set<String> wereMet = ConcurrentHashMap.newKeySet();
@@ -145,7 +146,7 @@ public final class ExpectationCounts {
         peers.forEach(peer -> parts.add(ask(peer, rounds)));
         parts.add(
             local(all)
-                .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .timeout(timeout().toMillis(), TimeUnit.MILLISECONDS)
                 .otherwise(Counts.MISSING));
       }
       round = Future.all(parts).map(done -> sum(rounds, all, done.list()));
@@ -167,8 +168,14 @@ public final class ExpectationCounts {
         .toList();
   }
 
+  /** A count that always came too late would keep every alert from closing. */
+  private Duration timeout() {
+    return Duration.ofMillis(500 + table.all().size() / 10);
+  }
+
   private Future<Counts> ask(String peer, Rounds rounds) {
-    return bus.request(peer, OPERATION, Buffer.buffer(rounds.isOnlyGroups ? "groups" : ""), TIMEOUT)
+    return bus.request(
+            peer, OPERATION, Buffer.buffer(rounds.isOnlyGroups ? "groups" : ""), timeout())
         .map(body -> Json.decode(body.getBytes(), Counts.class))
         .onSuccess(counts -> settingsOfPeers.put(peer, counts.settings()))
         .otherwise(Counts.MISSING);
@@ -192,7 +199,7 @@ public final class ExpectationCounts {
       rounds.complete.forEach((key, live) -> counted.merge(key, live, Math::max));
     }
     List<ExpectationsAnswer.Row> rows = new ArrayList<>();
-    List<MultiGauge.Row<?>> series = new ArrayList<>();
+    Map<String, Long> series = new HashMap<>();
     for (Expectation one : all) {
       Management management = one.management();
       long live =
@@ -202,14 +209,21 @@ public final class ExpectationCounts {
       String source = table.isFromSettings(one.id()) ? "settings" : "api";
       rows.add(ExpectationsAnswer.Row.of(one, live, source, certificates.endMillis(one.id())));
       if (one.isGroup()) {
-        series.add(MultiGauge.Row.of(Tags.of("group", one.id()), live - one.min()));
+        series.put(one.id(), live - one.min());
         if (!isPartial && live >= one.min()) {
           wereMet.add(one.text());
         }
       }
     }
-    wereMet.retainAll(Set.copyOf(keys));
-    spare.register(series, true);
+    wereMet.retainAll(new HashSet<>(keys));
+    if (!series.equals(lastSeries)) {
+      lastSeries = series;
+      spare.register(
+          series.entrySet().stream()
+              .map(it -> MultiGauge.Row.of(Tags.of("group", it.getKey()), it.getValue()))
+              .toList(),
+          true);
+    }
     return new ExpectationsAnswer(isPartial, rows);
   }
 

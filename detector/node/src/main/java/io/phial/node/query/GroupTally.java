@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ final class GroupTally {
    * @param readable the clients must also match one of these prefixes
    * @param only the groups to count apart from the rest, or null for the worst
    * @param nested true if {@code only} holds prefixes of any depth, which may overlap. Only their
-   *     own counts mean anything then.
+   *     own counts mean anything then, and empty ones are left out.
    */
   record Query(String prefix, List<String> readable, @Nullable Set<String> only, boolean nested) {
     int limit() {
@@ -56,7 +57,7 @@ final class GroupTally {
   GroupTally(Query query) {
     String prefix = query.prefix();
     this.query = query;
-    if (query.only() != null) {
+    if (query.only() != null && !query.nested()) {
       query.only().forEach(name -> groups.put(name, new Count()));
     }
     // The level below "shop" is the same as that below "shop/".
@@ -67,8 +68,9 @@ final class GroupTally {
   void add(String id, Verdict verdict, boolean isLive) {
     if (query.nested()) {
       for (int end = 1; end <= id.length(); end++) {
-        if (ClientIds.isPrefixEnd(id, end)) {
-          groups.getOrDefault(id.substring(0, end), rest).add(verdict, isLive);
+        if (ClientIds.isPrefixEnd(id, end)
+            && Objects.requireNonNull(query.only()).contains(id.substring(0, end))) {
+          groups.computeIfAbsent(id.substring(0, end), first -> new Count()).add(verdict, isLive);
         }
       }
       return;
