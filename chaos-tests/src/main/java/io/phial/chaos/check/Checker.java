@@ -232,7 +232,11 @@ public final class Checker {
     } else if (timing.isCron()) {
       return limitOfCronMillis(act);
     } else if (timing.isJob() || (act.action() == Action.FAILURE && act.isAcknowledged())) {
-      return delays.limitMillis(deadlineMillis(act) + underWayMillis(act));
+      long limit = delays.limitMillis(deadlineMillis(act) + underWayMillis(act));
+      return FinePrint.restartsByWrongClock(history, act)
+          .filter(it -> it.beginMillis() <= limit)
+          .mapToLong(it -> delays.limitMillis(it.endMillis() + act.step().silenceMillis()))
+          .reduce(limit, Math::max);
     }
     long savedMillis =
         between(act.beginMillis(), NEVER, e -> e.is(SUSPECT)).stream()
@@ -349,7 +353,11 @@ public final class Checker {
   }
 
   private long deadFrom(Act act) {
-    long silenceEndMillis = act.beginMillis() + act.step().silenceMillis();
+    long silenceEndMillis =
+        FinePrint.restartsByWrongClock(history, act)
+            .mapToLong(Outage::beginMillis)
+            .map(at -> Math.max(at, act.beginMillis()))
+            .reduce(act.beginMillis() + act.step().silenceMillis(), Math::min);
     return switch (act.action()) {
       case START, RESUME, ROAM, GROUP -> NEVER;
       case MOVE -> isLostOnTheWay(act) ? act.beginMillis() + RECONNECT_MILLIS : NEVER;
@@ -414,7 +422,9 @@ public final class Checker {
       Event before = lastBefore(start.beginMillis());
       if (start.action().isBeating()
           && (before == null || before.is(DEAD) || before.is(LEFT))
-          && FinePrint.isLostInCrash(history, id, start, end, untilMillis)) {
+          && (FinePrint.isLostInCrash(history, id, start, end, untilMillis)
+              || IntStream.range(acts.indexOf(start), index)
+                  .allMatch(i -> !acts.get(i).isAcknowledged() || wasTurnedAway(i)))) {
         return true;
       }
     }
@@ -442,9 +452,9 @@ public final class Checker {
   }
 
   /**
-   * Returns the partition that lay between the client and the judge of a partial DEAD. Only the
-   * majority may give up on a service. The minority waits, and judges only jobs that it cannot
-   * hear.
+   * Returns the partition that lay between the client and the judge of a partial DEAD. After a
+   * single fault, only the majority may give up on a service. The minority waits, and judges only
+   * jobs that it cannot hear.
    */
   private Optional<Outage> partitionThatHid(Event event) {
     long atMillis = event.atMillis();
@@ -459,25 +469,36 @@ public final class Checker {
         .findFirst();
   }
 
-  /** The others cannot miss a node that has said goodbye, and comes back behind a partition. */
+  /** The others cannot know that a node which was down has come back behind a partition. */
   private boolean hasLeftBefore(Outage partition) {
-    return Story.isWithMinority(id)
-        && history.outages(partition.beginMillis(), partition.beginMillis()).stream()
-            .map(Outage::fault)
-            .anyMatch(it -> it.kind().isStop() && it.hits(partition.fault().node()));
+    return history.outages(partition.beginMillis(), partition.beginMillis()).stream()
+        .map(Outage::fault)
+        .anyMatch(
+            it ->
+                Story.isWithMinority(id)
+                    ? it.kind().isRestart() && it.hits(partition.fault().node())
+                    : it.kind().isStop() && !it.hits(partition.fault().node()));
   }
 
   private boolean liesBetween(Outage outage, Event death) {
     if (outage.is(NodeFault.Kind.CUT)) {
       // Without a third node for a detour, a broken link is a partition.
-      return isJob()
-          && outage.extent() != History.Extent.SINGLE
+      return outage.extent() != History.Extent.SINGLE
           && (death.isBy(outage.fault().node()) || death.isBy(outage.fault().peer()))
-          && !death.isBy(actAt(death.atMillis()).node());
+          && !death.isBy(nodeAt(death.atMillis()));
     }
     return outage.is(NodeFault.Kind.PARTITION)
         && outage.cutsOffJudgeOf(death) != Story.isWithMinority(id)
-        && (isJob() || Story.isWithMinority(id));
+        && (isJob() || Story.isWithMinority(id) || outage.extent() != History.Extent.SINGLE);
+  }
+
+  /** Returns the node that has last answered the client. */
+  private int nodeAt(long atMillis) {
+    Act act = actAt(atMillis);
+    return history.beats(id).stream()
+        .filter(beat -> beat.sentMillis() >= act.beginMillis() && beat.answeredMillis() <= atMillis)
+        .map(History.Beat::node)
+        .reduce(act.node(), (earlier, later) -> later);
   }
 
   private void checkTakenBack(Event death, Outage partition) {
@@ -512,7 +533,8 @@ public final class Checker {
                             act ->
                                 it.is(NodeFault.Kind.PARTITION)
                                     || !act.isAcknowledged()
-                                    || act.node() != run.node())
+                                    || act.node() != run.node()
+                                    || it.healedMillis() <= run.endMillis())
                         .anyMatch(act -> it.overlaps(act.beginMillis(), act.endMillis())));
   }
 
@@ -527,7 +549,8 @@ public final class Checker {
       find(Rule.RECOVERY, "no node has answered since " + seconds(act.beginMillis()));
     } else if (last != null
         && (last.is(DEAD) || last.is(LEFT))
-        && isTrue(last.verdict(), last.atMillis())) {
+        && isTrue(last.verdict(), last.atMillis())
+        && !FinePrint.isLostInCrash(history, last)) {
       find(Rule.ACCURACY, "still " + last.verdict() + " at " + seconds(limitMillis));
     }
   }
@@ -585,6 +608,9 @@ public final class Checker {
               before == null
                   || !before.is(DEAD)
                   || before.isPartial()
+                  // The disk that has the DEAD may not be back yet.
+                  || history.outages(act.endMillis(), act.endMillis()).stream()
+                      .anyMatch(it -> it.is(NodeFault.Kind.ONE_BY_ONE))
                   || FinePrint.isLostInCrash(history, before)
                   || isConcurrentWithFailure(act)
                   || since.stream().anyMatch(e -> e.is(ALIVE));
@@ -629,7 +655,11 @@ public final class Checker {
               .isPresent();
       if (untilMillis > limitMillis(act) && !isStillReported) {
         Rule rule = isGoodbye && mustHold(act) ? Rule.STATEMENTS : Rule.COMPLETENESS;
-        find(rule, "not reported by " + seconds(untilMillis) + ": " + act);
+        boolean isOnlyLate =
+            !isGoodbye && !between(untilMillis, untilMillis + CROSSING_MILLIS, isReport).isEmpty();
+        find(
+            isOnlyLate ? Rule.DETECTION_TIME : rule,
+            "not reported by " + seconds(untilMillis) + ": " + act);
       }
       return;
     }
@@ -740,7 +770,7 @@ public final class Checker {
     }
     // A job is SUSPECT well before its deadline.
     boolean isExcused = last.beginMillis() + last.step().silenceMillis() / 2 > endMillis;
-    return mustHold(last) && isExcused ? Set.of(ALIVE) : Set.of();
+    return mustHold(last) && isExcused && deadFrom(last) > endMillis ? Set.of(ALIVE) : Set.of();
   }
 
   private List<Event> between(long fromMillis, long untilMillis, Predicate<Event> wanted) {

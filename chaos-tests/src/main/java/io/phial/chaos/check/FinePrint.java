@@ -38,6 +38,22 @@ final class FinePrint {
             .allMatch(it -> isLostInCrash(history, it));
   }
 
+  /**
+   * Returns the restarts of all nodes, after an act, across which a wall clock has stepped. Only
+   * that clock measures the time in which no node runs, so the step looks like a longer or shorter
+   * outage.
+   */
+  static Stream<History.Outage> restartsByWrongClock(History history, Act act) {
+    return history.outages(act.beginMillis(), Long.MAX_VALUE).stream()
+        .filter(History.Outage::isRestartOfAll)
+        .filter(
+            restart ->
+                history
+                    .outages(restart.beginMillis() - UNSAVED_MILLIS, restart.endMillis())
+                    .stream()
+                    .anyMatch(it -> it.fault().kind().isOfClock()));
+  }
+
   /** Beats get lost during a takeover. Those that a node answers for longer must count. */
   private static boolean hasKeptBeating(
       History history, String id, long fromMillis, long untilMillis) {
