@@ -105,7 +105,7 @@ final class SimAlerts implements AlertEvaluator.Port {
     }
     Map<String, String> states = new TreeMap<>();
     states.put("survey", evaluator.isPartial() ? "partial" : "whole");
-    for (AlertTable.Row row : evaluator.copy().rows()) {
+    for (AlertTable.Row row : evaluator.rows()) {
       Alert alert = row.alert();
       String state = alert.openedAtMillis() == 0 ? "hidden" : alert.isOpen() ? "open" : "closed";
       states.put("alert " + alert.key(), state + ", " + alert.basis());
@@ -130,7 +130,7 @@ final class SimAlerts implements AlertEvaluator.Port {
   /** Returns the open alerts, as the API does. */
   List<Notice> list() {
     long nowMillis = process.run.nowMillis();
-    return evaluator.copy().rows().stream()
+    return evaluator.rows().stream()
         .filter(AlertTable.Row::isListed)
         .map(row -> Notice.of(Notice.Reader.LIST, nowMillis, Notice.News.OPEN, row.alert()))
         .toList();
@@ -188,13 +188,7 @@ final class SimAlerts implements AlertEvaluator.Port {
     List<Problem> problems = new ArrayList<>(Problem.Cause.STORE_AWAY.of(noStore));
     problems.addAll(process.memory.problems());
     return new Answer(
-        process.id,
-        evaluator.copy().version(),
-        slots,
-        process.ownEpochMillis(),
-        Findings.sum(found),
-        problems,
-        List.of());
+        process.id, slots, process.ownEpochMillis(), Findings.sum(found), problems, List.of());
   }
 
   private Survey sum(List<Answer> answers) {

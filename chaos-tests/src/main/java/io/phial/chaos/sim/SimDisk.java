@@ -5,10 +5,11 @@ import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.placement.Slots;
 import io.phial.node.memory.NotKeptException;
+import io.phial.node.memory.StatePage;
 import io.vertx.core.Future;
-import java.util.Collection;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,16 +18,14 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** One node's database, as {@code SavedMemory} and {@code WarmRestart} use it. */
+/** One node's database, as {@code SavedMemory} uses it. */
 final class SimDisk {
   private final Map<List<String>, Row> facts = new LinkedHashMap<>();
   private final Map<Long, TreeMap<Long, Row>> history = new TreeMap<>();
   private final Map<Long, List<Span>> held = new TreeMap<>();
   private final Map<Long, List<Span>> expired = new TreeMap<>();
-  private final Map<String, ClientRecord> records = new TreeMap<>();
-
-  /** The era of the store that the node used at its last checkpoint. */
-  private long era;
+  private final Map<List<String>, Row> services = new LinkedHashMap<>();
+  final Map<Integer, byte[]> timings = new TreeMap<>();
 
   boolean isFull;
 
@@ -38,8 +37,8 @@ final class SimDisk {
     SimDisk copy = new SimDisk();
     List<Row> rows = Stream.concat(facts.values().stream(), history()).toList();
     copy.write(new DiskState(clock, runningMillis, List.of(), rows, all(held), all(expired)));
-    copy.records.putAll(records);
-    copy.era = era;
+    copy.services.putAll(services);
+    copy.timings.putAll(timings);
     return copy;
   }
 
@@ -60,8 +59,13 @@ final class SimDisk {
     for (Row row : changes.rows()) {
       if (row.lane() == Lane.FACTS) {
         facts.put(nameOf(row), row);
-      } else {
-        history.computeIfAbsent(row.stream(), first -> new TreeMap<>()).put(row.number(), row);
+      } else if (row.belongsInHistory()) {
+        history
+            .computeIfAbsent(row.stream(), first -> new TreeMap<>())
+            .put(row.number(), row.withState(0, ""));
+      }
+      if (row.hasServiceState()) {
+        services.merge(row.serviceKey(), row, Row::merge);
       }
     }
     held.putAll(changes.held().stream().collect(Collectors.groupingBy(Span::stream)));
@@ -76,7 +80,10 @@ final class SimDisk {
   }
 
   List<Row> read(Span span) {
-    TreeMap<Long, Row> stream = history.getOrDefault(span.stream(), new TreeMap<>());
+    TreeMap<Long, Row> stream = new TreeMap<>(history.getOrDefault(span.stream(), new TreeMap<>()));
+    services.values().stream()
+        .filter(row -> row.stream() == span.stream())
+        .forEach(row -> stream.put(row.number(), row));
     return stream.subMap(span.first(), span.last() + 1).values().stream()
         .limit(Batch.ROWS_MAX + 1)
         .toList();
@@ -94,30 +101,16 @@ final class SimDisk {
     return history.values().stream().flatMap(stream -> stream.values().stream());
   }
 
-  void delete(String id) {
-    if (!isFull) {
-      records.remove(id);
-    }
-  }
-
-  void put(ClientRecord record) {
-    if (!isFull) {
-      records.put(record.spec().id(), record);
-    }
-  }
-
-  /** Replaces all records. */
-  void snapshot(long storeEra, Collection<ClientRecord> all) {
-    if (isFull) {
-      return;
-    }
-    era = storeEra;
-    records.clear();
-    all.forEach(record -> records.put(record.spec().id(), record));
-  }
-
-  /** Returns the records to restore: none if the store has outlived the node's last checkpoint. */
-  List<ClientRecord> recordsFor(long storeEra) {
-    return storeEra == era ? List.of() : List.copyOf(records.values());
+  /** Pages are small here, so that a load takes several. */
+  StatePage states(int[] slots) {
+    int count = Math.min(slots.length, Slots.COUNT / 4);
+    return new StatePage(
+        services.values().stream()
+            .filter(
+                row ->
+                    Arrays.binarySearch(slots, 0, count, Slots.slotOf(row.text().subject())) >= 0)
+            .toList(),
+        count,
+        true);
   }
 }

@@ -10,12 +10,17 @@ import io.phial.node.memory.Disk;
 import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Peers;
+import io.phial.node.memory.StatePage;
+import io.phial.node.memory.TimingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Connects one real {@link Memory} with its node, as {@code NodeMemory} does. */
-final class SimMemory implements Loop, Disk, Peers {
+final class SimMemory implements Loop, Disk, Peers, TimingStore {
   private static final long BYTES_MAX = 64 << 20;
   private static final long SYNC_NANOS_MAX = 10 * MILLI;
 
@@ -71,6 +76,33 @@ final class SimMemory implements Loop, Disk, Peers {
   @Override
   public Future<List<Row>> latestVerdicts(int countMax) {
     return afterDiskAccess().map(read -> process.disk.latestVerdicts(countMax));
+  }
+
+  @Override
+  public Future<StatePage> states(int[] slots) {
+    return afterDiskAccess().map(read -> process.disk.states(slots));
+  }
+
+  @Override
+  public Future<StatePage> states(String node, int[] slots) {
+    return process.bus.request(node, other -> other.memory.onStates(slots));
+  }
+
+  /** No run lasts until a removal expires. */
+  @Override
+  public Future<List<Span>> removedServices(long bornBeforeMillis) {
+    return Future.succeededFuture(List.of());
+  }
+
+  @Override
+  public Future<Void> writeTimings(Map<Integer, byte[]> bySlot) {
+    return afterDiskAccess()
+        .andThen(done -> process.disk.timings.putAll(process.disk.isFull ? Map.of() : bySlot));
+  }
+
+  @Override
+  public Future<Map<Integer, byte[]>> readTimings(BitSet slots) {
+    return afterDiskAccess().map(read -> new TreeMap<>(process.disk.timings));
   }
 
   private Future<Void> afterDiskAccess() {

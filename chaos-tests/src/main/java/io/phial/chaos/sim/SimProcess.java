@@ -6,6 +6,7 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 import io.phial.Verdict;
 import io.phial.core.blind.ServiceCounts;
 import io.phial.core.owner.Owner;
+import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.shard.Shard;
@@ -17,9 +18,8 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.node.events.EventService;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.Mutes;
-import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
-import io.phial.node.routing.StoreMergeWatch;
+import io.phial.node.owner.ClientStore;
 import io.phial.node.view.SlotOwners;
 import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Future;
@@ -40,8 +40,6 @@ import org.jspecify.annotations.Nullable;
 final class SimProcess {
   static final int SHARDS = 2;
 
-  private static final long CHECKPOINT_NANOS = 10 * SECOND;
-
   final SimCheck run;
   final SimCluster cluster;
   final SimNode node;
@@ -54,7 +52,7 @@ final class SimProcess {
   final SimDisk disk;
   final SimBus bus;
   final Memory memory;
-  final JobFacts jobs;
+  final ClientStore clients;
   final Mutes mutes;
   final SimEvents events;
   final SimRouting routing;
@@ -72,7 +70,6 @@ final class SimProcess {
   private final long clockOffsetNanos;
   private final SlotOwners slots;
   private final SimConnector connector;
-  private final StoreMergeWatch mergeWatch;
   private final ViewCoordinator views;
   private final Inbox.Source viewLoop;
   final ServiceCounts services = ServiceCounts.ofOneThread();
@@ -83,7 +80,6 @@ final class SimProcess {
   private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
   private long gossipNanos;
   private long pausingVersion;
-  private boolean hasLoaded;
   private boolean isRejoining;
   private boolean isPaused = true;
 
@@ -103,16 +99,14 @@ final class SimProcess {
     store = new SimStore(this);
     bus = new SimBus(this);
     slots = new SlotOwners(id);
-    memory = new SimMemory(this).memory;
+    SimMemory ports = new SimMemory(this);
+    memory = ports.memory;
     events = new SimEvents(this, slots);
-    jobs = new JobFacts(memory, SimShard.RETENTION_NANOS, this::onJobsChanged);
+    clients = new ClientStore(memory, SimShard.RETENTION_NANOS, ports, store, this::withTakeover);
     mutes = new Mutes(memory);
     routing = new SimRouting(this);
     shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
     expectations = new SimExpectations(this);
-    mergeWatch =
-        new StoreMergeWatch(
-            (task, millis) -> inbox.later(millis * MILLI, task), store, routing::reload);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
     connector = new SimConnector(this);
@@ -130,6 +124,9 @@ final class SimProcess {
   }
 
   private void followMemory() {
+    if (memory.mayHaveBeenReplaced()) {
+      eachOwner((owner, now) -> owner.shard().blind().onRejoining(now));
+    }
     boolean isBehind = memory.isCatchingUp();
     if (isBehind != isCatchingUp) {
       isCatchingUp = isBehind;
@@ -138,11 +135,8 @@ final class SimProcess {
     }
   }
 
-  private void onJobsChanged(List<String> ids) {
-    routing.takeover.onJobsChanged(ids);
-    if (ids.stream().map(Slots::slotOf).anyMatch(routing::isOwn)) {
-      events.service.checkSoon();
-    }
+  private void withTakeover(ObjLongConsumer<Takeover> task) {
+    routing.withTakeover(task);
   }
 
   private boolean offerToOwner(String client, EventService.Owners.Task task) {
@@ -154,11 +148,9 @@ final class SimProcess {
     memory.start(id);
     events.service.start(this::offerToOwner);
     node.start(birth);
-    store.restore(disk.recordsFor(store.era()));
     alerts.start();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
-    inbox.every(CHECKPOINT_NANOS, this::checkpoint);
   }
 
   /** Returns the monotonic time. It does not drift, because the checker times jobs exactly. */
@@ -201,36 +193,10 @@ final class SimProcess {
     shards.forEach(shard -> shard.run(task));
   }
 
-  private void checkpoint() {
-    if (store.isUsable()) {
-      shards.forEach(SimShard::checkpoint);
-    }
-    snapshot();
-  }
-
-  /** Until the shards have had their clients, a snapshot would replace the saved ones. */
-  private void snapshot() {
-    hasLoaded |= slots.view() != null && shards.stream().noneMatch(it -> it.owner.isLoading());
-    if (hasLoaded && !isDraining) {
-      disk.snapshot(store.era(), shards.stream().flatMap(it -> it.records().stream()).toList());
-    }
-  }
-
-  /** Gives clients time to find a cluster that restored its records this long ago. */
-  void awaitClients(long agoNanos) {
-    eachOwner((owner, now) -> owner.shard().blind().onClusterRestart(agoNanos, now));
-  }
-
-  /** Some node has put the records from its disk into the store. */
-  void onRestored() {
-    awaitClients(0);
-    routing.reload();
-  }
-
   private void onView(@Nullable View previous, View next) {
     log("adopts " + next + (slots.isOwnSide() ? " without the store" : ""));
     routing.onView(next);
-    mergeWatch.onView(previous, next);
+    clients.onView(previous == null, slots.isStoreNew());
   }
 
   void onMemberEvent(PeerEvent event) {
@@ -393,9 +359,7 @@ final class SimProcess {
     }
     memory.beginToStop();
     Future<?> alertsSaved = alerts.stop();
-    snapshot();
     isDraining = true;
-    shards.forEach(SimShard::checkpoint);
     Promise<Void> drained = Promise.promise();
     viewLoop.later(300 * MILLI, () -> views.drain(drained));
     return drained
@@ -410,7 +374,7 @@ final class SimProcess {
               return views.stop();
             })
         .compose(done -> whenAnswered(cluster.time.now() + 2 * SECOND))
-        .compose(done -> Future.any(store.whenAllWritten(any -> true), timer(3 * SECOND)))
+        .compose(done -> timer(MILLI).compose(released -> clients.whenTimingsShared()))
         .compose(done -> memory.leave())
         .compose(
             done -> {
@@ -418,7 +382,7 @@ final class SimProcess {
               return timer(100 * MILLI);
             })
         .compose(done -> store.stop())
-        .compose(done -> Future.any(memory.whenSaved(), timer(SECOND)))
+        .compose(done -> Future.any(clients.whenSaved(), timer(3 * SECOND)))
         .onSuccess(done -> end())
         .mapEmpty();
   }

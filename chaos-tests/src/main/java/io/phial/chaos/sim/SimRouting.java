@@ -5,7 +5,6 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
-import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
@@ -14,17 +13,14 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
-import io.phial.core.saved.ClientRecord;
 import io.phial.membership.wire.StreamPacket;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.BitSet;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the real {@link Router} and {@link Takeover} of one node, as {@code Routing} does. */
@@ -147,9 +143,11 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
     flushSoon();
   }
 
-  void reload() {
-    takeover.reload(process.clock());
-    flushSoon();
+  void withTakeover(ObjLongConsumer<Takeover> task) {
+    task.accept(takeover, process.clock());
+    if (!takeover.isIdle()) {
+      flushSoon();
+    }
   }
 
   void onOwnDeath() {
@@ -208,29 +206,15 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
   }
 
   @Override
-  public void read(long load, BitSet slots) {
-    loop.post(
-        () -> {
-          Future<List<ClientRecord>> read = process.store.readRecords(slots);
-          process
-              .memory
-              .refresh()
-              .andThen(fetched -> takeover.onJobs(load, process.jobs::idsIn))
-              .compose(listed -> read)
-              .onSuccess(records -> onRecords(load, records))
-              .onFailure(failure -> takeover.onReadFailed(load, process.clock()));
-        });
-  }
-
-  private void onRecords(long load, List<ClientRecord> records) {
-    process.log("has read " + records.size() + " records");
-    takeover.onRecords(load, takeover.byShard(records), process.events.service.lastEvents());
+  public void read(long load, BitSet slots, boolean isFirst) {
+    process.log("reads " + slots.cardinality() + (isFirst ? " new slots" : " slots again"));
+    process.clients.read(load, slots, isFirst);
   }
 
   @Override
   public void handOver(Delivery request) {
     Future.all(process.shards.stream().map(SimRouting::whenDrained).toList())
-        .compose(all -> process.store.whenWritten(foreignSlots()))
+        .compose(all -> process.clients.whenTimingsShared())
         .onSuccess(
             written -> {
               takeover.onHandedOver(request, process.clock());
@@ -242,11 +226,5 @@ final class SimRouting implements Router.Actions, Takeover.Actions {
     Promise<Void> done = Promise.promise();
     shard.run((owner, now) -> done.complete());
     return done.future();
-  }
-
-  private BitSet foreignSlots() {
-    BitSet slots = new BitSet();
-    IntStream.range(0, Slots.COUNT).filter(slot -> !isOwn(slot)).forEach(slots::set);
-    return slots;
   }
 }

@@ -18,15 +18,14 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.events.EventService;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.memory.Memory;
 import io.phial.protocol.SessionMasterSecret;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -126,27 +125,6 @@ final class SimShard implements Owner.Actions {
         });
   }
 
-  /** Saves the clients that have changed, as {@code RecordCheckpointer} does. */
-  void checkpoint() {
-    BitSet all = new BitSet();
-    all.set(0, Slots.COUNT);
-    run(
-        (own, now) ->
-            own.checkpoint(
-                all,
-                false,
-                now,
-                row -> process.store.putRecords(List.of(withLast(own.record(row, now))))));
-  }
-
-  /** Returns the records of all services. */
-  List<ClientRecord> records() {
-    List<ClientRecord> records = new ArrayList<>();
-    owner.shard().forEachRow(row -> records.add(withLast(owner.record(row, process.clock()))));
-    records.removeIf(record -> record.spec().isJob());
-    return records;
-  }
-
   private void noteListed(String id) {
     if (process.run.storyIds.contains(Story.groupOf(id))) {
       groupMembers.add(id);
@@ -168,15 +146,22 @@ final class SimShard implements Owner.Actions {
   }
 
   @Override
-  public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
+  public void publish(Owner.Event verdict, long nowNanos) {
+    VerdictEvent event = onVerdict(verdict.change(), verdict.incarnation(), nowNanos);
+    if (event != null) {
+      process.events.service.offer(event, verdict.isPartial());
+    }
+  }
+
+  private @Nullable VerdictEvent onVerdict(VerdictChange change, long incarnation, long nowNanos) {
     if (process.run.isTraced(Slots.slotOf(change.id()))) {
       process.log("decides " + change.id() + " " + change.to() + ": " + change.reason());
     }
     noteListed(change.id());
     if (change.isHandover()) {
-      return;
+      return null;
     }
-    long atMillis = epochMillisAt(change.atNanos());
+    long atMillis = epochMillisAt(nowNanos);
     int row = owner.shard().rowOf(change.id());
     if (row != Shard.NONE) {
       var last = new PastVerdict(atMillis, change.to(), change.evidence(), change.reason());
@@ -185,62 +170,76 @@ final class SimShard implements Owner.Actions {
     if (!change.isRoutine()) {
       health.onVerdict(change, incarnation, nowNanos);
       boolean isViaBroker = row != Shard.NONE && owner.shard().spec(row).terms().viaBroker();
-      process.events.service.offer(
-          VerdictEvent.of(change, atMillis, incarnation)
-              .withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker)),
-          isPartial);
+      return VerdictEvent.of(change, atMillis, incarnation)
+          .withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker));
     }
+    return null;
   }
 
   @Override
-  public void onRestored(ClientRecord record, boolean wasListed) {
+  public void onRestored(ClientRecord record) {
     String id = record.spec().id();
     if (process.run.isTraced(Slots.slotOf(id))) {
       process.log("restores " + record);
     }
     noteListed(id);
-    if (!wasListed) {
-      lastVerdicts.compute(id, (same, before) -> record.last());
-      health.onRestored(record, process.memory.loop().nowNanos());
-    }
-    if (!wasListed && !record.spec().isJob()) {
-      process.disk.put(record);
-    }
+    lastVerdicts.compute(id, (same, before) -> record.last());
+    health.onRestored(record, process.epochMillis(), process.clock());
   }
 
   @Override
   public void saveJob(ClientRecord record, List<JobReport> reports, long statement) {
-    String id = record.spec().id();
-    if (!process.jobs.contains(id) && !record.expires()) {
-      process.store.removeRecord(id);
-      process.disk.delete(id);
-    }
-    List<Row> rows = process.jobs.save(withLast(record), reports);
-    if (statement != 0) {
-      process
-          .memory
-          .keep(rows, Memory.Quorum.TWO_OR_ONE)
-          .onComplete(kept -> run((own, now) -> own.onJobSaved(statement, kept.succeeded())));
-    }
+    confirm(process.clients.jobs().save(withLast(record), reports), statement);
+  }
+
+  private void confirm(List<Row> rows, long statement) {
+    process.clients.confirm(rows, statement, task -> run((own, now) -> task.accept(own)));
   }
 
   @Override
   public @Nullable ClientRecord takeJob(String id) {
-    return process.jobs.take(id);
+    return process.clients.jobs().take(id);
   }
 
   @Override
-  public void save(ClientRecord record, long statement) {
-    String id = record.spec().id();
-    ClientRecord whole = withLast(record);
-    process.store.putRecords(List.of(whole));
-    process.disk.put(whole);
-    if (statement != 0) {
-      process
-          .store
-          .whenWritten(id)
-          .onSuccess(done -> run((own, now) -> own.onSaved(statement, now)));
+  public void save(
+      ServiceState state, Owner.@Nullable Event verdict, long statement, long nowNanos) {
+    VerdictEvent event =
+        verdict == null ? null : onVerdict(verdict.change(), verdict.incarnation(), nowNanos);
+    if (process.run.isTraced(Slots.slotOf(state.id()))) {
+      long ageMillis = (clockAt(nowNanos) - ServiceState.clockOf(state.version())) / 1_000;
+      process.log("saves " + state.id() + ", from a report " + ageMillis + " ms ago");
     }
+    Row.Text text =
+        event == null || verdict == null
+            ? null
+            : process.events.service.rowOf(event, verdict.isPartial());
+    confirm(
+        process.clients.save(
+            state.withLast(lastVerdicts.get(state.id())),
+            text,
+            event == null ? process.epochMillis() : event.atEpochMillis()),
+        statement);
+  }
+
+  @Override
+  public void saveTimings(Map<Integer, byte[]> bySlot) {
+    process.clients.saveTimings(bySlot);
+  }
+
+  @Override
+  public BitSet takeDropped(BitSet slots) {
+    return process.clients.takeDropped(slots);
+  }
+
+  @Override
+  public long clockAt(long nowNanos) {
+    return process.clients.memory().clockAt(nowNanos);
+  }
+
+  @Override
+  public long expectedForNanos(String id) {
+    return process.expectations.table.expectedForNanos(id);
   }
 
   @Override

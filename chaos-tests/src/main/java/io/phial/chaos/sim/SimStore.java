@@ -3,26 +3,20 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
-import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
-import io.phial.core.saved.MalformedRecordException;
 import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,22 +41,13 @@ final class SimStore implements ClusterStore {
 
   /** What the members of one store share. */
   private static final class Shared {
-    /** Drawn by the founder. */
-    final long era;
 
-    final Map<String, byte[]> records = new TreeMap<>();
+    final Map<Integer, Map.Entry<Long, byte[]>> timings = new TreeMap<>();
 
     /** Includes those that have ended or split off, until they are evicted. */
     final TreeMap<String, SimStore> members = new TreeMap<>();
 
     @Nullable View view;
-
-    /** When a node last restored records from its disk, or -1. */
-    long restoredNanos = -1;
-
-    Shared(long era) {
-      this.era = era;
-    }
 
     long epoch() {
       return view == null ? 0 : view.epoch();
@@ -70,19 +55,11 @@ final class SimStore implements ClusterStore {
 
     /** The higher version wins, as by the node's merge policies. */
     void addAll(Shared other) {
-      other.records.forEach(
-          (id, bytes) ->
-              records.merge(id, bytes, (held, it) -> version(it) > version(held) ? it : held));
+      other.timings.forEach(
+          (slot, value) ->
+              timings.merge(slot, value, (held, it) -> it.getKey() > held.getKey() ? it : held));
       view = other.epoch() > epoch() ? other.view : view;
-      restoredNanos = Math.max(restoredNanos, other.restoredNanos);
       members.putAll(other.members);
-    }
-  }
-
-  /** Records that go to the store together. */
-  private record Batch(Map<String, ClientRecord> records, Promise<Void> written) {
-    Batch() {
-      this(new LinkedHashMap<>(), Promise.promise());
     }
   }
 
@@ -92,10 +69,8 @@ final class SimStore implements ClusterStore {
 
   private final Map<SimStore, Long> silentNanos = new HashMap<>();
 
-  private Shared shared = new Shared(0);
+  private Shared shared = new Shared();
 
-  private Batch waiting = new Batch();
-  private Batch underWay = new Batch();
   private Runnable viewHint = () -> {};
   private boolean isJoined;
   private boolean isProbing;
@@ -110,10 +85,6 @@ final class SimStore implements ClusterStore {
     this.time = process.cluster.time;
     process.inbox.every(PROBE_NANOS, this::probe);
     process.inbox.every(MERGE_NANOS, this::mergeIntoLargest);
-  }
-
-  long era() {
-    return shared.era;
   }
 
   private boolean isMember() {
@@ -186,7 +157,7 @@ final class SimStore implements ClusterStore {
   /** This side goes on with a copy. The other keeps the old store, in which this side is silent. */
   private void evict(SimStore member) {
     Shared old = shared;
-    Shared copy = new Shared(old.era);
+    Shared copy = new Shared();
     copy.addAll(old);
     if (copy.members.remove(member.process.id, member)) {
       process.log("has evicted " + member.process.id + " from the store");
@@ -286,69 +257,32 @@ final class SimStore implements ClusterStore {
       process.inbox.later(RETRY_NANOS, () -> join(ofSession, foundNanos, joined));
       return;
     }
-    shared = found.orElseGet(() -> new Shared(process.random.nextLong()));
+    shared = found.orElseGet(Shared::new);
     shared.members.put(process.id, this);
     isJoined = true;
     incarnation = process.node.up ? process.node.membership.incarnation() : process.birth;
     answeredNanos = time.now();
     process.log(found.isPresent() ? "has joined the store" : "founds an empty store");
-    write();
     joined.complete();
-  }
-
-  /** Restores the saved records that the store lacks, as {@code WarmRestart} does. */
-  void restore(List<ClientRecord> saved) {
-    if (shared.restoredNanos >= 0) {
-      process.awaitClients(time.now() - shared.restoredNanos);
-    }
-    if (saved.isEmpty()) {
-      return;
-    }
-    call(() -> saved.stream().filter(this::isLacking).toList())
-        .onSuccess(
-            lacking -> {
-              if (!lacking.isEmpty()) {
-                process.log("restores " + lacking.size() + " records from its disk");
-                shared.restoredNanos = time.now();
-                process.awaitClients(0);
-                putRecords(lacking);
-                whenAllWritten(id -> true).onSuccess(done -> announceRestored());
-              }
-            });
-  }
-
-  private boolean isLacking(ClientRecord record) {
-    byte[] held = shared.records.get(record.spec().id());
-    return held == null || record.supersedes(decode(held));
-  }
-
-  private void announceRestored() {
-    for (SimStore member : shared.members.values()) {
-      member.process.inbox.later(member.wayNanos(), member.process::onRestored);
-    }
   }
 
   @Override
   public Future<Void> rejoin() {
-    waiting = new Batch();
-    underWay = new Batch();
     leave();
     return start();
   }
 
   private void leave() {
     shared.members.remove(process.id, this);
-    shared = new Shared(shared.era);
+    shared = new Shared();
     isJoined = false;
     session++;
   }
 
   @Override
   public Future<Void> stop() {
-    Promise<Void> flushed = Promise.promise();
-    whenAllWritten(id -> true).onSuccess(flushed::tryComplete);
-    process.inbox.later(TIMEOUT_NANOS, flushed::tryComplete);
-    return flushed.future().onSuccess(done -> leave());
+    leave();
+    return Future.succeededFuture();
   }
 
   @Override
@@ -397,106 +331,23 @@ final class SimStore implements ClusterStore {
   }
 
   @Override
-  public void putRecords(Collection<ClientRecord> records) {
-    records.forEach(record -> waiting.records.put(record.spec().id(), record));
-    write();
+  public Future<Void> writeTimings(Map<Integer, byte[]> bySlot) {
+    return callInTime(
+            () -> {
+              bySlot.forEach(
+                  (slot, bytes) -> shared.timings.put(slot, Map.entry(time.now(), bytes)));
+              return true;
+            })
+        .mapEmpty();
   }
 
   @Override
-  public void retireRecords(Collection<ClientRecord> records) {
-    putRecords(records);
-  }
-
-  /** No simulated client changes from a service to a job, so there is no race with a write. */
-  @Override
-  public void removeRecord(String id) {
-    waiting.records.remove(id);
-    call(() -> shared.records.remove(id) != null);
-  }
-
-  private void write() {
-    if (!isJoined || !underWay.records.isEmpty() || waiting.records.isEmpty()) {
-      return;
-    }
-    Batch batch = waiting;
-    underWay = batch;
-    waiting = new Batch();
-    call(() -> store(batch))
-        .onSuccess(
-            done -> {
-              underWay = new Batch();
-              write();
-              batch.written.complete();
-            });
-  }
-
-  private boolean store(Batch batch) {
-    batch.records.forEach(
-        (id, record) -> {
-          shared.records.put(id, ClientRecordCodec.encode(record));
-          if (process.run.isTraced(Slots.slotOf(id))) {
-            process.log("has saved " + id + " as " + record.verdict());
-          }
-        });
-    return true;
-  }
-
-  @Override
-  public int recordsWaiting() {
-    return waiting.records.size() + underWay.records.size();
-  }
-
-  @Override
-  public Future<Void> whenWritten(String id) {
-    return whenAllWritten(id::equals);
-  }
-
-  @Override
-  public Future<Void> whenWritten(BitSet slots) {
-    return whenAllWritten(id -> slots.get(Slots.slotOf(id)));
-  }
-
-  Future<Void> whenAllWritten(Predicate<String> ids) {
-    for (Batch batch : List.of(waiting, underWay)) {
-      if (batch.records.keySet().stream().anyMatch(ids)) {
-        return batch.written.future();
-      }
-    }
-    return Future.succeededFuture();
-  }
-
-  @Override
-  public Future<List<ClientRecord>> readRecords(BitSet slots) {
-    Map<String, ClientRecord> before = pending();
-    return callInTime(() -> new TreeMap<>(shared.records))
-        .map(
-            stored -> {
-              Map<String, ClientRecord> found = new TreeMap<>();
-              stored.forEach((id, bytes) -> found.put(id, decode(bytes)));
-              found.putAll(before);
-              found.putAll(pending());
-              found.keySet().removeIf(id -> !slots.get(Slots.slotOf(id)));
-              return List.copyOf(found.values());
-            });
-  }
-
-  private Map<String, ClientRecord> pending() {
-    Map<String, ClientRecord> all = new TreeMap<>(underWay.records);
-    all.putAll(waiting.records);
-    return all;
-  }
-
-  private static long version(byte[] bytes) {
-    ClientRecord record = decode(bytes);
-    return Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
-  }
-
-  private static ClientRecord decode(byte[] bytes) {
-    try {
-      return ClientRecordCodec.decode(bytes);
-    } catch (MalformedRecordException e) {
-      throw new IllegalStateException("cannot decode a record that a node has saved", e);
-    }
+  public Future<Map<Integer, byte[]>> readTimings(BitSet slots) {
+    return callInTime(
+        () ->
+            shared.timings.entrySet().stream()
+                .filter(it -> slots.get(it.getKey()))
+                .collect(Collectors.toMap(Map.Entry::getKey, it -> it.getValue().getValue())));
   }
 
   @Override
@@ -512,15 +363,5 @@ final class SimStore implements ClusterStore {
   @Override
   public boolean isUsable() {
     return isJoined && time.now() - answeredNanos < USABLE_SILENCE_NANOS;
-  }
-
-  @Override
-  public Future<Optional<byte[]>> readMark(String name) {
-    throw new UnsupportedOperationException("SimDisk and Shared stand in for the marks");
-  }
-
-  @Override
-  public Future<Void> writeMark(String name, long version, byte[] mark) {
-    throw new UnsupportedOperationException("SimDisk and Shared stand in for the marks");
   }
 }

@@ -57,19 +57,20 @@ class BrokenCoreTest {
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 7 --clients services --gap 1s --faults kill --loss 30 | statements
-          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 5 --clients services --gap 250ms --faults freeze | '(agreement|statements)'
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 1 --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | statements
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 4 --clients services --gap 250ms --faults freeze | '(agreement|statements)'
           holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 7 --clients services --gap 500ms --faults none --loss 30 | accuracy
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --clients expected --gap 8s --faults none | completeness
           counts the taken over as gone | health/Health | UNCERTAIN(Level.UNSURE, true) | UNCERTAIN(Level.UNSURE, false) | --seed 1 --clients steady,groups --faults kill | groups
           counts those that left | health/Health | LEFT(Level.WELL, false) | LEFT(Level.WELL, true) | --seed 1 --clients services,groups --gap 4s --faults none | groups
           ignores blind time | shard/Deadlines | verdict == Verdict.DEAD ? blind : blind.withoutCrowds() | none | --seed 1 --clients steady,devices --faults freeze,broker-away | accuracy
-          gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | --seed 1 --clients steady --faults freeze | accuracy
+          gives no grace after a takeover | shard/Deadlines | add(row, own); | {} | --seed 3 --clients steady --faults freeze,kill,stop-all | accuracy
           never alerts about blind time | alert/Survey | conditions.add(blind(cause, postponed)) | {} | --seed 1 --clients devices --faults broker-down | promise
           alerts only about long blind periods | shard/Shard | 'postponed > 0 || isOngoing' | isOngoing | --seed 55 --clients devices --faults broker-flaps | promise
           takes the dead for well | health/Health | DEAD(Level.FAILING, false), | DEAD(Level.WELL, false), | --seed 1 --clients services --gap 8s --faults none | delivery
           acknowledges before any disk has it | memory/Memory | return request.kept().future(); | return Future.succeededFuture(); | --seed 1 --clients operators --gap 4s --faults full-disk | memory
           forgets removals | memory/Replica | taken.addAll(own); | own.stream().filter(row -> !row.isRemoval()).forEach(taken::add); | --seed 1 --clients operators --gap 4s --faults kill-all | removals
+          lets the first disk win | owner/ClientStore | row.hasServiceState() && !memory.isOwn(row) | false | --seed 1 --clients services --gap 1s --faults partition | statements
           """)
   void shouldBeCaughtByTheChecker(
       String what,

@@ -123,6 +123,7 @@ class FrozenFormatsTest {
               true,
               7,
               8,
+              0,
               new byte[] {9}));
     }
     for (Evidence evidence : Evidence.values()) {
@@ -144,6 +145,7 @@ class FrozenFormatsTest {
               false,
               0,
               -1,
+              0,
               new byte[0]));
     }
   }

@@ -5,11 +5,9 @@ import io.phial.core.alert.Problem;
 import io.phial.core.alert.Problem.Cause;
 import io.phial.core.alert.Survey;
 import io.phial.core.memory.Row;
-import io.phial.core.owner.JobReport;
-import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.report.Message;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ServiceState;
 import io.phial.membership.MemberState;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.alerts.AlertService;
@@ -37,34 +35,30 @@ import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
 import io.phial.node.logging.Logging;
-import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
 import io.phial.node.owner.ArrivalRecorder;
-import io.phial.node.owner.RecordCheckpointer;
+import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
-import io.phial.node.owner.WarmRestart;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
 import io.phial.node.query.ExpectationCounts;
 import io.phial.node.routing.Routing;
 import io.phial.node.sockets.Reloader;
 import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.ClusterStore;
 import io.phial.node.store.NodeBus;
 import io.phial.node.view.SlotOwners;
 import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,16 +66,11 @@ import org.jspecify.annotations.Nullable;
  * the other nodes, the store and the memory. Thread-safe.
  */
 final class ClientMonitor {
-  private static final long RECORDS_SETTLE_MILLIS = 300;
-  private static final long STORED_SECONDS_MAX = 3;
-
-  /** Bus topic: a node has restored client records from its disk. */
-  private static final String RESTORED = "warm";
 
   private final Vertx vertx;
   private final NodeConfig config;
-  private final NodeBus bus;
-  private final ClusterStore store;
+  private final ClientStore store;
+  private final SlotOwners slots;
   private final GossipService gossip;
   private final MeterRegistry meters;
   private final EventService events;
@@ -90,12 +79,9 @@ final class ClientMonitor {
   private final Shards shards;
   private final Routing routing;
 
-  private final RecordCheckpointer checkpoint;
   private final Database database;
   private final NodeMemory nodeMemory;
   private final Memory memory;
-  private final JobFacts jobs;
-  private final WarmRestart warm;
   private final ClusterQueries queries;
   private final Delivery delivery;
   private final Mutes mutes;
@@ -107,6 +93,9 @@ final class ClientMonitor {
   private final UptimeRecorder uptime;
   private final DarkMachineService machines;
   private volatile List<String> awaitingRestart = List.of();
+  private volatile SavedNodeState saved = SavedNodeState.NONE;
+  private volatile Future<?> nodesWritten = Future.succeededFuture();
+  private volatile int formatLevel;
   private volatile boolean isStopping;
   private volatile boolean isInMinority;
   private volatile boolean isNodeAway;
@@ -128,8 +117,8 @@ final class ClientMonitor {
       MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
-    this.bus = cluster.bus();
-    this.store = cluster.store();
+    this.slots = slots;
+    NodeBus bus = cluster.bus();
     this.gossip = gossip;
     this.events = events;
     this.keyProblems = keyProblems;
@@ -140,26 +129,19 @@ final class ClientMonitor {
     expectations =
         new Expectations(
             memory, config.expectations(), config.get(Settings.EXPECT_WITHIN).toNanos());
-    jobs =
-        new JobFacts(
-            memory, config.get(Settings.CLIENTS_DEAD_RETENTION).toNanos(), this::onJobsChanged);
+    store =
+        new ClientStore(
+            memory,
+            config.get(Settings.CLIENTS_DEAD_RETENTION).toNanos(),
+            nodeMemory.disk,
+            cluster.store(),
+            task -> routing().withTakeover(task));
     delivery = new Delivery(vertx, config, ownPage, meters);
     secrets = new ClientSecrets(config.clients());
     shards = new Shards(config, new ShardOutputs(), meters);
     uptime = new UptimeRecorder(memory, config.node().id(), shards::takeBlindTimes);
-    routing =
-        new Routing(
-            vertx,
-            config,
-            shards,
-            cluster,
-            events::lastEvents,
-            memory::refresh,
-            jobs::idsIn,
-            meters);
+    routing = new Routing(vertx, config, shards, cluster, store, meters);
 
-    checkpoint = new RecordCheckpointer(shards, store);
-    warm = new WarmRestart(vertx, config, shards, store, gossip::all, database);
     queries =
         new ClusterQueries(
             vertx,
@@ -168,7 +150,7 @@ final class ClientMonitor {
             shards,
             cluster,
             gossip,
-            warm::memory,
+            this::saved,
             this::problemTexts);
     mutes = new Mutes(memory);
     certificates = new Certificates(memory, expectations);
@@ -262,7 +244,14 @@ final class ClientMonitor {
     problems.addAll(routing.problems());
     problems.addAll(delivery.problems());
     problems.addAll(Cause.DATA_DIR.of(nodeMemory.diskProblems()));
-    problems.addAll(Cause.DATA_DIR.of(warm.problems()));
+    problems.addAll(Cause.DATA_DIR.of(store.problems()));
+    if (!database.isOnDisk() && shards.hasJobs()) {
+      // Other clients are back within seconds of a restart. A job that has died never is.
+      problems.add(
+          new Problem(
+              Cause.DATA_DIR,
+              "this node watches jobs but has no node.data-dir, so a restart of all nodes forgets them"));
+    }
     problems.addAll(Cause.DEVICES_REFUSED.of(ingressProblems.get()));
     problems.addAll(Cause.MACHINES.of(machines.problems()));
     problems.addAll(Cause.PROBES.of(prober.problems()));
@@ -281,24 +270,11 @@ final class ClientMonitor {
               "this node has no node.data-dir, so a restart of all nodes may lose the expectations"));
     }
     problems.addAll(Cause.EXPECTATIONS_DIFFER.of(expectationCounts.problems()));
-    if (System.currentTimeMillis() - store.lossEpochMillis() < TimeUnit.DAYS.toMillis(1)) {
-      problems.add(
-          new Problem(
-              Cause.RECORDS_LOST,
-              "the store lost records, because too many nodes failed together; DEAD clients of those nodes may be missing"));
-    }
-    if (shards.hasEvictedJob()) {
+    if (shards.hasLackedRoom()) {
       problems.add(
           new Problem(
               Cause.JOBS_DROPPED,
-              "this node was full and dropped DEAD jobs early; its log names them, and clients.max sets the limit"));
-    }
-    if (shards.isStoreAway()) {
-      problems.add(
-          new Problem(
-              Cause.STORE_WRITES,
-              (store.members() == 1 ? "node.data-dir" : "the store")
-                  + " does not take writes, so this node confirms goodbyes and other statements without it; they are lost if this node dies"));
+              "this node was full and dropped DEAD jobs or saved services; its log names some, and clients.max sets the limit"));
     }
     return problems;
   }
@@ -325,7 +301,7 @@ final class ClientMonitor {
 
   /** What this node saved in its previous run, once started. */
   SavedNodeState saved() {
-    return warm.memory();
+    return saved;
   }
 
   /** Starts the shards with judging paused. Call it before the store starts. */
@@ -335,12 +311,6 @@ final class ClientMonitor {
     machines.start();
     expectationCounts.start(vertx);
 
-    bus.listen(
-        RESTORED,
-        from -> {
-          warm.awaitClients(0);
-          routing.reload();
-        });
     pauseJudging(true);
     if (config.protocols().broker() != null) {
       shards.command((shard, now) -> shard.shard().broker().enable(now));
@@ -349,7 +319,7 @@ final class ClientMonitor {
     return nodeMemory
         .load()
         .compose(opened -> nodeMemory.recordPrevious(uptime))
-        .compose(opened -> warm.load())
+        .compose(opened -> SavedNodeState.read(database).map(read -> saved = read))
         .onSuccess(
             loaded -> {
               new ExpectedClients(
@@ -369,7 +339,7 @@ final class ClientMonitor {
             memory,
             expectations,
             routing,
-            jobs::contains,
+            store.jobs()::contains,
             prober::follow,
             id -> alerts.retire(id, Rights.ALL));
     memory
@@ -397,6 +367,9 @@ final class ClientMonitor {
 
   /** Passes on whether this node has caught up, and which nodes an operator has declared gone. */
   private void followMemory() {
+    if (memory.mayHaveBeenReplaced()) {
+      shards.command((shard, now) -> shard.shard().blind().onRejoining(now));
+    }
     boolean isBehind = memory.isCatchingUp();
     if (isBehind != isCatchingUp) {
       isCatchingUp = isBehind;
@@ -407,13 +380,6 @@ final class ClientMonitor {
         .forEach(gossip::declareGone);
   }
 
-  private void onJobsChanged(List<String> ids) {
-    routing.onJobsChanged(ids);
-    if (ids.stream().anyMatch(routing::isOwner)) {
-      events.checkSoon();
-    }
-  }
-
   private static Consumer<EventService.Owners.Task> offering(ShardLoop loop) {
     return task -> loop.offer((shard, now) -> task.run(shard.owner(), shard.health(), now));
   }
@@ -421,14 +387,6 @@ final class ClientMonitor {
   /** See {@link EventService.Owners#offer}. */
   boolean offerToOwner(String id, EventService.Owners.Task task) {
     return shards.ofId(id).offer((shard, now) -> task.run(shard.owner(), shard.health(), now));
-  }
-
-  /**
-   * Whether no other node can ever take over. The store then keeps no copy of the clients: a change
-   * only removes the record that a warm restart may have left there.
-   */
-  private boolean isSingleNode() {
-    return config.cluster().view() == ViewStoreKind.EMBEDDED;
   }
 
   private Future<Void> startRecording() {
@@ -452,50 +410,57 @@ final class ClientMonitor {
     return opened == null ? Future.succeededFuture() : opened.stop();
   }
 
-  /** Restores the saved records that the store lacks, and starts periodic saving. */
-  Future<Void> restore() {
-    return warm.revive().onSuccess(this::onRestored).mapEmpty();
-  }
-
-  private void onRestored(boolean any) {
-    if (any) {
-      routing.reload(); // at once, so that this node never starts with a list that seems whole
-      bus.publish(RESTORED, Buffer.buffer(config.node().id()));
-    }
-
+  /** Starts to reload the keys, and to save the list of nodes. */
+  void startTimers() {
     secrets().watch(vertx, config.gossip().keysReload(), meters);
-    if (!isSingleNode()) {
-      checkpoint.start(vertx, config.get(Settings.CLUSTER_CHECKPOINT));
+    vertx.setPeriodic(
+        config.get(Settings.CLUSTER_CHECKPOINT).toMillis(),
+        timer -> {
+          if (nodesWritten.isComplete() && !isStopping) {
+            saveNodes();
+          }
+        });
+  }
+
+  /** Saves the list of nodes, unless this node has had no view yet and may know too few. */
+  void saveNodes() {
+    if (formatLevel > 0) {
+      GossipLoop.Snapshot now = gossip.all();
+      var nodes = now.members().stream().map(SavedNodeState.Row::of).toList();
+      nodesWritten = new SavedNodeState(now.incarnation(), formatLevel, nodes).write(database);
     }
-    warm.start(config.get(Settings.CLUSTER_CHECKPOINT).toMillis());
   }
 
-  /** Writes all records to the disk and the store, for the nodes that take over. */
-  Future<Void> save() {
-    return warm.saveAll()
-        .compose(saved -> isSingleNode() ? Future.<Void>succeededFuture() : checkpoint.writeAll())
-        .compose(written -> vertx.timer(RECORDS_SETTLE_MILLIS));
-  }
-
-  /** Completes when the store has all records, or when it has had a few seconds. Never fails. */
+  /**
+   * Completes when the store has the timings of all released slots, or after a while. Never fails.
+   */
   Future<?> whenStored() {
-    BitSet all = new BitSet();
-    all.set(0, Slots.COUNT);
-    return store.whenWritten(all).timeout(STORED_SECONDS_MAX, TimeUnit.SECONDS).otherwiseEmpty();
+    Future<?> released =
+        Future.join(shards.all().stream().map(it -> it.ask((own, now) -> true)).toList());
+    return formatLevel == 0
+        ? Future.succeededFuture()
+        : nodeMemory.onCaller(released.transform(done -> store.whenTimingsShared()));
   }
 
   /** Writes the last changes and releases the data directory. Never fails. */
   Future<?> closeDatabase() {
-    return Future.join(warm.saved().flush(), memory.whenSaved())
-        .timeout(1, TimeUnit.SECONDS)
+    return store
+        .whenSaved()
+        .timeout(3, TimeUnit.SECONDS)
         .eventually(database::close)
         .otherwiseEmpty();
   }
 
   /** Loads the clients of gained slots and drops those of lost ones. */
   void onView(@Nullable View previous, View next) {
-    warm.onFormatLevel(next.formatLevel());
-    routing.onView(previous, next);
+    int before = Math.max(formatLevel, saved.formatLevel());
+    formatLevel = Math.max(before, next.formatLevel());
+    if (formatLevel > before) {
+      // A higher level must survive a crash of all nodes.
+      saveNodes();
+    }
+    routing.onView(next);
+    store.onView(previous == null, slots.isStoreNew());
   }
 
   /** Handles a membership update of the nodes that share clients. Runs on the gossip loop. */
@@ -540,32 +505,15 @@ final class ClientMonitor {
     }
 
     @Override
-    public Future<Void> save(ClientRecord record, boolean isStatement) {
-      if (isSingleNode()
-          || (record.expires() && !expectations.isExpectedClient(record.spec().id()))) {
-        store.retireRecords(List.of(record));
-      } else {
-        store.putRecords(List.of(record));
+    public List<Row> save(ServiceState state, @Nullable VerdictEvent event, boolean isPartial) {
+      if (!database.isOnDisk() && config.cluster().view() == ViewStoreKind.EMBEDDED) {
+        // Nobody could ever load the state.
+        Stream.ofNullable(event).forEach(it -> publish(it, isPartial));
+        return List.of();
       }
-      if (!isStatement) {
-        warm.saved().put(record);
-        return Future.succeededFuture();
-      }
-      Future<Void> onDisk = warm.saved().putNow(record);
-      // A store of one member is only this node's memory.
-      return store.members() == 1 ? onDisk : store.whenWritten(record.spec().id());
-    }
-
-    @Override
-    public Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited) {
-      String id = record.spec().id();
-      if (!jobs.contains(id) && !record.expires()) {
-        // It may have been a service until now.
-        store.removeRecord(id);
-        warm.saved().delete(id);
-      }
-      List<Row> rows = jobs.save(record, reports);
-      return memory.keep(isAwaited ? rows : List.of(), Memory.Quorum.TWO_OR_ONE);
+      return event == null
+          ? store.save(state, null, epochMillis())
+          : store.save(state, events.rowOf(event, isPartial), event.atEpochMillis());
     }
 
     @Override
@@ -574,16 +522,13 @@ final class ClientMonitor {
     }
 
     @Override
-    public JobFacts jobs() {
-      return jobs;
+    public ClientStore store() {
+      return store;
     }
 
     @Override
-    public void onTakenOver(ClientRecord record) {
-      // A single node gets records only from its own disk.
-      if (!isSingleNode()) {
-        warm.saved().put(record);
-      }
+    public long expectedForNanos(String id) {
+      return expectations.expectedForNanos(id);
     }
 
     @Override

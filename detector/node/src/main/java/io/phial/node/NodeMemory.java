@@ -18,6 +18,7 @@ import io.phial.node.gossip.MembershipSource;
 import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Peers;
+import io.phial.node.memory.StatePage;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.store.ClusterBackend;
 import io.vertx.core.Context;
@@ -37,6 +38,7 @@ final class NodeMemory implements Loop, Peers {
   private static final String STORE = "rows-store";
   private static final String ASK = "rows-ask";
   private static final String FETCH = "rows-fetch";
+  private static final String STATES = "rows-states";
   private static final long PRUNE_MILLIS = 2_000;
   private static final int MEGABYTES_IN_MEMORY_MAX = 16;
 
@@ -83,6 +85,9 @@ final class NodeMemory implements Loop, Peers {
             new SecureRandom().nextLong());
     memory = new Memory(options, this, disk, this);
     Gauge.builder("phial.facts.memory.used", memory, Memory::shareUsed).register(meters);
+    Gauge.builder("phial.disk.behind", memory, it -> it.unsavedMillis() / 1e3)
+        .baseUnit("seconds")
+        .register(meters);
     FunctionCounter.builder("phial.events.dropped", memory, Memory::droppedRows).register(meters);
   }
 
@@ -106,7 +111,7 @@ final class NodeMemory implements Loop, Peers {
   }
 
   /** The parts that start next must not inherit this loop. */
-  private <T> Future<T> onCaller(Future<T> result) {
+  <T> Future<T> onCaller(Future<T> result) {
     return Future.fromCompletionStage(result.toCompletionStage(), vertx.getOrCreateContext());
   }
 
@@ -118,6 +123,7 @@ final class NodeMemory implements Loop, Peers {
     serve(STORE, Batch.class, batch -> memory.onStore(batch).map(true));
     serve(ASK, Question.class, question -> Future.succeededFuture(memory.onQuestion(question)));
     serve(FETCH, Span.class, memory::onFetch);
+    serve(STATES, int[].class, memory::onStates);
   }
 
   private <T> void serve(String operation, Class<T> type, Function<T, Future<?>> handler) {
@@ -212,6 +218,11 @@ final class NodeMemory implements Loop, Peers {
   @Override
   public Future<Batch> fetch(String node, Span span) {
     return request(node, FETCH, span, Batch.class);
+  }
+
+  @Override
+  public Future<StatePage> states(String node, int[] slots) {
+    return request(node, STATES, slots, StatePage.class);
   }
 
   /** The bus completes a request on its caller's context, which is this loop. */

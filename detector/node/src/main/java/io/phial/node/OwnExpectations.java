@@ -31,7 +31,7 @@ import java.util.function.Predicate;
  * again. So each node that has lately probed an id writes the fact anew when the expectation goes.
  */
 final class OwnExpectations {
-  private static final String KIND = "declared";
+  private static final String KIND = Expectations.DECLARED;
 
   /** How long a node still answers for a probe that has moved away. Its facts may be that late. */
   private static final long PROBED_NANOS = Memory.CATCH_UP_NANOS_MAX;

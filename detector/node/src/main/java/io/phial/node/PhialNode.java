@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
 public final class PhialNode implements NodeHandle {
   private static final Duration SETTINGS_POLL = Duration.ofSeconds(2);
 
+  /** Clients get this long to hear that they should leave, before the slots move. */
+  private static final long DRAIN_NOTICE_MILLIS = 300;
+
   private final NodeConfig config;
   private final FormatLevels formats;
   private final Metrics metrics;
@@ -64,7 +67,6 @@ public final class PhialNode implements NodeHandle {
   private final AdminApi admin;
   private volatile @Nullable NodeInfo info;
   private volatile @Nullable SettingsSource settings;
-  private volatile boolean isRestored;
 
   /**
    * Creates a node without opening any ports.
@@ -187,18 +189,15 @@ public final class PhialNode implements NodeHandle {
             unique -> {
               if (unique.succeeded()) {
                 startMemory();
-              }
-            })
-        .compose(unique -> clients.restore())
-        .andThen(
-            restored -> {
-              if (restored.succeeded()) {
+                clients.startTimers();
                 ingresses.startBroker();
               }
             })
-        .compose(restored -> join())
+        .compose(unique -> join())
+        .compose(joined -> clients.routing().whenLoaded())
         .onSuccess(
             joined -> {
+              clients.queries().onStarted();
               clients.alerts().start();
               clients.startProbes();
               watchSettings();
@@ -220,9 +219,10 @@ public final class PhialNode implements NodeHandle {
     clients.stopProbes();
     Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
-    // A failed start must not replace state that this node has not restored.
-    Future<Void> saved = isRestored ? clients.save() : Future.succeededFuture();
-    return saved
+    clients.saveNodes();
+    // A timer of Vert.x would bind these steps to a loop that the last of them closes.
+    return memory
+        .timer(DRAIN_NOTICE_MILLIS)
         .eventually(ingresses::leaveBroker)
         .eventually(view::drain)
         // From here on, closing sockets must not look like dying clients.
@@ -334,7 +334,6 @@ public final class PhialNode implements NodeHandle {
   }
 
   private Future<Void> join() {
-    isRestored = true;
     gossip.join(
         now -> memory.memory.nodes().withMajority(now, cluster.store().memberIds()),
         cluster.store()::memberIds);

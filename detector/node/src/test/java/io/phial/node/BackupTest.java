@@ -170,7 +170,7 @@ class BackupTest {
     for (byte[] other : List.of(new byte[0], text.getBytes(UTF_8), zip("{}"), zip("null"))) {
       assertThat(restore(write(other), "d2")).startsWith("1 this is not a backup");
     }
-    assertThat(restore(write(zip(text.replace("\"version\":1", "\"version\":2"))), "d2"))
+    assertThat(restore(write(zip(text.replace("\"version\":2", "\"version\":3"))), "d2"))
         .startsWith("1 a later version");
     assertThat(directory.resolve("d2")).isEmptyDirectory();
     assertThat(restore(file, "d2")).startsWith("0 ");

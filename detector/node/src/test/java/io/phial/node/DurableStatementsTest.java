@@ -189,12 +189,20 @@ class DurableStatementsTest {
     stop();
     start(directory, Map.of());
     for (int i = 0; i < 40; i++) {
-      leave("c" + i);
+      send("PUT", "c" + i, "?interval=1h");
+      send("DELETE", "c" + i, "?failure=fire");
     }
-    start(crashCopy(), Map.of("clients.max", "20"));
+    Path copy = crashCopy();
+    start(copy, Map.of("clients.max", "20"));
     assertThat(verdict("job")).isEqualTo("ALIVE");
-    assertThat(problems()).contains("room for 30 records (rows lost: 10)");
+    assertThat(problems()).contains("clients.max");
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);
+
+    stop();
+    start(copy, Map.of());
+    for (int i = 0; i < 40; i++) {
+      assertThat(verdict("c" + i)).isEqualTo("DEAD");
+    }
   }
 
   @Test
@@ -202,8 +210,8 @@ class DurableStatementsTest {
     start(directory, Map.of());
     send("PUT", "new", "?interval=1h");
     send("PUT", "dead", "?interval=100ms&grace=100ms");
-    String query = "SELECT group_concat(verdict) FROM clients";
-    until("both are saved", () -> Disks.ask(node.database(), query).equals("DEAD,ALIVE"));
+    String query = "SELECT count(*) FROM history WHERE state = 'DEAD'";
+    until("both are saved", () -> Disks.ask(node.database(), query).equals("1"));
     start(crashCopy(), Map.of());
     assertThat(verdict("new")).isEqualTo("UNKNOWN");
     assertThat(verdict("dead")).isEqualTo("DEAD");
@@ -216,11 +224,11 @@ class DurableStatementsTest {
     Disks.fail(node.database(), true);
     assertThat(status("DELETE", "/v1/mutes/old/")).isEqualTo(503);
     assertThat(status("DELETE", "/v1/mutes/old/")).as("the repetition").isEqualTo(503);
-    leave("left");
+    send("PUT", "left", PLAIN);
+    assertThat(status("DELETE", "/v1/clients/left/beat")).isEqualTo(503);
     assertThat(status("PUT", "/v1/expectations/backup?interval=1h")).isEqualTo(503);
     assertThat(status("PUT", "/v1/mutes/shop/")).isEqualTo(503);
-    for (String part :
-        List.of("write its clients", "write its facts and history", "confirms goodbyes")) {
+    for (String part : List.of("write its clients", "write its facts and history")) {
       until(part, () -> problems().contains(part));
     }
     assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 
 /** The questions and answers between nodes. To rename a record's component changes its JSON. */
 class FrozenBusTest {
-  private static final Frozen FROZEN = Frozen.read("bus-0.2.0.txt");
-  private static final Map<String, String> JSON = Frozen.read("json-0.2.0.txt").examples();
+  private static final Frozen FROZEN = Frozen.read("bus-0.3.0.txt");
+  private static final Map<String, String> JSON = Frozen.read("json-0.3.0.txt").examples();
 
   @Test
   void shouldKeepEveryFieldAndSkipUnknownOnes() throws Exception {
@@ -78,21 +78,18 @@ class FrozenBusTest {
   }
 
   @Test
-  void shouldKnowEveryOperationMarkAndDecodedType() throws IOException {
+  void shouldKnowEveryOperationAndDecodedType() throws IOException {
     Set<String> operations = new TreeSet<>();
-    Set<String> marks = new TreeSet<>();
     Set<String> types = new TreeSet<>();
     try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         String source = Files.readString(file);
         constants("(?:serve|listen)", source).forEach(operations::add);
-        constants("readMark", source).forEach(marks::add);
         find("(?:decode|serve|request)\\([^;]*?(\\w+)\\.class", source).forEach(types::add);
       }
     }
     types.remove("Boolean");
     FROZEN.check("operations", operations);
-    FROZEN.check("marks", marks);
     assertThat(JSON.keySet()).map(name -> name.replaceAll(".*[.$]", "")).hasSameElementsAs(types);
   }
 

@@ -92,7 +92,8 @@ class OddValuesTest {
         List.of("", "{", "null", "[]", "{}", "{\"record\":\"AAAA\",\"until\":\"x\",\"copy\":7}");
     for (int i = 0; i < details.size(); i++) {
       for (String kind :
-          "expectation secret mute job failure alerts webhook later".split(" ", -1)) {
+          "expectation secret mute job failure unalerted alerts alert-state alert-told alert-clock webhook later"
+              .split(" ", -1)) {
         node.memory().declare(new Row.Text(kind, "bad" + i, "?", details.get(i)));
       }
       for (String kind : List.of("client", "node", "run", "alert")) {

@@ -5,7 +5,7 @@ import io.phial.common.Nanos;
 /**
  * The time of the alerts, in milliseconds. It starts at the wall clock and then follows the
  * monotonic clock, so no step of a wall clock shortens or lengthens a wait. It travels with the
- * {@linkplain AlertCopy alerts}: a node that takes them over goes on with their time. Thread-safe.
+ * alerts: a node that takes them over goes on with their time. Thread-safe.
  */
 public final class AlertClock {
   /** A smaller difference from the wall clock is noise, and must not make shown times jitter. */
@@ -47,6 +47,12 @@ public final class AlertClock {
    */
   public synchronized void resume(long savedMillis, long ageMillis, long nowNanos) {
     long elapsedMillis = isInherited ? millis(nowNanos) - savedMillis : ageMillis;
-    follow(savedMillis + Math.max(0, elapsedMillis), nowNanos);
+    baseMillis = savedMillis + Math.max(0, elapsedMillis);
+    baseNanos = nowNanos;
+  }
+
+  /** Returns whether the time no longer depends on any wall clock. */
+  public synchronized boolean isInherited() {
+    return isInherited;
   }
 }

@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +71,7 @@ public final class AlertTable {
   static final long CONFIRM_MILLIS = 10_000;
 
   /** An alert waits no longer for the confirmation of a cluster that does not become whole. */
-  static final long CONFIRM_MILLIS_MAX = 60_000;
+  static final long CONFIRM_MILLIS_MAX = 30_000;
 
   /** A dark machine explains what it has hit for this long. Then the rest is news of its own. */
   static final long EXPLAINED_MILLIS_MAX = 180_000;
@@ -147,6 +149,8 @@ public final class AlertTable {
    * @param dueAtMillis when a hidden alert may open
    * @param isRetired true if somebody gave up on what is no longer listed
    * @param beganAtMillis when its subject first missed a beat, or else was first found failing
+   * @param doubtedAtMillis since when it waits for the cluster to confirm it
+   * @param isWitnessed true if it is hidden, and no other node can refute it
    */
   public record Row(
       Alert alert,
@@ -155,7 +159,24 @@ public final class AlertTable {
       long steadyAtMillis,
       long unlistedAtMillis,
       boolean isRetired,
-      long beganAtMillis) {
+      long beganAtMillis,
+      long doubtedAtMillis,
+      boolean isWitnessed) {
+    /** Returns whether the receivers must hear of it, however soon it ends. */
+    public boolean isCertain() {
+      return isWitnessed || (alert.openedAtMillis() != 0 && alert.basis() == Basis.CONFIRMED);
+    }
+
+    /**
+     * Returns a copy that ends at once unless it is confirmed, because another node has closed it.
+     */
+    public Row outdated() {
+      Entry entry = new Entry(this);
+      entry.basis = Basis.UNCONFIRMED;
+      entry.ending = Ending.OUTDATED;
+      return entry.row(alert.closedAtMillis());
+    }
+
     /**
      * Returns whether it is open, unless only a node that was cut off has seen its clients fail.
      */
@@ -190,6 +211,7 @@ public final class AlertTable {
     long patienceMillis = Long.MAX_VALUE;
     long steadyAtMillis;
     long unlistedAtMillis;
+    long doubtedAtMillis;
     boolean isRetired;
     boolean isWitnessed;
     boolean mayFold;
@@ -232,6 +254,8 @@ public final class AlertTable {
       unlistedAtMillis = row.unlistedAtMillis;
       isRetired = row.isRetired;
       beganAtMillis = row.beganAtMillis;
+      doubtedAtMillis = row.doubtedAtMillis;
+      isWitnessed = row.isWitnessed;
     }
 
     boolean isHidden() {
@@ -239,9 +263,9 @@ public final class AlertTable {
     }
 
     /** Returns whether the subject of a closed alert fails again, perhaps in a fold. */
-    boolean repeats(Alert closed) {
-      return closed.key().equals(key)
-          || (closed.kind() == Kind.CLIENT && clients.contains(closed.subject()));
+    boolean repeats(Set<String> closedKeys) {
+      return closedKeys.contains(key)
+          || clients.stream().anyMatch(id -> closedKeys.contains(key(Kind.CLIENT, id)));
     }
 
     /** Returns whether this alert about a dark machine already tells of another one. */
@@ -311,7 +335,15 @@ public final class AlertTable {
               ending);
       List<String> own = closedAtMillis == 0 ? List.copyOf(clients) : List.of();
       return new Row(
-          alert, own, dueAtMillis, steadyAtMillis, unlistedAtMillis, isRetired, beganAtMillis);
+          alert,
+          own,
+          dueAtMillis,
+          steadyAtMillis,
+          unlistedAtMillis,
+          isRetired,
+          beganAtMillis,
+          doubtedAtMillis,
+          isWitnessed && isHidden());
     }
   }
 
@@ -324,10 +356,9 @@ public final class AlertTable {
   /** When each tenant last had a new failure, for those that had one a moment ago. */
   private final Map<String, Long> newsAtMillis = new HashMap<>();
 
-  private List<Row> closed = new ArrayList<>();
+  private final List<Row> closed = new ArrayList<>();
 
-  // Since when this table has seen a majority, and when it then first saw the whole cluster; or 0.
-  private long majorityAtMillis;
+  /** When this table first saw the whole cluster since it was last in a minority, or 0. */
   private long wholeAtMillis;
 
   /**
@@ -414,17 +445,35 @@ public final class AlertTable {
 
   /** Applies the present state, as found for {@link #interest}. Call about once a second. */
   public void step(Present present, long nowMillis) {
-    majorityAtMillis =
-        present.coverage == Coverage.MINORITY ? 0 : orNow(majorityAtMillis, nowMillis);
-    if (majorityAtMillis == 0) {
+    Map<String, Condition> metGroups = new HashMap<>();
+    present.metGroups.forEach(met -> metGroups.put(met.key, met));
+    noteCoverage(present, nowMillis);
+    forEach(entry -> follow(entry, present));
+    admit(present.clients.failing(), nowMillis);
+    admitConditions(present, nowMillis);
+    inhibit(nowMillis);
+    forEach(entry -> weigh(entry, present, nowMillis));
+    forEach(entry -> describe(entry, present.clients, nowMillis));
+    forEach(entry -> closeIfSteady(entry, present, metGroups.get(entry.key), nowMillis));
+    forEach(entry -> dropIfPassed(entry, present, metGroups.containsKey(entry.key), nowMillis));
+    openTogether(nowMillis);
+    trimClosed(present);
+  }
+
+  private void forEach(Consumer<Entry> stage) {
+    List.copyOf(entries.values()).forEach(stage);
+  }
+
+  private void noteCoverage(Present present, long nowMillis) {
+    if (present.coverage == Coverage.MINORITY) {
       wholeAtMillis = 0;
     } else if (!present.isPartial()) {
       wholeAtMillis = orNow(wholeAtMillis, nowMillis);
     }
-    for (Entry entry : entries.values()) {
-      follow(entry, present);
-    }
-    admit(present.clients.failing(), nowMillis);
+  }
+
+  /** Gives each condition an alert, which stays hidden for the condition's patience. */
+  private void admitConditions(Present present, long nowMillis) {
     for (Condition condition : present.conditions) {
       Entry entry = entry(condition.key, condition.kind, condition.subject);
       entry.isFound = true;
@@ -448,6 +497,10 @@ public final class AlertTable {
         entry.patienceMillis = condition.patienceMillis;
       }
     }
+  }
+
+  /** Holds back the alerts that the one about a machine or a group already tells. */
+  private void inhibit(long nowMillis) {
     List<Entry> machines = entries.values().stream().filter(e -> e.kind == Kind.MACHINE).toList();
     Set<String> named = new HashSet<>();
     for (Entry group : entries.values()) {
@@ -455,37 +508,38 @@ public final class AlertTable {
         group.members.forEach(member -> named.add(member.id()));
       }
     }
-    for (Entry entry : List.copyOf(entries.values())) {
+    for (Entry entry : entries.values()) {
       entry.namedAtMillis = named.contains(entry.subject) ? nowMillis : entry.namedAtMillis;
       entry.isExplained =
           machines.stream().anyMatch(one -> one.explains(entry, nowMillis))
               || entry.isToldByGroup(nowMillis);
-      entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
-      weigh(entry, present, nowMillis);
-      describe(entry, present.clients, nowMillis);
-      if (!entry.isHidden()) {
-        closeIfSteady(entry, present, nowMillis);
-      } else if (entry.kind.isAboutClients() && !(entry.isExplained && entry.clients.isEmpty())) {
-        // Even if they are back by now, they have failed.
-        entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
-      } else if (!entry.isFound && !isUncounted(entry, present)) {
-        remove(entry);
-      }
     }
-    openTogether(nowMillis);
-    if (majorityAtMillis != 0) {
-      closed.replaceAll(AlertTable::unconfirmedIfCutOff);
-    }
-    closed =
-        new ArrayList<>(
-            FairShares.keep(closed, row -> Tenants.shareOf(row.alert.subject()), CLOSED_MAX));
   }
 
-  /** A group that could not be counted keeps its wait, or recurring trouble would hide it. */
-  private static boolean isUncounted(Entry entry, Present present) {
-    return entry.kind == Kind.GROUP
-        && present.isPartial()
-        && present.metGroups.stream().noneMatch(met -> met.key.equals(entry.key));
+  /**
+   * Drops a hidden alert whose cause has passed. Clients that are back have failed all the same.
+   */
+  private void dropIfPassed(Entry entry, Present present, boolean isMet, long nowMillis) {
+    // A group that could not be counted keeps its wait, or recurring trouble would hide it.
+    boolean isUncounted = entry.kind == Kind.GROUP && present.isPartial() && !isMet;
+    if (!entry.isHidden()) {
+      return;
+    } else if (entry.kind.isAboutClients() && !(entry.isExplained && entry.clients.isEmpty())) {
+      entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis);
+    } else if (!entry.isFound && !isUncounted) {
+      remove(entry);
+    }
+  }
+
+  /** Bounds the closed alerts about clients. Any other has a source that bounds it. */
+  private void trimClosed(Present present) {
+    if (present.coverage != Coverage.MINORITY) {
+      closed.replaceAll(AlertTable::unconfirmedIfCutOff);
+    }
+    List<Row> ofClients = closed.stream().filter(row -> row.alert.kind().isAboutClients()).toList();
+    closed.removeIf(row -> row.alert.kind().isAboutClients());
+    closed.addAll(
+        FairShares.keep(ofClients, row -> Tenants.shareOf(row.alert.subject()), CLOSED_MAX));
   }
 
   private static long orNow(long beforeMillis, long nowMillis) {
@@ -546,25 +600,23 @@ public final class AlertTable {
       entry.basis = Basis.CONFIRMED;
     } else if (entry.isExplained && !entry.isHidden()) {
       entry.basis = Basis.UNCONFIRMED;
-    } else if (majorityAtMillis == 0) {
+    } else if (present.coverage == Coverage.MINORITY) {
       boolean isDoubtful = entry.isHidden() || entry.basis != Basis.CONFIRMED;
       entry.basis = isDoubtful && entry.isFound ? Basis.CUT_OFF : entry.basis;
     } else if (entry.basis != Basis.CONFIRMED) {
+      entry.doubtedAtMillis = orNow(entry.doubtedAtMillis, nowMillis);
       boolean isChecked =
           entry.kind == Kind.BLIND
               || (!present.isPartial() && nowMillis - wholeAtMillis >= CONFIRM_MILLIS)
-              || nowMillis - majorityAtMillis >= CONFIRM_MILLIS_MAX;
+              || nowMillis - entry.doubtedAtMillis >= CONFIRM_MILLIS_MAX;
       // A client that no node lists any more has not come back either.
       boolean holds = entry.isFailing || (!entry.isFound && !entry.clients.isEmpty());
       entry.basis = isChecked && holds ? Basis.CONFIRMED : Basis.UNCONFIRMED;
     }
-  }
-
-  /** Closes a row of another node's table, which this one has closed and dropped before. */
-  static Row outdated(Row row, long nowMillis) {
-    Entry entry = new Entry(row);
-    entry.ending = Ending.OUTDATED;
-    return entry.row(nowMillis);
+    if (entry.basis == Basis.CONFIRMED) {
+      entry.doubtedAtMillis = 0;
+      entry.ending = entry.ending == Ending.OUTDATED ? Ending.RECOVERED : entry.ending;
+    }
   }
 
   private static Row unconfirmedIfCutOff(Row row) {
@@ -650,6 +702,7 @@ public final class AlertTable {
   }
 
   private static void describe(Entry entry, Findings findings, long nowMillis) {
+    entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
     if (entry.clients.isEmpty() && entry.unnamed == 0) {
       return;
     }
@@ -679,7 +732,11 @@ public final class AlertTable {
     return count + (count == 1 ? " client has failed" : " clients have failed");
   }
 
-  private void closeIfSteady(Entry entry, Present present, long nowMillis) {
+  private void closeIfSteady(
+      Entry entry, Present present, @Nullable Condition met, long nowMillis) {
+    if (entry.isHidden()) {
+      return;
+    }
     boolean isFound = entry.isFound || entry.unnamed > 0;
     boolean isMissed =
         !entry.clients.isEmpty()
@@ -689,14 +746,16 @@ public final class AlertTable {
     entry.steadyAtMillis = since(entry.steadyAtMillis, !isFound && !isMissed, present, nowMillis);
     boolean isSteady =
         entry.steadyAtMillis != 0
-            && (entry.isRetired || nowMillis - entry.steadyAtMillis >= steadyMillis);
+            && (entry.isRetired
+                || entry.ending == Ending.OUTDATED
+                || nowMillis - entry.steadyAtMillis >= steadyMillis);
     boolean isGivenUp =
         entry.unlistedAtMillis != 0 && nowMillis - entry.unlistedAtMillis >= UNLISTED_MILLIS_MAX;
     if (!present.isPartial() && (isSteady || isGivenUp)) {
       if (isGivenUp) {
         entry.ending = Ending.GIVEN_UP;
       } else if (!entry.kind.isAboutClients()) {
-        endCondition(entry, present);
+        endCondition(entry, present, met);
       }
       remove(entry);
       closed.add(entry.row(nowMillis));
@@ -704,17 +763,12 @@ public final class AlertTable {
   }
 
   /** A condition also disappears when nobody looks for it any more. That is no recovery. */
-  private static void endCondition(Entry entry, Present present) {
-    if (entry.kind == Kind.GROUP) {
-      entry.ending = Ending.FORGOTTEN;
-      for (Condition met : present.metGroups) {
-        if (met.key.equals(entry.key)) {
-          entry.ending = met.members.isEmpty() ? Ending.RECOVERED : Ending.MINIMUM_MET;
-          entry.why = new Explanation(met.reason);
-          entry.members = met.members;
-        }
-      }
-    } else if (entry.kind == Kind.CERTIFICATE && entry.isRetired) {
+  private static void endCondition(Entry entry, Present present, @Nullable Condition met) {
+    if (met != null) {
+      entry.ending = met.members.isEmpty() ? Ending.RECOVERED : Ending.MINIMUM_MET;
+      entry.why = new Explanation(met.reason);
+      entry.members = met.members;
+    } else if (entry.kind == Kind.GROUP || (entry.kind == Kind.CERTIFICATE && entry.isRetired)) {
       entry.ending = Ending.FORGOTTEN;
     } else if (entry.kind == Kind.MACHINE && present.isRemoved.test(entry.subject)) {
       entry.ending = Ending.MACHINE_REMOVED;
@@ -732,6 +786,8 @@ public final class AlertTable {
   }
 
   private void openTogether(long nowMillis) {
+    Set<String> closedKeys =
+        closed.stream().map(row -> row.alert.key()).collect(Collectors.toSet());
     Map<String, List<Entry>> due = new HashMap<>();
     for (Entry entry : entries.values()) {
       String tenant = areTenantsApart ? ClientIds.tenant(entry.subject) : "";
@@ -746,9 +802,7 @@ public final class AlertTable {
               && (entry.isFound || entry.kind != Kind.GROUP);
       // A receiver is about to hear that it is resolved. The step after the first has its reason.
       boolean isRelapse =
-          isDue
-              && (!entry.hasNews || entry.dueAtMillis < nowMillis)
-              && closed.stream().anyMatch(row -> entry.repeats(row.alert));
+          isDue && (!entry.hasNews || entry.dueAtMillis < nowMillis) && entry.repeats(closedKeys);
       entry.hasNews = false;
       // Blind time has waited for most of the promised minute already.
       if (isRelapse || (isDue && entry.kind == Kind.BLIND)) {

@@ -3,12 +3,10 @@ package io.phial.core.alert;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.PayloadText;
 import io.phial.core.alert.Findings.Explanation;
 import io.phial.core.alert.Findings.Failure;
 import io.phial.core.alert.Findings.Members;
 import io.phial.core.health.ClientHealth;
-import io.phial.core.health.FailedRuns;
 import io.phial.core.health.Health;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.ClientSnapshot;
@@ -19,7 +17,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -80,7 +77,7 @@ public final class FailureScan {
     for (String id : watched) {
       int row = shard.rowOf(id);
       if (row != Shard.NONE) {
-        Health state = healthOf(row, id, nowNanos);
+        Health state = health.of(row, id, nowNanos);
         states.put(id, state);
         if (state.isFailing() && interest.toExplain().contains(id)) {
           explanations.put(id, explain(row, id, nowNanos));
@@ -142,14 +139,8 @@ public final class FailureScan {
     }
   }
 
-  /** A failed run counts until the alerts have seen it, even if the next run has succeeded. */
-  private Health healthOf(int row, String id, long nowNanos) {
-    Health now = health.of(row, id, nowNanos);
-    return !now.isFailing() && health.failedRuns().contains(id) ? Health.RUN_FAILED : now;
-  }
-
   private void count(int row, String id, long nowNanos) {
-    Health state = healthOf(row, id, nowNanos);
+    Health state = health.of(row, id, nowNanos);
     if (!state.isFailing() || id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
       return;
     }
@@ -194,26 +185,16 @@ public final class FailureScan {
 
   private Explanation explain(int row, String id, long nowNanos) {
     ClientSnapshot client = shard.snapshot(row, nowNanos);
-    FailedRuns.Failure run = health.failedRuns().see(id, nowNanos);
-    boolean isMadeGood = run != null && client.verdict() != Verdict.DEAD;
-    String reason =
-        isMadeGood ? Objects.requireNonNull(run).reason() : reason(row, client, nowNanos);
-    // In JSON, a control character takes six bytes, and the alerts must fit into one message.
-    String details =
-        PayloadText.readable(
-                isMadeGood ? Objects.requireNonNull(run).payload() : health.payload(id))
-            .replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
     boolean isSilent =
         client.verdict() == Verdict.DEAD
             && !client.spec().isJob()
             && !health.hasReportedFailure(id);
     long overdueNanos =
         isSilent ? Math.max(0, client.silenceNanos() - client.spec().intervalNanos()) : 0;
-    return new Explanation(
-        cut(reason, PastVerdict.REASON_CHARS_MAX),
-        details,
-        client.spec().zone(),
-        client.spec().machine(),
+    return Explanation.of(
+        client.spec(),
+        cut(reason(row, client, nowNanos), PastVerdict.REASON_CHARS_MAX),
+        health.payload(id),
         overdueNanos / Nanos.MILLI);
   }
 
@@ -281,6 +262,6 @@ public final class FailureScan {
 
   private boolean isFailing(String id, long nowNanos) {
     int row = shard.rowOf(id);
-    return row != Shard.NONE && healthOf(row, id, nowNanos).isFailing();
+    return row != Shard.NONE && health.of(row, id, nowNanos).isFailing();
   }
 }

@@ -1,7 +1,11 @@
 package io.phial.core.alert;
 
+import io.phial.Verdict;
+import io.phial.core.PayloadText;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.Health;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.spec.ClientSpec;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -38,6 +42,12 @@ public record Findings(
     /** Explains a failure that was found as it began. */
     public Explanation(String reason, String details, String zone, String machine) {
       this(reason, details, zone, machine, 0);
+    }
+
+    static Explanation of(ClientSpec client, String reason, byte[] payload, long overdueMillis) {
+      // In JSON, a control character takes six bytes, and the findings must fit into one message.
+      String details = PayloadText.readable(payload).replaceAll("[\\p{Cntrl}&&[^\\t\\n\\r]]", " ");
+      return new Explanation(reason, details, client.zone(), client.machine(), overdueMillis);
     }
 
     Explanation(String reason) {
@@ -89,6 +99,19 @@ public record Findings(
     blindness = List.copyOf(blindness);
   }
 
+  /** Returns what the record of a job says about a failed run, whatever has happened since. */
+  public static Findings ofFailedRun(ClientRecord job) {
+    String id = job.spec().id();
+    String reason =
+        job.last() == null || job.verdict() != Verdict.DEAD ? "run failed" : job.last().reason();
+    return new Findings(
+        List.of(new Tally.Count(id, false, List.of(id), 0, job.spec().machine(), false)),
+        Map.of(id, Health.RUN_FAILED),
+        Map.of(id, Explanation.of(job.spec(), reason, job.log(), 0)),
+        Map.of(),
+        List.of());
+  }
+
   /** Joins findings. Of a client that is moving between nodes, the worse health counts. */
   public static Findings sum(List<Findings> parts) {
     List<Tally.Count> failing = new ArrayList<>();
@@ -99,7 +122,10 @@ public record Findings(
       failing.addAll(part.failing);
       part.watched.forEach(
           (id, health) ->
-              watched.merge(id, health, (a, b) -> a.level().compareTo(b.level()) < 0 ? a : b));
+              watched.merge(
+                  id,
+                  health,
+                  (a, b) -> a.isWitnessed() || a.level().compareTo(b.level()) < 0 ? a : b));
       explanations.putAll(part.explanations);
       part.members.forEach((group, own) -> members.merge(group, own, Members::plus));
     }

@@ -73,7 +73,12 @@ public final class Notifier {
    * The last news that the receiver accepted about an alert, and the alert's count then. {@link
    * News#MISSED} means that it has accepted none yet.
    */
-  public record Told(News news, int count, long atMillis) {}
+  public record Told(News news, int count, long atMillis) {
+    /** Returns whether the receiver takes the alert for open. */
+    public boolean isOpen() {
+      return news == News.OPENED || news == News.REPEATED;
+    }
+  }
 
   /**
    * What must survive a change of the sending node.
@@ -85,61 +90,6 @@ public final class Notifier {
   public record State(Map<Long, Told> told, long notBeforeMillis, long acceptedAtMillis) {
     /** The state of a new receiver. */
     public static final State EMPTY = new State(Map.of(), 0, 0);
-
-    /** Returns whether the receiver has heard of an alert. */
-    public boolean hasHeard(Alert alert) {
-      Told before = told.get(episode(alert));
-      return before != null && before.news() != News.MISSED;
-    }
-
-    /**
-     * Returns whether the receiver's last news of an alert came after a time, and called it open.
-     */
-    boolean hasHeardOpenAfter(Alert alert, long millis) {
-      Told last = told.get(episode(alert));
-      return last != null
-          && (last.news() == News.OPENED || last.news() == News.REPEATED)
-          && last.atMillis() > millis;
-    }
-
-    /** Returns a copy in which the receiver needs to hear no more about an alert. */
-    State settled(Alert alert, long nowMillis) {
-      return with(alert, new Told(News.CLOSED, alert.count(), nowMillis));
-    }
-
-    /**
-     * Returns a copy in which a chat hears of an open alert again, if the other side of a partition
-     * has written to it since. That side may have called the same subject resolved.
-     */
-    State overtakenBy(State otherSide, Alert alert) {
-      return hasHeardOpenAfter(alert, 0) && !hasHeardOpenAfter(alert, otherSide.acceptedAtMillis)
-          ? with(alert, new Told(News.MUTED, alert.count(), otherSide.acceptedAtMillis))
-          : this;
-    }
-
-    private State with(Alert alert, Told last) {
-      Map<Long, Told> next = new HashMap<>(told);
-      next.put(episode(alert), last);
-      return new State(next, notBeforeMillis, acceptedAtMillis);
-    }
-
-    /** Returns whether another node has told the receiver later news of an alert known here. */
-    public boolean isBehind(State other) {
-      return told.entrySet().stream()
-          .anyMatch(
-              own ->
-                  other.told.getOrDefault(own.getKey(), own.getValue()).atMillis
-                      > own.getValue().atMillis);
-    }
-
-    /** Adds what another node told the receiver. Of one alert, the later news counts. */
-    public State with(State other) {
-      Map<Long, Told> both = new HashMap<>(other.told);
-      told.forEach(
-          (key, own) ->
-              both.merge(key, own, (its, same) -> its.atMillis > own.atMillis ? its : own));
-      return new State(both, notBeforeMillis, Math.max(acceptedAtMillis, other.acceptedAtMillis));
-    }
   }
 
   private record Wave(int size, long grewMillis) {
@@ -377,8 +327,8 @@ public final class Notifier {
       return alert.isOpen() ? News.OPENED : News.MISSED;
     } else if (!alert.isOpen()) {
       return News.CLOSED;
-    } else if (before.news() == News.MUTED || (isMuted && before.news() == News.CLOSED)) {
-      // An alert that one node has closed may be open in the copy of another.
+    } else if (before.news() == News.MUTED || before.news() == News.CLOSED) {
+      // An alert that one node has closed may still be open at another.
       return isMuted || alert.basis() == Basis.UNCONFIRMED ? null : News.OPENED;
     } else if (isMuted) {
       if (isMirror) {
@@ -482,7 +432,8 @@ public final class Notifier {
     told.put(episode(alert), new Told(news, alert.count(), atMillis));
   }
 
-  private static long episode(Alert alert) {
+  /** Returns the key of an alert in {@link State#told}. */
+  public static long episode(Alert alert) {
     return Xxh64.hash(alert.key(), alert.openedAtMillis());
   }
 }

@@ -35,10 +35,6 @@ public record Problem(Cause cause, String text) {
     EXPECTATIONS_DIFFER,
     /** The node cannot reach the store, or other nodes through it. */
     STORE_AWAY,
-    /** The store does not take writes. */
-    STORE_WRITES,
-    /** The store has lost records. */
-    RECORDS_LOST,
     /** A full node has dropped jobs. */
     JOBS_DROPPED,
     /** The node's wall clock differs from those of the others. */

@@ -9,6 +9,7 @@ import io.phial.core.blind.Blindness;
 import io.phial.core.health.Expected;
 import io.phial.core.health.Health;
 import io.phial.core.memory.MajorityClock;
+import io.phial.core.saved.ClientRecord;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import java.util.ArrayList;
@@ -19,10 +20,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,23 +75,19 @@ public record Survey(
   /**
    * The question of the evaluating node, which also tells the others that it is at work.
    *
-   * @param version of its alerts
    * @param wasPartial whether its last survey was
    */
-  public record Question(
-      String node, long version, boolean wasPartial, AlertTable.Interest interest) {}
+  public record Question(String node, boolean wasPartial, AlertTable.Interest interest) {}
 
   /**
    * The answer of one node.
    *
-   * @param version of its alerts
    * @param slots how many slots it has looked at
    * @param epochMillis its wall clock
    * @param machines the conditions of dark machines, and of certificates
    */
   public record Answer(
       String node,
-      long version,
       int slots,
       long epochMillis,
       Findings clients,
@@ -133,9 +130,14 @@ public record Survey(
    */
   public record Managed(String controller, String fault, int failing, long replaceMillis) {}
 
-  /** Returns the state of the cluster. */
-  public AlertTable.Present present() {
-    Findings clients = Findings.sum(answers.stream().map(Answer::clients).toList());
+  /** Returns the state of the cluster, with the failed runs that no alert has yet. */
+  public AlertTable.Present present(List<ClientRecord> failedRuns) {
+    Findings clients =
+        Findings.sum(
+            Stream.concat(
+                    failedRuns.stream().map(Findings::ofFailedRun),
+                    answers.stream().map(Answer::clients))
+                .toList());
     List<Condition> conditions = new ArrayList<>();
     List<Condition> metGroups = new ArrayList<>();
     for (Group group : groups) {
@@ -167,11 +169,6 @@ public record Survey(
     }
     return new AlertTable.Present(
         clients, conditions, metGroups, wellNodes, expected::hasMinimum, isRemoved, coverage);
-  }
-
-  /** Returns the answer of the node with the newest alerts. */
-  public Optional<Answer> newest() {
-    return answers.stream().max(Comparator.comparingLong(Answer::version));
   }
 
   /** Returns whether this node has lost both its majority and Kubernetes, as on a dark machine. */
@@ -334,7 +331,7 @@ public record Survey(
     return "cannot tell whether " + who + " alive, because " + cause.text();
   }
 
-  /** It needs no patience, since a shard reports a cause only once it has lasted. */
+  /** A shard reports a cause only once it has lasted. But a clock may be about to jump back. */
   private Condition blind(BlindCause cause, int postponed) {
     List<String> affected =
         answers.stream()
@@ -345,6 +342,13 @@ public record Survey(
     String reason = cannotTell(cause, postponed) + " (on " + String.join(", ", affected) + ")";
     String subject = cause.name().toLowerCase(Locale.ROOT).replace('_', '-');
     List<Alert.Member> where = affected.stream().map(node -> new Alert.Member(node, "")).toList();
-    return new Condition("blind:" + cause, Kind.BLIND, subject, postponed, reason, where, 0);
+    return new Condition(
+        "blind:" + cause,
+        Kind.BLIND,
+        subject,
+        postponed,
+        reason,
+        where,
+        cause == BlindCause.CLOCK_JUMP ? PROBLEM_MILLIS : 0);
   }
 }

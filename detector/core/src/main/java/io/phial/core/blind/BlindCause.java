@@ -23,7 +23,9 @@ public enum BlindCause {
   /** So many services fell silent together that the network is the likelier fault. */
   CROWD("most services fell silent together"),
   /** This node has started, and a majority has yet to tell it which runs it has missed. */
-  CATCHING_UP("this node had not caught up with most nodes since its start");
+  CATCHING_UP("this node had not caught up with most nodes since its start"),
+  /** The wall clock has passed the deadlines of some jobs in one step, as after a sleep. */
+  CLOCK_JUMP("this node slept through a run, or its clock jumped over one");
 
   private final String text;
 

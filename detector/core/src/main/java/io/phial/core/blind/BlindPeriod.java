@@ -33,6 +33,8 @@ public record BlindPeriod(
      * room for their search, so such a period adds only what the deadline lacks to reach its end.
      */
     RETURNING,
+    /** The services from stored records that have not been heard since. */
+    RESTORED,
     /** The devices behind the MQTT broker that have not been heard since the cause ended. */
     BEHIND_BROKER,
     /** The clients whose records are not read yet. None of them is listed. */

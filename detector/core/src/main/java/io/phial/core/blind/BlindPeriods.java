@@ -73,6 +73,7 @@ public final class BlindPeriods {
   private boolean isInMinority;
   private boolean isNodeAway;
   private boolean isLoading;
+  private boolean areRecordsOutdated;
   private boolean isCatchingUp;
   private boolean isBrokerAway;
 
@@ -225,16 +226,24 @@ public final class BlindPeriods {
     return isNodeAway && causesAfter(nanos - MOVE_NANOS).containsKey(BlindCause.TAKEOVER);
   }
 
-  /** Sets whether clients may be missing, because their records have not been read yet. */
-  public void loading(boolean value, long nowNanos) {
+  /** Sets whether some records have not been read yet, and whether those read may be outdated. */
+  public void loading(boolean value, boolean mayBeOutdated, long nowNanos) {
     continueStates(nowNanos);
     isLoading = value;
+    areRecordsOutdated = mayBeOutdated;
   }
 
   /** Sets whether other nodes may know of runs that this one has missed. */
   public void catchingUp(boolean value, long nowNanos) {
     continueStates(nowNanos);
     isCatchingUp = value;
+  }
+
+  /**
+   * What other nodes have confirmed in this one's place is still missing. Repeat it each second.
+   */
+  public void onRejoining(long nowNanos) {
+    extend(BlindCause.TAKEOVER, Scope.ALL, nowNanos, nowNanos, SECOND + LATE_NANOS);
   }
 
   /** Sets whether messages at the MQTT broker go unheard. */
@@ -295,6 +304,9 @@ public final class BlindPeriods {
     }
     if (isLoading) {
       extend(BlindCause.TAKEOVER, Scope.UNLISTED, tickNanos, nowNanos, 0);
+    }
+    if (areRecordsOutdated) {
+      extend(BlindCause.TAKEOVER, Scope.RESTORED, tickNanos, nowNanos, 0);
     }
     if (isCatchingUp) {
       extend(BlindCause.CATCHING_UP, Scope.JOBS, tickNanos, nowNanos, MOVE_NANOS);
@@ -408,7 +420,7 @@ public final class BlindPeriods {
       if (nowNanos - sinceNanos - waitNanos >= PATIENCE_NANOS) {
         long recentNanos = nowNanos - waitNanos - PATIENCE_NANOS;
         List<BlindCause> causes = ofUnheard(recentNanos).causesSince(recentNanos);
-        // Without a period, the wait has begun again because the client's slot has moved here.
+        // Without a period, the client's slot has just moved here.
         waitsPostponed.merge(
             causes.isEmpty() ? BlindCause.TAKEOVER : causes.get(0), 1, Integer::sum);
       }

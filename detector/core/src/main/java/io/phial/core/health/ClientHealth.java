@@ -45,7 +45,6 @@ public final class ClientHealth {
   private final Function<String, @Nullable PastVerdict> lastVerdicts;
   private final Function<String, byte[]> payloads;
   private final CrashLoops crashLoops;
-  private final FailedRuns failedRuns = new FailedRuns();
 
   // Each has at most one entry for a listed client.
   private final Map<String, FailedChecks> failedChecks = new HashMap<>();
@@ -107,7 +106,9 @@ public final class ClientHealth {
 
   private Health ofAway(String id, long nowNanos) {
     long sinceNanos = awaySinceNanos.getOrDefault(id, nowNanos);
-    return nowNanos - sinceNanos < expected.withinNanos() ? Health.AWAY : Health.STAYS_AWAY;
+    return nowNanos - shard.blind().endOfWaitNanos(sinceNanos, expected.withinNanos()) < 0
+        ? Health.AWAY
+        : Health.STAYS_AWAY;
   }
 
   /** Returns whether a client counts towards a minimum. Only a live service does. */
@@ -165,14 +166,7 @@ public final class ClientHealth {
 
   /** Returns the ids of all clients that may be failing without being DEAD. */
   public Stream<String> failingCandidates() {
-    return Stream.of(crashLoops.looping(), failedRuns.ids(), awaySinceNanos.keySet().stream())
-        .flatMap(ids -> ids)
-        .distinct();
-  }
-
-  /** Returns the recent failures of jobs, which a later run may already have made good. */
-  public FailedRuns failedRuns() {
-    return failedRuns;
+    return Stream.concat(crashLoops.looping(), awaySinceNanos.keySet().stream()).distinct();
   }
 
   /** Returns some clients that kept restarting at the last {@link #sweep}. Thread-safe. */
@@ -206,18 +200,12 @@ public final class ClientHealth {
   /** Notes a published verdict, once it is the client's last and its payload is set. */
   public void onVerdict(VerdictChange change, long incarnation, long nowNanos) {
     String id = change.id();
-    int row = shard.rowOf(id);
     awaySinceNanos.remove(id);
     diedAsMembers.remove(id);
     if (change.to() == Verdict.ALIVE) {
       failedChecks.remove(id);
     } else if (change.to() == Verdict.LEFT) {
       crashLoops.forget(id);
-    } else if (change.to() == Verdict.DEAD
-        && change.evidence() == Evidence.REPORTED
-        && row != Shard.NONE
-        && isJob(row)) {
-      failedRuns.add(id, change.reason(), payload(id), nowNanos);
     } else if (incarnation == 0
         && change.to() == Verdict.SUSPECT
         && change.evidence() == Evidence.CONNECTION_CLOSED
@@ -226,12 +214,17 @@ public final class ClientHealth {
     }
   }
 
-  /** Notes a client from a record. The alerts may not have seen the failure of its last run. */
-  public void onRestored(ClientRecord record, long nowNanos) {
+  /** Notes a client from a record. The wait for one that has left goes on. */
+  public void onRestored(ClientRecord record, long epochMillis, long nowNanos) {
     String id = record.spec().id();
     PastVerdict last = record.last();
-    if (record.spec().isJob() && last != null && hasReportedFailure(id)) {
-      failedRuns.add(id, last.reason(), record.log(), nowNanos);
+    if (record.verdict() == Verdict.LEFT && last != null && expected.clients().contains(id)) {
+      // No node may have been there to come back to, so some of the wait is left in any case.
+      long nanosMax = Math.max(0, expected.withinNanos() - shard.blind().failoverNanos(0));
+      awaySinceNanos.put(
+          id,
+          nowNanos
+              - Math.min(nanosMax, ClientRecord.nanosSince(last.atEpochMillis(), epochMillis)));
     }
   }
 
@@ -266,7 +259,6 @@ public final class ClientHealth {
   /** Forgets what is over, and starts the wait for expected clients. Call once a second. */
   public void sweep(long nowNanos) {
     crashLoops.sweep(id -> shard.rowOf(id) != Shard.NONE, nowNanos);
-    failedRuns.sweep(nowNanos);
     diedAsMembers.removeIf(id -> shard.rowOf(id) == Shard.NONE);
     failedChecks.values().removeIf(checks -> nowNanos - checks.lastNanos > CHECKS_NANOS);
     awaySinceNanos.keySet().removeIf(id -> !expected.clients().contains(id) || !hasLeft(id));

@@ -11,6 +11,7 @@ import java.util.List;
  * @param rows facts replace those of the same name. At a start, there are only facts.
  * @param held all ranges of some streams; they replace the earlier ranges of those streams
  * @param expired likewise, for {@link Replica#expired}
+ * @param discarded rows whose states of services must go, before any others are added
  */
 public record DiskState(
     long clock,
@@ -18,8 +19,20 @@ public record DiskState(
     List<Row> deleted,
     List<Row> rows,
     List<Span> held,
-    List<Span> expired) {
+    List<Span> expired,
+    List<Span> discarded) {
   /** The state of a new disk. */
   public static final DiskState EMPTY =
       new DiskState(0, 0, List.of(), List.of(), List.of(), List.of());
+
+  /** Creates a state that discards nothing. */
+  public DiskState(
+      long clock,
+      long runningMillis,
+      List<Row> deleted,
+      List<Row> rows,
+      List<Span> held,
+      List<Span> expired) {
+    this(clock, runningMillis, deleted, rows, held, expired, List.of());
+  }
 }

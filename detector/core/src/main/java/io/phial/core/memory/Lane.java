@@ -9,7 +9,7 @@ public enum Lane {
   FACTS,
   /** Runs, alerts, changes by operators, and what happened to Phial itself. */
   HISTORY,
-  /** The history of verdicts. */
+  /** The history of verdicts, and the states of services. One row can be both. */
   VERDICTS;
 
   private static final Lane[] ALL = values();

@@ -3,15 +3,20 @@ package io.phial.core.memory;
 import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The time of day for schedules, mutes and stored times. It is this node's wall clock, unless most
  * nodes agree on another. Otherwise one node that starts a day ahead would call each job late that
- * it takes over. Times of day are Unix milliseconds.
+ * it takes over. If no time has a majority, as between two nodes, the clock counts that has run for
+ * longest without a step. Times of day are Unix milliseconds.
  *
  * <p>{@link #millis} is thread-safe and takes no lock. Call the other methods on one thread.
  */
@@ -29,7 +34,7 @@ public final class MajorityClock {
   private static final long NOISE_MILLIS = 1_000;
 
   /** Another node's wall clock showed a time at an instant of this node's monotonic clock. */
-  private record Reading(long epochMillis, long atNanos) {
+  private record Reading(long epochMillis, long atNanos, long steadySinceNanos) {
     long millis(long nowNanos) {
       return epochMillis + (nowNanos - atNanos) / MILLI;
     }
@@ -37,33 +42,66 @@ public final class MajorityClock {
 
   private final Map<String, Reading> readings = new HashMap<>();
   private volatile @Nullable Reading agreed;
+  private Reading own;
+
+  /** Takes this node's wall clock. */
+  public MajorityClock(long ownMillis, long nowNanos) {
+    own = new Reading(ownMillis, nowNanos, nowNanos);
+  }
 
   /** Returns the time of day, given that of this node's wall clock. */
   public long millis(long ownMillis, long nowNanos) {
     Reading others = agreed;
-    long theirs = others == null ? ownMillis : others.millis(nowNanos);
-    return Math.abs(theirs - ownMillis) > APART_MILLIS_MAX ? theirs : ownMillis;
+    return others != null && isApart(others, ownMillis, nowNanos)
+        ? others.millis(nowNanos)
+        : ownMillis;
   }
 
-  /** Takes the wall clock from another node's answer to a question. */
-  public void onAnswer(String node, long epochMillis, long askedNanos, long nowNanos) {
+  private static boolean isApart(Reading reading, long millis, long nowNanos) {
+    return Math.abs(reading.millis(nowNanos) - millis) > APART_MILLIS_MAX;
+  }
+
+  /** Returns for how long this node's wall clock has run without a step. */
+  public long steadyMillis(long ownMillis, long nowNanos) {
+    own =
+        new Reading(
+            ownMillis,
+            nowNanos,
+            isApart(own, ownMillis, nowNanos) ? nowNanos : own.steadySinceNanos);
+    return (nowNanos - own.steadySinceNanos) / MILLI;
+  }
+
+  /**
+   * Takes the wall clock and its {@link #steadyMillis} from another node's answer to a question.
+   */
+  public void onAnswer(
+      String node, long epochMillis, long steadyMillis, long askedNanos, long nowNanos) {
     if (nowNanos - askedNanos <= ROUND_TRIP_NANOS_MAX) {
-      readings.put(node, new Reading(epochMillis, askedNanos + (nowNanos - askedNanos) / 2));
-      onTick(nowNanos);
+      readings.put(
+          node,
+          new Reading(
+              epochMillis,
+              askedNanos + (nowNanos - askedNanos) / 2,
+              nowNanos - steadyMillis * MILLI));
     }
   }
 
-  /** Call once a second. */
-  public void onTick(long nowNanos) {
+  /** Call once a second, and after each answer. */
+  public void onTick(long ownMillis, long nowNanos) {
+    steadyMillis(ownMillis, nowNanos);
     readings.values().removeIf(reading -> nowNanos - reading.atNanos > READING_NANOS_MAX);
-    List<Long> times = readings.values().stream().map(it -> it.millis(nowNanos)).sorted().toList();
-    long median = times.isEmpty() ? 0 : times.get(times.size() / 2);
-    long votes = times.stream().filter(it -> Math.abs(it - median) <= APART_MILLIS_MAX).count();
+    List<Reading> all = Stream.concat(Stream.of(own), readings.values().stream()).toList();
+    Function<Reading, Long> votes =
+        one -> all.stream().filter(it -> !isApart(it, one.millis(nowNanos), nowNanos)).count();
+    Reading best =
+        Collections.max(
+            all, Comparator.comparing(votes).thenComparing(it -> nowNanos - it.steadySinceNanos));
     Reading before = agreed;
-    if (2 * votes <= times.size() + 1) {
+    if (readings.isEmpty()) {
       agreed = null;
-    } else if (before == null || Math.abs(before.millis(nowNanos) - median) > NOISE_MILLIS) {
-      agreed = new Reading(median, nowNanos);
+    } else if (before == null
+        || Math.abs(before.millis(nowNanos) - best.millis(nowNanos)) > NOISE_MILLIS) {
+      agreed = best;
     }
   }
 }

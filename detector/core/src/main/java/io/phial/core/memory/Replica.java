@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replica {
   /** Runs and changes wait for at most this much other history in a transaction. */
-  private static final int HISTORY_ROWS_PER_WRITE = 4_096;
+  private static final int HISTORY_ROWS_PER_WRITE = 1_024;
 
   private record Name(long stream, long number) {
     static final Comparator<Name> ORDER =
@@ -62,6 +62,7 @@ public final class Replica {
   private final SpanSet dropped = new SpanSet();
 
   private final List<Row> deleted = new ArrayList<>();
+  private final List<Span> discarded = new ArrayList<>();
   private final SpanSet unsavedExpired = new SpanSet();
 
   private long clockAtStart;
@@ -100,8 +101,13 @@ public final class Replica {
    * measures no durations.
    */
   public synchronized long clock(long nowNanos) {
-    lastStamp = Math.max(lastStamp + 1, clockAtStart + (nowNanos - startNanos) / 1_000);
+    lastStamp = Math.max(lastStamp + 1, clockAt(nowNanos));
     return lastStamp;
+  }
+
+  /** Returns about what {@link #clock} showed at a recent instant. */
+  public synchronized long clockAt(long nanos) {
+    return clockAtStart + (nanos - startNanos) / 1_000;
   }
 
   /** Moves the clock past that of another node. */
@@ -247,13 +253,31 @@ public final class Replica {
 
   /** Returns whether the disk has all of these rows, or newer ones in their place. */
   public synchronized boolean isSaved(Collection<Span> spans) {
-    return held.lacking(spans).isEmpty()
+    return discarded.isEmpty()
+        && held.lacking(spans).isEmpty()
         && spans.stream().allMatch(span -> unsaved.within(span).isEmpty());
   }
 
   /** Returns the rows that are not on the disk yet. */
   public synchronized List<Span> unsaved() {
     return unsaved.spans();
+  }
+
+  /** Returns the states of services that are not on the disk yet. */
+  public synchronized List<Row> unsavedStates() {
+    return unsaved.spans().stream()
+        .flatMap(span -> in(rows, span).values().stream())
+        .filter(Row::hasServiceState)
+        .toList();
+  }
+
+  /** Returns for how long this node's oldest verdict or state has waited for the disk, or 0. */
+  public synchronized long unsavedMillis(long nowNanos) {
+    long stream = Lane.VERDICTS.stream(random);
+    Map.Entry<Name, Row> first = rows.ceilingEntry(new Name(stream, 0));
+    return first == null || first.getKey().stream != stream
+        ? 0
+        : runningMillis(nowNanos) - first.getValue().bornMillis();
   }
 
   /** Returns whether so little history waits for the disk that more may be fetched. */
@@ -306,7 +330,12 @@ public final class Replica {
     List<Span> spans = new ArrayList<>();
     List<Row> taken = new ArrayList<>();
     int room = HISTORY_ROWS_PER_WRITE;
-    for (Span waiting : unsaved.spans()) {
+    List<Span> all = new ArrayList<>(unsaved.spans());
+    // No other disk may have this node's own states, so they go before those that it has fetched.
+    all.sort(
+        Comparator.comparing(Span::lane)
+            .thenComparing(it -> it.stream() != it.lane().stream(random)));
+    for (Span waiting : all) {
       // All facts go together, or the disk could lack both a fact and the row that replaced it.
       boolean isFacts = waiting.lane() == Lane.FACTS;
       if (isFacts || room > 0) {
@@ -326,7 +355,8 @@ public final class Replica {
             savedWith(spans),
             streamsOf(unsavedExpired.spans()).stream()
                 .flatMap(stream -> expired.spans(stream).stream())
-                .toList());
+                .toList(),
+            List.copyOf(discarded));
     return new Write(state, spans);
   }
 
@@ -340,7 +370,9 @@ public final class Replica {
 
   /** Returns what the disk will have of some streams, once it has these spans of them. */
   private List<Span> savedWith(List<Span> spans) {
-    SpanSet saved = SpanSet.of(unsaved.lacking(held(streamsOf(spans))));
+    Set<Long> streams = streamsOf(spans);
+    streams.addAll(streamsOf(discarded));
+    SpanSet saved = SpanSet.of(unsaved.lacking(held(streams)));
     spans.forEach(saved::add);
     return saved.spans();
   }
@@ -362,6 +394,7 @@ public final class Replica {
       }
     }
     deleted.subList(0, write.state.deleted().size()).clear();
+    discarded.subList(0, write.state.discarded().size()).clear();
     write.state.expired().forEach(unsavedExpired::remove);
   }
 
@@ -383,10 +416,10 @@ public final class Replica {
     List<Span> spans = new ArrayList<>();
     for (Row row : allFacts()) {
       if (row.isRemoval() && row.bornMillis() < bornBeforeMillis) {
-        spans.addAll(held.within(new Span(row.stream(), 1, row.number())));
+        spans.add(new Span(row.stream(), 1, row.number()));
       }
     }
-    adoptExpired(spans);
+    expireWithin(spans);
   }
 
   /** Drops the removals that another node has dropped. Call it unless {@link #mustSweep}. */
@@ -394,7 +427,10 @@ public final class Replica {
     for (Span span : expired.lacking(SpanSet.of(spans).spans())) {
       expired.add(span);
       unsavedExpired.add(span);
-      in(rows, span).values().stream().filter(Row::isRemoval).toList().forEach(this::delete);
+      in(rows, span).values().stream()
+          .filter(row -> row.isRemoval() && row.lane() == Lane.FACTS)
+          .toList()
+          .forEach(this::delete);
     }
   }
 
@@ -408,6 +444,25 @@ public final class Replica {
     List<Row> gone = allFacts().stream().filter(r -> had.contains(r) && !has.contains(r)).toList();
     gone.forEach(this::delete);
     return gone;
+  }
+
+  /**
+   * Discards the states of services that another node has had, so that they are fetched again
+   * without those that it has removed. Returns whether there were any.
+   */
+  public synchronized boolean discardStates(List<Span> had) {
+    List<Span> both =
+        unsaved.lacking(had).stream()
+            .filter(span -> span.lane() == Lane.VERDICTS)
+            .flatMap(span -> held.within(span).stream())
+            .toList();
+    both.forEach(held::remove);
+    return discarded.addAll(both);
+  }
+
+  /** Drops the removals among those of some rows that this node has. */
+  public synchronized void expireWithin(List<Span> spans) {
+    adoptExpired(spans.stream().flatMap(span -> held.within(span).stream()).toList());
   }
 
   private List<Row> allFacts() {

@@ -3,6 +3,7 @@ package io.phial.core.memory;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -10,7 +11,8 @@ import java.util.Objects;
  *
  * @param stream a random number for each start of a process and each {@link Lane}
  * @param number counts the rows of the stream, from 1. Both together name the row.
- * @param generation of a fact; it changes when the thing is declared anew. 0 in the history
+ * @param generation of a fact; it changes when the thing is declared anew. For the state of a
+ *     service it is the version, and in the rest of the history 0.
  * @param clock orders the rows; see {@link Replica#clock}
  * @param bornMillis when it was written, in the {@linkplain Replica#runningMillis running time} of
  *     the node that holds this copy
@@ -30,6 +32,12 @@ public record Row(
   /** The state of a fact that was removed. The row stays, so that no old copy can undo that. */
   public static final String REMOVED = "removed";
 
+  /** The kind of a row that carries only the state of a service, and is no history. */
+  public static final String SERVICE = "service";
+
+  /** Likewise, for the failure that a service has reported. It is merged apart from the state. */
+  public static final String SERVICE_FAILURE = "service-failure";
+
   /** The heap that a row and its entries in the tables need, apart from its texts. */
   private static final long OVERHEAD_BYTES = 350;
 
@@ -48,8 +56,10 @@ public record Row(
    * @param state one word, such as a verdict
    * @param details a JSON object
    * @param author the operator or caller who caused it
+   * @param record of a service, in Base64, if the row also carries its state
    */
-  public record Text(String kind, String subject, String state, String details, String author) {
+  public record Text(
+      String kind, String subject, String state, String details, String author, String record) {
     /** Rejects missing values, since a row may come from another node. */
     public Text {
       // All rows of a kind would otherwise hold their own copies of a few words.
@@ -58,6 +68,18 @@ public record Row(
       subject = wellFormed(Objects.requireNonNull(subject, "subject"));
       details = wellFormed(Objects.requireNonNull(details, "details"));
       author = wellFormed(Objects.requireNonNull(author, "author"));
+      // The backups of 0.2.0 have none.
+      record = Objects.requireNonNullElse(record, "");
+    }
+
+    /** Creates a text without the state of a service. */
+    public Text(String kind, String subject, String state, String details, String author) {
+      this(kind, subject, state, details, author, "");
+    }
+
+    /** Returns a copy with the record of a service. */
+    public Text withRecord(String value) {
+      return new Text(kind, subject, state, details, author, value);
     }
 
     /** UTF-8 cannot hold half a surrogate pair, so the disk would have another text. */
@@ -99,6 +121,27 @@ public record Row(
     return text.state.equals(REMOVED);
   }
 
+  /** Returns whether it carries the state or the failure of a service. */
+  public boolean hasServiceState() {
+    return lane() == Lane.VERDICTS && generation != 0;
+  }
+
+  /** Returns what the versions of a service's state have in common, or those of its failure. */
+  public List<String> serviceKey() {
+    return List.of(text.kind.equals(SERVICE_FAILURE) ? SERVICE_FAILURE : SERVICE, text.subject);
+  }
+
+  /** Returns whether the history keeps it. */
+  public boolean belongsInHistory() {
+    return lane() != Lane.FACTS && !text.kind.equals(SERVICE) && !text.kind.equals(SERVICE_FAILURE);
+  }
+
+  /** Returns a copy that carries this state of a service. */
+  public Row withState(long version, String record) {
+    return new Row(
+        stream, number, version, clock, bornMillis, atMillis, node, text.withRecord(record));
+  }
+
   /** Returns the lane of its stream. */
   public Lane lane() {
     return Lane.of(stream);
@@ -106,7 +149,11 @@ public record Row(
 
   /** Returns about how much memory it needs. */
   public long bytes() {
-    return OVERHEAD_BYTES + text.subject.length() + text.details.length() + text.author.length();
+    return OVERHEAD_BYTES
+        + text.subject.length()
+        + text.details.length()
+        + text.author.length()
+        + text.record.length();
   }
 
   /** Returns a copy for a node whose running time is this much longer. */

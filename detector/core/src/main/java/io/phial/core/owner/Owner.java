@@ -4,6 +4,7 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.limits.SharedCapacity;
 import io.phial.core.placement.Slots;
 import io.phial.core.report.Caller;
@@ -18,6 +19,8 @@ import io.phial.core.routing.Router;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.ServiceState;
+import io.phial.core.saved.Timing;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
@@ -28,6 +31,7 @@ import io.phial.protocol.ClientIds;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.Tickets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -35,11 +39,13 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntConsumer;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,13 +53,8 @@ import org.jspecify.annotations.Nullable;
  * publishes and saves their verdicts, and confirms their statements. Not thread-safe.
  */
 /*
- * Why a confirmed statement survives the failure of any one node: it is confirmed only when the
- * store has it, and only while this node owns the slot. A node that gives a slot away saves before
- * the next owner reads (see Takeover). A node that loses its slots unawares must have stalled or
- * been cut off, and then it confirms nothing until gossip has told it where it stands.
- *
- * A job's report needs none of that. It is confirmed when disks have it, and counts wherever and
- * whenever those meet the job's owner.
+ * A statement is confirmed when disks have it. It counts wherever and whenever those meet the
+ * client's owner, so it does not matter whether this node still owns the slot by then.
  */
 public final class Owner {
 
@@ -62,37 +63,63 @@ public final class Owner {
    */
   private static final long FENCE_NANOS = 2 * SECOND;
 
+  /** A round of timings is this large at most, and this far from the next. */
+  private static final int TIMINGS_PER_ROUND = 500;
+
+  private static final long ROUND_NANOS = 500 * MILLI;
+
+  /** The logical clocks of two nodes that talk to each other differ by less. */
+  private static final long SKEW_MICROS = 500_000;
+
   private static final int QUEUED_MAX = 1 << 16;
   private static final int BEATS_PER_BATCH = Long.SIZE;
   private static final byte[] NO_PAYLOAD = {};
   private static final Reply NOT_STORED =
       new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "no disk has stored this report", 1_000);
 
+  /**
+   * A verdict to publish.
+   *
+   * @param isPartial whether a node that is out of reach may know better
+   */
+  public record Event(VerdictChange change, long incarnation, boolean isPartial) {}
+
   /** What an owner asks its node to do. No method may call the owner. */
   public interface Actions {
     /** Sends an answer or a notice to an access node, which may be this one. */
     void send(String node, Message message);
 
-    /**
-     * Publishes a verdict.
-     *
-     * @param isPartial whether a node that is out of reach may know better
-     */
-    void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos);
+    /** Publishes a verdict that is not the state of a service. */
+    void publish(Event event, long nowNanos);
 
     /**
-     * Queues a service's record for the store.
+     * Saves the state of a service, in one write with the verdict that has led to it.
      *
-     * @param statement if not 0, write it first and then call {@link #onSaved} with this number
+     * @param statement if not 0, call {@link #onSaved} with this number when the outcome is known
      */
-    void save(ClientRecord record, long statement);
+    void save(ServiceState state, @Nullable Event event, long statement, long nowNanos);
+
+    /** Replaces the {@linkplain Timing#encode timings} of some slots. They may be lost. */
+    void saveTimings(Map<Integer, byte[]> bySlot);
+
+    /** Returns, once, those of some slots whose states found no room and must be saved again. */
+    default BitSet takeDropped(BitSet slots) {
+      return new BitSet();
+    }
+
+    /** Returns the logical clock, in microseconds, that belongs to an instant. */
+    long clockAt(long nowNanos);
+
+    /** Returns for how long nodes have been running since a client was first expected. */
+    default long expectedForNanos(String id) {
+      return 0;
+    }
 
     /**
      * Saves a job as a fact.
      *
      * @param reports those since its last save
-     * @param statement if not 0, call {@link #onJobSaved} with this number when the outcome is
-     *     known
+     * @param statement if not 0, call {@link #onSaved} with this number when the outcome is known
      */
     void saveJob(ClientRecord record, List<JobReport> reports, long statement);
 
@@ -157,12 +184,11 @@ public final class Owner {
     /** A full shard has dropped a DEAD job before its time. */
     default void onJobEvicted(String id) {}
 
-    /**
-     * A record was read, and its client is listed.
-     *
-     * @param wasListed false if all that this node still remembers of the client is out of date
-     */
-    default void onRestored(ClientRecord record, boolean wasListed) {}
+    /** A full shard cannot list a running or DEAD service that the disks have. */
+    default void onNoRoom(String id) {}
+
+    /** A client is listed from a record. All that this node remembers of it is out of date. */
+    default void onRestored(ClientRecord record) {}
   }
 
   /** What this node may do with the reports of a slot. */
@@ -171,7 +197,9 @@ public final class Owner {
     FOREIGN,
     /** Its records are on their way. Reports wait for them, in order. */
     LOADING,
-    /** The store is away or has more records. Reports are applied, but a client may be missing. */
+    /**
+     * Some disks have not answered. Reports are applied, but a client may be missing or outdated.
+     */
     INCOMPLETE,
     /** All its clients are listed. */
     OWNED
@@ -182,21 +210,27 @@ public final class Owner {
   private final Shard shard;
   private final ReportHandler reports;
   private final Precedence precedence = new Precedence();
-  private final Confirmations confirmations = new Confirmations(this::answer);
   private final SlotState[] slots = new SlotState[Slots.COUNT];
-  private final long[] checkpointNanos = new long[Slots.COUNT];
+  private final long[] timingsDueNanos = new long[Slots.COUNT];
   private final ArrayDeque<Delivery> queued = new ArrayDeque<>();
   private final ArrayDeque<VerdictChange> verdicts = new ArrayDeque<>();
   private final Set<String> changed = new LinkedHashSet<>();
   private final Set<String> jobsToLoad = new LinkedHashSet<>();
+  private final ArrayDeque<ServiceState> removals = new ArrayDeque<>();
 
-  /** The clients of the statements that are not yet queued for the store, by number. */
+  /** The last verdict of each service that is about to be saved. */
+  private final Map<String, Event> events = new HashMap<>();
+
+  /** The {@link ServiceState#failure} of the listed services that have one. */
+  private final Map<String, Long> failures = new HashMap<>();
+
+  /** The clients of the statements that are not yet on their way to the disks, by number. */
   private final Map<Long, String> unsavedStatements = new LinkedHashMap<>();
 
-  /** The reports of jobs that wait for the disks, by number. These numbers are negative. */
-  private final Map<Long, JobStatement> jobStatements = new HashMap<>();
+  /** The statements that wait for the disks, by number. */
+  private final Map<Long, Statement> statements = new HashMap<>();
 
-  private record JobStatement(Delivery delivery, Reply reply) {}
+  private record Statement(Delivery delivery, Reply reply) {}
 
   private final int[] batchRows = new int[BEATS_PER_BATCH];
   private final int[] batchSessions = new int[BEATS_PER_BATCH];
@@ -205,20 +239,25 @@ public final class Owner {
   /** Since when this owner has missed each expected client. */
   private final Map<String, Long> missingSinceNanos = new HashMap<>();
 
-  /** Since when this node has known each expectation, whoever owned its slot. */
+  /** Since when each client is expected. That may be before this process began. */
   private final Map<String, Long> expectedSinceNanos = new HashMap<>();
 
-  private Set<String> expected = Set.of();
   private Map<String, Schedule> scheduled = Map.of();
   private boolean isShared;
   private boolean isLoading = true;
   private boolean isImpaired;
-  private boolean isViewOutdated;
+  private boolean isRestoring;
   private long tickNanos;
   private long fencedUntilNanos;
+  private long roundNanos;
+  private long checkpointNanos = 10 * SECOND;
   private long dropped;
-  private long lastJobStatement;
-  private int loadedSlots;
+  private long lastStatement;
+
+  /** The slots that are OWNED or INCOMPLETE, and the index of the last one in a checkpoint. */
+  private int[] listedSlots = {};
+
+  private int turn;
 
   /** Creates an owner without slots. */
   public Owner(
@@ -241,6 +280,11 @@ public final class Owner {
           public void onJobEvicted(String id) {
             actions.onJobEvicted(id);
           }
+
+          @Override
+          public void onForgotten(int row) {
+            forget(row);
+          }
         };
     this.shard = new Shard(options, capacity, sink, nowNanos);
     shard.timeOfDay(actions::epochMillisAt);
@@ -250,7 +294,7 @@ public final class Owner {
     this.tickNanos = nowNanos;
     this.fencedUntilNanos = nowNanos;
     Arrays.fill(slots, SlotState.FOREIGN);
-    Arrays.fill(checkpointNanos, nowNanos);
+    this.roundNanos = nowNanos;
   }
 
   /** Returns the shard, for queries and settings. Reports must go through the owner. */
@@ -273,8 +317,7 @@ public final class Owner {
       queued.add(delivery);
     } else if (state == SlotState.LOADING
         || state == SlotState.FOREIGN
-        || (delivery.request() != 0
-            && (confirmations.isFull() || jobStatements.size() >= QUEUED_MAX))
+        || (delivery.request() != 0 && statements.size() >= QUEUED_MAX)
         || mayGetLost(report, nowNanos)) {
       dropped += delivery.request() == 0 ? 1 : 0;
       answer(delivery, Status.NOT_NOW);
@@ -285,7 +328,7 @@ public final class Owner {
 
   /**
    * Whether a report starts a run that only this node would know until the fence ends. If the node
-   * pauses again before that, the next owner misses the run. A statement waits for the store
+   * pauses again before that, the next owner misses the run. A statement waits for the disks
    * anyway.
    */
   private boolean mayGetLost(Report report, long nowNanos) {
@@ -309,9 +352,16 @@ public final class Owner {
         && (row == Shard.NONE || shard.verdict(row) != Verdict.ALIVE)) {
       actions.send(delivery.origin(), new Message.Notice(report.from(), Status.RECOVERED));
     }
+    // A punctual beat is dated by its arrival. Any other report counts from when it may have been
+    // sent.
+    boolean needsDate =
+        isStatement(report) || nowNanos - delivery.earliestNanos() > Precedence.LATE_NANOS;
+    if (needsDate && isNamedService(row)) {
+      version(row, nowNanos);
+    }
     Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
-    if (!mustWithhold(nowNanos)) {
-      publishVerdicts(nowNanos);
+    if (needsDate) {
+      date(delivery, reports.rowOf(report.from()), nowNanos);
     }
     // The next owner must not go on excusing a client that has ended its silence.
     boolean hasWoken = shard.takeWoken(changed);
@@ -319,18 +369,36 @@ public final class Owner {
     boolean isDone = reply instanceof Reply.Applied || (isRetirement(report) && isRetiredJob(row));
     boolean mayNeedStore = delivery.request() != 0 && isDone && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
-    if (row != Shard.NONE && shard.jobs().contains(row)) {
-      jobStatements.put(--lastJobStatement, new JobStatement(delivery, reply));
-      unsavedStatements.put(lastJobStatement, shard.id(row));
-    } else if (row != Shard.NONE && (isStatement(report) || hasWoken)) {
-      shard.takeUnsaved(changed);
-      unsavedStatements.put(confirmations.add(delivery, reply, nowNanos), shard.id(row));
+    if (row != Shard.NONE && (shard.jobs().contains(row) || isStatement(report) || hasWoken)) {
+      statements.put(++lastStatement, new Statement(delivery, reply));
+      unsavedStatements.put(lastStatement, shard.id(row));
       saveChanges(nowNanos);
-      confirm(nowNanos);
     } else {
+      saveChanges(nowNanos);
       answer(delivery, reply);
     }
-    saveChanges(nowNanos);
+  }
+
+  private void date(Delivery delivery, int row, long nowNanos) {
+    if (isNamedService(row)
+        && (shard.versions().hasNewBeat(row) || precedence.isLast(shard.id(row), delivery))) {
+      shard.versions().onReport(row, clockAt(delivery.earliestNanos(), nowNanos));
+    }
+  }
+
+  private long clockAt(long atNanos, long nowNanos) {
+    return actions.clockAt(nowNanos) - (nowNanos - atNanos) / 1_000;
+  }
+
+  private long version(int row, long nowNanos) {
+    return shard.versions().current(row, actions.clockAt(nowNanos), nowNanos);
+  }
+
+  private boolean isNamedService(int row) {
+    return row != Shard.NONE
+        && !shard.jobs().contains(row)
+        && (shard.versions().last(row) != 0
+            || !shard.id(row).startsWith(ClientIds.ANONYMOUS_PREFIX));
   }
 
   static boolean isRetirement(Report report) {
@@ -362,12 +430,12 @@ public final class Owner {
   /** As {@link #onDelivery} for a beat on a connection of this node. Usually allocates nothing. */
   public void onLocalBeat(String id, int connection, long nowNanos) {
     int row = shard.rowOf(id);
-    if (!reports.isHeldBy(row, selfId, connection) || shard.verdict(row) != Verdict.ALIVE) {
+    if (!reports.senders.isHeldBy(row, selfId, connection) || shard.verdict(row) != Verdict.ALIVE) {
       onDelivery(localBeat(new Sender.Connected(id, connection), nowNanos), nowNanos);
       return;
     }
-    reports.countBeatOfHolder(row, nowNanos);
-    Reply reply = reports.afterBeat(row);
+    reports.beats.countBeatOfHolder(row, nowNanos);
+    Reply reply = reports.beats.afterBeat(row);
     if (isNews(reply)) {
       answer(localBeat(new Sender.Connected(id, connection), nowNanos), reply);
     }
@@ -403,7 +471,8 @@ public final class Owner {
       }
       shard.onBeats(batchRows, batchSequences, known, nowNanos);
       for (int i = 0; i < known; i++) {
-        Reply reply = reports.afterDatagram(batchRows[i], batchSessions[i], batchSequences[i]);
+        Reply reply =
+            reports.beats.afterDatagram(batchRows[i], batchSessions[i], batchSequences[i]);
         if (isNews(reply)) {
           answer(
               localBeat(new Sender.Datagram(batchSessions[i], 0, batchSequences[i]), nowNanos),
@@ -439,7 +508,7 @@ public final class Owner {
   public void onTick(long lagNanos, long nowNanos, BooleanSupplier hasTime) {
     if (nowNanos - tickNanos > FENCE_NANOS) {
       fencedUntilNanos = nowNanos + FENCE_NANOS;
-      confirmations.onStall(fencedUntilNanos);
+
       if (isShared) {
         shard.blind().onStall(nowNanos, fencedUntilNanos, nowNanos);
       }
@@ -460,10 +529,15 @@ public final class Owner {
       ids.forEach(id -> reloadJob(id, nowNanos));
     }
     precedence.expire(nowNanos);
-    confirm(nowNanos);
+    if (nowNanos - roundNanos >= ROUND_NANOS
+        && shard.size() > shard.jobs().size()
+        && !isFenced(nowNanos)) {
+      roundNanos = nowNanos;
+      checkpoint(nowNanos);
+    }
   }
 
-  /** Sets whether gossip distrusts this node. It is then blind, and confirms nothing. */
+  /** Sets whether gossip distrusts this node. It is then blind. */
   public void impaired(boolean value, long nowNanos) {
     isImpaired = value;
     shard.blind().impaired(value, nowNanos);
@@ -471,7 +545,7 @@ public final class Owner {
 
   /**
    * Sets the clients that must exist, and declares DEAD those that have not come. Call it about
-   * once a second. Blind time lengthens the wait for a client. It starts again when the slot moves.
+   * once a second. Blind time lengthens the wait for a client.
    *
    * @param ids valid ids that belong to this shard, whichever node owns them; immutable
    * @param schedules for those of the ids that are jobs, each with an interval or a cron
@@ -481,14 +555,13 @@ public final class Owner {
    */
   public void expect(
       Set<String> ids, Map<String, Schedule> schedules, long waitNanos, long nowNanos) {
-    // The record of a DEAD or LEFT client expires only while the client is not expected.
-    ids.stream().filter(id -> !expected.contains(id)).forEach(changed::add);
-    expected.stream().filter(id -> !ids.contains(id)).forEach(changed::add);
-    expected = ids;
     shard.keepListed(ids);
     missingSinceNanos.keySet().retainAll(ids);
     expectedSinceNanos.keySet().retainAll(ids);
-    ids.forEach(id -> expectedSinceNanos.putIfAbsent(id, nowNanos));
+    ids.forEach(
+        id ->
+            expectedSinceNanos.computeIfAbsent(
+                id, first -> nowNanos - actions.expectedForNanos(id)));
     shard.schedules(schedules);
     for (String id : scheduled.keySet()) {
       int row = schedules.containsKey(id) ? Shard.NONE : shard.rowOf(id);
@@ -506,16 +579,21 @@ public final class Owner {
       } else if (isMissing(id, waitNanos, nowNanos)) {
         // If a quota refuses the id, the wait starts again.
         missingSinceNanos.remove(id);
-        expectedSinceNanos.put(id, nowNanos);
+        long clock =
+            clockAt(Objects.requireNonNull(expectedSinceNanos.put(id, nowNanos)), nowNanos);
         actions.withinQuotas(
             ClientSpec.of(id),
             Caller.UNKNOWN,
             false,
             () -> shard.onMissing(id, nowNanos),
             nowNanos);
+        if (shard.rowOf(id) != Shard.NONE) {
+          // This must lose to any report that another node has had since the wait began.
+          shard.versions().onReport(shard.rowOf(id), clock);
+        }
       }
     }
-    // A wait starts again with each owner, but the minute until people are told does not.
+
     List<Long> awaitedSinceNanos =
         missingSinceNanos.keySet().stream().map(expectedSinceNanos::get).toList();
     shard.blind().onWaits(awaitedSinceNanos, waitNanos, nowNanos);
@@ -523,7 +601,12 @@ public final class Owner {
   }
 
   private boolean isMissing(String id, long waitNanos, long nowNanos) {
-    long sinceNanos = missingSinceNanos.computeIfAbsent(id, absent -> nowNanos);
+    // The wait goes on at a new owner, but the client gets the time to find that.
+    long earliestNanos = nowNanos - Math.max(0, waitNanos - shard.blind().failoverNanos(0));
+    long sinceNanos =
+        missingSinceNanos.computeIfAbsent(
+            id,
+            absent -> Nanos.later(earliestNanos, expectedSinceNanos.getOrDefault(id, nowNanos)));
     // Until the next tick, a stall that has just ended is not among the blind periods.
     return nowNanos - sinceNanos >= waitNanos
         && nowNanos - tickNanos < FENCE_NANOS
@@ -542,48 +625,16 @@ public final class Owner {
     }
   }
 
-  /**
-   * Lists an expected client as missing without an event, because its last owner has published a
-   * DEAD.
-   */
-  void restoreMissing(String id, long nowNanos) {
-    if (shard.rowOf(id) == Shard.NONE
-        && expected.contains(id)
-        && !scheduled.containsKey(id)
-        && slots[Slots.slotOf(id)] != SlotState.FOREIGN) {
-      shard.onMissing(id, nowNanos);
-      verdicts.removeIf(change -> change.id().equals(id));
-      changed.add(id);
-    }
+  /** Answers the statement that was saved with this number. */
+  public void onSaved(long statement, boolean isKept) {
+    answerStatement(statement, isKept ? null : NOT_STORED);
   }
 
-  /** The store has the record that was saved with this number. */
-  public void onSaved(long statement, long nowNanos) {
-    confirmations.onSaved(statement, nowNanos);
-    confirm(nowNanos);
-  }
-
-  /** Answers the report of a job that was saved with this number. */
-  public void onJobSaved(long statement, boolean isKept) {
-    answerJob(statement, isKept ? null : NOT_STORED);
-  }
-
-  private void answerJob(long statement, @Nullable Reply instead) {
-    JobStatement waiting = jobStatements.remove(statement);
+  private void answerStatement(long statement, @Nullable Reply instead) {
+    Statement waiting = statements.remove(statement);
     if (waiting != null) {
       answer(waiting.delivery, instead == null ? waiting.reply : instead);
     }
-  }
-
-  private void confirm(long nowNanos) {
-    if (!isViewOutdated && !mayHaveLostSlots(nowNanos)) {
-      confirmations.confirm(nowNanos);
-    }
-  }
-
-  /** Sets whether a new owner waits for this node. It may stop waiting and read at any time. */
-  void viewOutdated(boolean value) {
-    isViewOutdated = value;
   }
 
   private boolean mayHaveLostSlots(long nowNanos) {
@@ -603,7 +654,7 @@ public final class Owner {
   /** Gives the clients that were using a node time to find another. */
   public void onAccessNodeLost(String node, long nowNanos) {
     shard.blind().onNodeLost(nowNanos);
-    reports.onAccessNodeLost(node, nowNanos);
+    reports.connections.onAccessNodeLost(node, nowNanos);
     saveChanges(nowNanos);
   }
 
@@ -616,13 +667,16 @@ public final class Owner {
       boolean isPartial =
           (row != Shard.NONE && isPartial(row))
               || (change.to().isOver() && mayHaveLostSlots(nowNanos));
-      actions.publish(
-          change, row == Shard.NONE ? 0 : shard.spec(row).incarnation(), isPartial, nowNanos);
-      // After a takeover, a healthy client's record already holds all that the next owner needs.
-      boolean isRecordStale =
-          row != Shard.NONE && change.from() == Verdict.UNKNOWN && shard.takeSavedUnknown(row);
-      if (!change.isHandover() || isRecordStale) {
+      var event =
+          new Event(change, row == Shard.NONE ? 0 : shard.spec(row).incarnation(), isPartial);
+      if (!change.isHandover()) {
         changed.add(change.id());
+        event = isNamedService(row) ? events.put(change.id(), event) : event;
+      } else if (row != Shard.NONE && change.to() == Verdict.ALIVE && shard.takeSavedUnknown(row)) {
+        saveTimingSoon(change.id());
+      }
+      if (event != null) {
+        actions.publish(event, nowNanos);
       }
     }
   }
@@ -636,6 +690,7 @@ public final class Owner {
 
   private void publishAndSave(long nowNanos) {
     publishVerdicts(nowNanos);
+    saveRemovals(nowNanos);
     shard.takeUnsaved(changed);
     if (changed.isEmpty() && unsavedStatements.isEmpty()) {
       return;
@@ -644,11 +699,11 @@ public final class Owner {
         (number, id) -> {
           int row = shard.rowOf(id);
           changed.remove(id);
-          if (row != Shard.NONE && shard.jobs().contains(row) == (number < 0)) {
+          if (row != Shard.NONE) {
             save(row, number, nowNanos);
           } else {
-            // Behind the fence, the client has moved or has changed its kind since.
-            answerJob(number, Status.NOT_NOW);
+            // A full shard has dropped the client behind the fence.
+            answerStatement(number, Status.NOT_NOW);
             changed.add(id);
           }
         });
@@ -658,7 +713,7 @@ public final class Owner {
       if (row != Shard.NONE && !id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
         save(row, 0, nowNanos);
       } else {
-        reports.takeJobReports(id);
+        reports.runs.takeJobReports(id);
       }
     }
     changed.clear();
@@ -666,11 +721,48 @@ public final class Owner {
 
   private void save(int row, long statement, long nowNanos) {
     ClientRecord record = record(row, nowNanos);
-    List<JobReport> ofJob = reports.takeJobReports(record.spec().id());
+    List<JobReport> ofJob = reports.runs.takeJobReports(record.spec().id());
     if (shard.jobs().contains(row)) {
       actions.saveJob(record, ofJob, statement);
+      // It may have been a service until now.
+      removeState(row);
+      saveRemovals(nowNanos);
+      return;
+    }
+    String id = record.spec().id();
+    long version = version(row, nowNanos);
+    long failure = Objects.requireNonNullElse(failures.remove(id), 0L);
+    if (shard.hasReportedFailure(row)) {
+      failure = version;
+      failures.put(id, failure);
+    }
+    actions.save(
+        new ServiceState(id, record, version, failure), events.remove(id), statement, nowNanos);
+  }
+
+  /** A load may push out a death that no alert has seen yet, so that stays on the disks. */
+  private void forget(int row) {
+    if (isRestoring && shard.verdict(row) == Verdict.DEAD && isNamedService(row)) {
+      failures.remove(shard.id(row));
+      actions.onNoRoom(shard.id(row));
     } else {
-      actions.save(record, statement);
+      removeState(row);
+    }
+  }
+
+  private void removeState(int row) {
+    long version = shard.versions().last(row);
+    if (version != 0) {
+      String id = shard.id(row);
+      removals.add(
+          new ServiceState(id, null, version, Objects.requireNonNullElse(failures.remove(id), 0L)));
+      shard.versions().clear(row);
+    }
+  }
+
+  private void saveRemovals(long nowNanos) {
+    while (!removals.isEmpty()) {
+      actions.save(removals.remove(), null, 0, nowNanos);
     }
   }
 
@@ -678,36 +770,65 @@ public final class Owner {
     return actions.epochMillisAt(nowNanos);
   }
 
-  /**
-   * Visits the living services in some slots whose records are out of date: they have beaten since
-   * the last checkpoint, or have missed a beat. Every other change is saved when it happens.
-   *
-   * @param isRepair true to visit all of them, and to save the DEAD and LEFT ones again
-   */
-  public void checkpoint(BitSet which, boolean isRepair, long nowNanos, IntConsumer visitor) {
-    // Behind the fence, a record would be ahead of its event.
-    boolean isFenced = isFenced(nowNanos);
-    shard.forEachRow(
-        row -> {
-          int session = shard.sessionOf(row);
-          int slot = session == 0 ? Slots.slotOf(shard.id(row)) : Slots.slotOfSession(session);
-          if (!which.get(slot) || shard.jobs().contains(row)) {
-            return;
-          } else if (shard.verdict(row).isOver()) {
-            if (isRepair) {
-              changed.add(shard.id(row));
-            }
-          } else if (!isFenced
-              && !shard.id(row).startsWith(ClientIds.ANONYMOUS_PREFIX)
-              && (isRepair
-                  || shard.isOverdue(row, nowNanos)
-                  || shard.hasBeatenSince(row, checkpointNanos[slot], nowNanos))) {
-            visitor.accept(row);
-          }
-        });
-    if (!isFenced) {
-      which.stream().forEach(slot -> checkpointNanos[slot] = nowNanos);
+  /** Sets how often the timing of each service is saved, unless there are very many. */
+  public void checkpointEvery(long nanos) {
+    checkpointNanos = nanos;
+  }
+
+  private void saveTimingSoon(String id) {
+    int slot = Slots.slotOf(id);
+    timingsDueNanos[slot] = Nanos.earlier(timingsDueNanos[slot], tickNanos);
+  }
+
+  /** Saves the timings that are due. Those of a large fleet take turns. */
+  private void checkpoint(long nowNanos) {
+    shard.takeEarly(this::saveTimingSoon);
+    if (shard.takeClockStep()) {
+      // The next owner would read their times of day by the new clock.
+      Arrays.fill(timingsDueNanos, nowNanos);
     }
+    BitSet due = new BitSet();
+    long room = 1 + (long) TIMINGS_PER_ROUND * listedSlots.length / shard.size();
+    for (int i = 0; i < listedSlots.length && room > 0; i++) {
+      turn = turn + 1 < listedSlots.length ? turn + 1 : 0;
+      int slot = listedSlots[turn];
+      if (nowNanos - timingsDueNanos[slot] >= 0) {
+        timingsDueNanos[slot] = nowNanos + checkpointNanos;
+        due.set(slot);
+        room--;
+      }
+    }
+    if (!due.isEmpty()) {
+      shard
+          .versions()
+          .forEachIn(
+              actions.takeDropped(saveTimings(due, nowNanos)), row -> changed.add(shard.id(row)));
+    }
+  }
+
+  /** Saves the timings of some slots now, and returns those in which this shard has services. */
+  public BitSet saveTimings(BitSet which, long nowNanos) {
+    Map<Integer, List<Timing>> timings = new TreeMap<>();
+    long clock = actions.clockAt(nowNanos);
+    long epochMillis = actions.epochMillisAt(nowNanos);
+    shard
+        .versions()
+        .forEachIn(
+            which,
+            row -> {
+              List<Timing> ofSlot =
+                  timings.computeIfAbsent(Slots.slotOf(shard.id(row)), first -> new ArrayList<>());
+              if (!shard.verdict(row).isOver()) {
+                ofSlot.add(
+                    Timing.of(
+                        shard.record(row, selfId, nowNanos, epochMillis),
+                        shard.versions().current(row, clock, nowNanos)));
+              }
+            });
+    Map<Integer, byte[]> encoded = new TreeMap<>();
+    timings.forEach((slot, own) -> encoded.put(slot, Timing.encode(own)));
+    actions.saveTimings(encoded);
+    return timings.keySet().stream().collect(BitSet::new, BitSet::set, BitSet::or);
   }
 
   /** Returns a client's record, without its last verdict. */
@@ -736,7 +857,7 @@ public final class Owner {
 
   /** Returns the connection that speaks for a client, on any node, or null. */
   public @Nullable ConnectionDetails connection(int row) {
-    return reports.connection(row);
+    return reports.senders.connection(row);
   }
 
   /** Returns whether this node has loaded a client's slot, and may publish verdicts about it. */
@@ -751,12 +872,7 @@ public final class Owner {
 
   /** Returns how many slots this node owns, in all its shards together, or 0 while it loads any. */
   public int loadedSlots() {
-    return isLoading ? 0 : loadedSlots;
-  }
-
-  /** Returns whether statements are confirmed without the store, because it does not answer. */
-  public boolean isStoreAway() {
-    return confirmations.isStoreAway();
+    return isLoading ? 0 : listedSlots.length;
   }
 
   /** Returns how many plain beats came for a foreign slot or found the queue full. */
@@ -771,45 +887,50 @@ public final class Owner {
    */
   void setSlots(BitSet which, SlotState state, boolean hasPeers, long nowNanos) {
     isShared = hasPeers;
+    which.stream()
+        .filter(slot -> slots[slot] == SlotState.FOREIGN)
+        .forEach(slot -> timingsDueNanos[slot] = nowNanos + checkpointNanos);
     which.stream().forEach(slot -> slots[slot] = state);
-    isLoading =
-        Arrays.stream(slots)
-            .anyMatch(any -> any == SlotState.LOADING || any == SlotState.INCOMPLETE);
-    shard.blind().loading(isLoading, nowNanos);
-    loadedSlots = (int) Arrays.stream(slots).filter(SlotState.OWNED::equals).count();
+    boolean isIncomplete = Arrays.asList(slots).contains(SlotState.INCOMPLETE);
+    isLoading = isIncomplete || Arrays.asList(slots).contains(SlotState.LOADING);
+    shard.blind().loading(isLoading, isIncomplete, nowNanos);
+    listedSlots =
+        IntStream.range(0, Slots.COUNT)
+            .filter(slot -> slots[slot] == SlotState.OWNED || slots[slot] == SlotState.INCOMPLETE)
+            .toArray();
     for (int left = queued.size(); left > 0; left--) {
       onDelivery(queued.remove(), nowNanos);
     }
   }
 
-  /**
-   * Drops the clients of lost slots without an event.
-   *
-   * @param isPlanned true if the next owner will wait for this node's records
-   */
-  void release(BitSet lost, boolean isPlanned, long nowNanos) {
-    confirmations.giveBack(lost::get);
-    // Behind the fence, events wait. The next owner would not see them, and publish them again.
-    if (isPlanned && !isFenced(nowNanos)) {
-      publishAndSave(nowNanos);
-    } else {
-      verdicts.removeIf(change -> isIn(lost, change.id()));
+  /** Saves the timings of lost slots, and drops their clients without an event. */
+  void release(BitSet lost, long nowNanos) {
+    saveChanges(nowNanos);
+    // What is left waits behind the fence. The next owner may have heard more meanwhile.
+    verdicts.removeIf(change -> isIn(lost, change.id()));
+    for (var statement : List.copyOf(unsavedStatements.entrySet())) {
+      if (isIn(lost, statement.getValue())) {
+        unsavedStatements.remove(statement.getKey());
+
+        precedence.forget(statement.getValue());
+
+        answerStatement(statement.getKey(), Status.NOT_NOW);
+      }
+    }
+    if (!isFenced(nowNanos)) {
+      saveTimings(lost, nowNanos);
     }
     shard.forEachRow(
         row -> {
-          if (!isIn(lost, shard.id(row))) {
-            return;
+          if (isIn(lost, shard.id(row))) {
+            if (!reports.runs.takeJobReports(shard.id(row)).isEmpty()) {
+              // These runs are lost. If the slot comes back, their repeats are news.
+              precedence.forget(shard.id(row));
+            }
+            shard.drop(row);
           }
-          // Failed checks keep a DEAD client listed for longer than its record is stored.
-          if (isPlanned && (shard.isOverdue(row, nowNanos) || shard.isDeadAndChecked(row))) {
-            save(row, 0, nowNanos);
-          }
-          if (!reports.takeJobReports(shard.id(row)).isEmpty()) {
-            // These runs are lost. If the slot comes back, their repeats are news.
-            precedence.forget(shard.id(row));
-          }
-          shard.drop(row);
         });
+    failures.keySet().removeIf(id -> isIn(lost, id));
     setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);
   }
 
@@ -830,7 +951,7 @@ public final class Owner {
   void loadJob(String id, ToLongFunction<ClientRecord> returnNanos, long nowNanos) {
     if (slots[Slots.slotOf(id)] == SlotState.FOREIGN) {
       return;
-    } else if (reports.hasJobReports(id)) {
+    } else if (reports.runs.hasJobReports(id)) {
       // The fence holds back a run that is later than anything that the facts have.
       jobsToLoad.add(id);
       return;
@@ -843,10 +964,14 @@ public final class Owner {
       saveChanges(nowNanos);
     } else if (record != null && (row == Shard.NONE || isJob || record.verdict() != Verdict.LEFT)) {
       if (row != Shard.NONE) {
-        verdicts.removeIf(change -> change.id().equals(id));
-        shard.drop(row);
+        removeState(row);
+        drop(row);
       }
-      restore(record, null, returnNanos.applyAsLong(record), nowNanos);
+      if (restore(record, returnNanos, nowNanos) == Shard.NONE
+          && record.verdict() == Verdict.DEAD) {
+        actions.onJobEvicted(id);
+      }
+      saveChanges(nowNanos);
     }
   }
 
@@ -856,71 +981,126 @@ public final class Owner {
   }
 
   /**
-   * Lists a client from its record, unless it is listed already.
+   * Lists a service as the disks have it, unless this owner knows a later version. That is no event
+   * either.
    *
-   * @param published the client's last verdict in the history, if the record has a newer one
-   * @param returnNanos the time that the client needs to reach this node
+   * @param returnNanos gives the time that the service needs to reach this node
    */
-  void restore(ClientRecord record, @Nullable Verdict published, long returnNanos, long nowNanos) {
-    ClientSpec spec = record.spec();
-    int known = shard.rowOf(spec.id());
-    // The broker may have taken the id before the node with this record on its disk had started.
-    // A job removes the record of a service, so one that is there has followed a retired job.
-    if ((record.isOfOtherSender() && reports.isViaBroker(known))
-        || (!spec.isJob() && isRetiredJob(known) && !changed.contains(spec.id()))) {
-      shard.drop(known);
-    }
-    boolean wasListed = shard.rowOf(spec.id()) != Shard.NONE;
-    long epochMillis = actions.epochMillisAt(nowNanos);
-    if (slots[Slots.slotOf(spec.id())] == SlotState.FOREIGN) {
+  void loadService(
+      ServiceState state,
+      @Nullable Timing timing,
+      ToLongFunction<ClientRecord> returnNanos,
+      long nowNanos) {
+    String id = state.id();
+    ClientRecord record = state.record();
+    int row = shard.rowOf(id);
+    if (slots[Slots.slotOf(id)] == SlotState.FOREIGN || (record == null && !isNamedService(row))) {
       return;
-    }
-    // Round down, so that no job ends early.
-    int row = shard.restore(record, returnNanos, nowNanos, epochMillis - 1);
-    if (row == Shard.NONE) {
-      if (spec.isJob() && record.verdict() == Verdict.DEAD) {
-        actions.onJobEvicted(spec.id());
+    } else if (row != Shard.NONE && shard.jobs().contains(row) && !isRetiredJob(row)) {
+      removals.add(new ServiceState(id, null, state.version(), state.failure()));
+    } else if (!isNamedService(row) || replaces(state, row, nowNanos)) {
+      drop(row);
+      if (record != null) {
+        restoreService(record, state.version(), timing, returnNanos, nowNanos);
       }
-      return;
     }
-    PastVerdict last = record.last();
-    if (!wasListed && published != null) {
-      Evidence evidence = last == null ? Evidence.BEAT : last.evidence();
-      String reason =
-          last == null
-              ? "node " + record.home() + " decided this before it was lost"
-              : last.reason();
-      actions.publish(
-          new VerdictChange(
-              spec.id(),
-              published,
-              record.verdict(),
-              evidence,
-              Evidence.SILENCE,
-              0,
-              reason,
-              nowNanos),
-          spec.incarnation(),
-          false,
-          nowNanos);
-    }
-    actions.onRestored(record, wasListed);
-    if (!wasListed) {
-      long ageNanos = Math.max(0, epochMillis - record.statedEpochMillis());
-      ageNanos = Math.min(ageNanos, Router.AGE_NANOS_MAX / MILLI) * MILLI;
-      if (ageNanos < Router.AGE_NANOS_MAX) {
-        precedence.onRestored(spec.id(), nowNanos - ageNanos);
-      } else if (record.verdict() == Verdict.DEAD
-          && last != null
-          && epochMillis - last.atEpochMillis() < Router.AGE_NANOS_MAX / MILLI) {
-        precedence.onDeath(
-            spec.id(), nowNanos - Math.max(0, epochMillis - last.atEpochMillis()) * MILLI);
-      }
-      if (record.isOver()) {
-        // The record must expire together with the row. One from a disk has no expiry yet.
-        changed.add(spec.id());
-      }
+    if (state.failure() != 0 && isNamedService(shard.rowOf(id))) {
+      failures.put(id, state.failure());
     }
     saveChanges(nowNanos);
+  }
+
+  /**
+   * Compares a stored state with a listed one. If only beats refute it, the disks must learn that.
+   */
+  private boolean replaces(ServiceState state, int row, long nowNanos) {
+    ClientRecord stored = state.record();
+    long lead = state.version() - version(row, nowNanos);
+    if (lead >= 0) {
+      return lead > 0 || stored == null;
+    }
+    ClientRecord own = record(row, nowNanos);
+    if (stored != null && !own.isOver() && isEndOf(stored, own.spec().session(), own.sequence())) {
+      return true;
+    } else if (stored == null
+        || !stored.spec().equals(own.spec())
+        || stored.quietUntilEpochMillis() != 0
+        || !(stored.isPublishedAlive() && own.isPublishedAlive())) {
+      changed.add(state.id());
+    }
+    return false;
+  }
+
+  /** Whether a record shows a goodbye or a failure that was sent after a datagram. */
+  private static boolean isEndOf(ClientRecord record, int session, int sequence) {
+    return record.isOver()
+        && session != 0
+        && session == record.spec().session()
+        && sequence != 0
+        && sequence <= record.sequence();
+  }
+
+  private void restoreService(
+      ClientRecord record,
+      long version,
+      @Nullable Timing timing,
+      ToLongFunction<ClientRecord> returnNanos,
+      long nowNanos) {
+    Timing latest =
+        timing == null || record.isOver() ? null : Timing.merge(Timing.of(record, version), timing);
+    int row = restore(latest == null ? record : latest.applyTo(record), returnNanos, nowNanos);
+    if (row == Shard.NONE) {
+      if (record.verdict() != Verdict.LEFT) {
+        actions.onNoRoom(record.spec().id());
+      }
+      return;
+    }
+    shard
+        .versions()
+        .set(
+            row,
+            latest == null
+                ? version
+                : ServiceState.version(ServiceState.clockOf(latest.version()), record.verdict()));
+    if (timing != null
+        && record.verdict() == Verdict.LEFT
+        && ServiceState.clockOf(timing.version() - version) > SKEW_MICROS
+        && !isEndOf(record, timing.session(), timing.sequence())) {
+      // It has come back at a node that knew of no goodbye, so its death must not go unnoticed.
+      shard.onLateBeat(row, -1, 0, nowNanos);
+      shard.versions().onReport(row, ServiceState.clockOf(timing.version()) - SKEW_MICROS);
+    }
+  }
+
+  private void drop(int row) {
+    if (row != Shard.NONE) {
+      String id = shard.id(row);
+      verdicts.removeIf(change -> change.id().equals(id));
+      failures.remove(id);
+      shard.drop(row);
+    }
+  }
+
+  /** Lists a client, and returns its row unless the shard is full. */
+  private int restore(
+      ClientRecord record, ToLongFunction<ClientRecord> returnNanos, long nowNanos) {
+    long epochMillis = actions.epochMillisAt(nowNanos);
+    isRestoring = true;
+    // Round down, so that no job ends early.
+    int row = shard.restore(record, returnNanos.applyAsLong(record), nowNanos, epochMillis - 1);
+    isRestoring = false;
+    if (row != Shard.NONE) {
+      actions.onRestored(record);
+      PastVerdict last = record.last();
+      long statedNanos = ClientRecord.nanosSince(record.statedEpochMillis(), epochMillis);
+      long decidedNanos =
+          ClientRecord.nanosSince(last == null ? 0 : last.atEpochMillis(), epochMillis);
+      if (statedNanos < Router.AGE_NANOS_MAX) {
+        precedence.onRestored(record.spec().id(), nowNanos - statedNanos);
+      } else if (record.verdict() == Verdict.DEAD && decidedNanos < Router.AGE_NANOS_MAX) {
+        precedence.onDeath(record.spec().id(), nowNanos - decidedNanos);
+      }
+    }
+    return row;
   }
 }

@@ -25,37 +25,42 @@ final class Precedence {
 
   private static final int ENTRIES_MAX = 1 << 15;
 
-  /** The steps of a run, ordered by how bad it is to lose them. The worst comes last. */
-  private static final List<Step> BY_GRAVITY =
-      List.of(Step.LOG, Step.START, Step.SUCCESS, Step.FAILURE);
-
-  /** How much a report may change. */
-  enum Weight {
-    /** A plain beat ends neither a statement nor a death that may be newer. */
+  /** How bad it is to lose a report. The gravest comes last. */
+  enum Gravity {
+    /** The next beat makes up for it. */
     BEAT,
-    /** A job's run must be newer than its last one. It may end a death, which its delay caused. */
-    RUN,
-    /** Other statements must be newer than the client's last beat, too. */
-    STATEMENT
+    /** A registration, an announced silence, a goodbye, or the log of a run. */
+    CHANGE,
+    START,
+    SUCCESS,
+    FAILURE;
+
+    static Gravity of(Step step) {
+      return switch (step) {
+        case LOG -> CHANGE;
+        case START -> START;
+        case SUCCESS -> SUCCESS;
+        case FAILURE -> FAILURE;
+      };
+    }
   }
 
   /**
    * A statement, or a death by silence.
    *
    * @param source the statement's connection or session, whose reports are in order; or null
-   * @param step what a job has reported; or null
+   * @param gravity null for a death, which any report but an old beat may end
    * @param origin the node that read the statement; empty if unknown
    * @param earliestNanos the earliest time at which the statement may have been sent
    */
   private record Entry(
       long atNanos,
-      boolean isStatement,
       @Nullable Object source,
-      @Nullable Step step,
+      @Nullable Gravity gravity,
       String origin,
       long earliestNanos) {
     Entry(long atNanos, boolean isStatement) {
-      this(atNanos, isStatement, null, null, "", atNanos);
+      this(atNanos, null, isStatement ? Gravity.FAILURE : null, "", atNanos);
     }
   }
 
@@ -69,18 +74,13 @@ final class Precedence {
   /** Stands in for the entries that did not fit. */
   private @Nullable Entry evicted;
 
-  void onStatement(String id, Delivery statement) {
-    onStatement(id, statement, null);
-  }
-
-  void onStatement(String id, Delivery statement, @Nullable Step step) {
+  void onStatement(String id, Delivery statement, Gravity gravity) {
     put(
         id,
         new Entry(
             statement.readNanos(),
-            true,
             source(statement),
-            step,
+            gravity,
             statement.origin(),
             statement.earliestNanos()));
   }
@@ -132,39 +132,42 @@ final class Precedence {
     return from instanceof Sender.Connected ? List.of(delivery.origin(), from) : null;
   }
 
-  /** Whether a report may be older than the client's last statement or death. */
-  boolean mayPredateStatement(String id, Delivery delivery, Weight weight) {
-    Entry entry = entries.getOrDefault(id, evicted);
-    return entry != null
-        && delivery.earliestNanos() - entry.atNanos < 0
-        && (entry.isStatement || weight == Weight.BEAT)
-        && (entry.source == null || !entry.source.equals(source(delivery)));
-  }
-
   /**
-   * Whether another node read a job's last report while this one may have waited in a stall. {@link
-   * #LATE_NANOS} gives no leeway here, because that node may have confirmed its report.
+   * The one comparison of reports. A report counts if it follows what the owner knows, because both
+   * came over one connection or session, or because it was sent later. If both have waited in the
+   * same stall, the graver one wins. Any other is not confirmed, so its sender repeats it. It must
+   * not undo what another node has confirmed meanwhile, which may have been its own repeat.
+   *
+   * @param silenceNanos since the client's last beat or run, or {@code Shard.SILENCE_UNKNOWN}
+   * @param isBeating whether that beat is later than the client's last statement or death
+   * @param followsBeats whether the report has come the same way as that beat
    */
-  boolean isOvertaken(String id, Delivery delivery) {
-    Entry last = entries.get(id);
-    return last != null
-        && last.step != null
-        && !last.origin.equals(delivery.origin())
-        && delivery.waitedNanos() > StallWatch.STALL_NANOS
-        && delivery.earliestNanos() - last.atNanos < 0;
-  }
-
-  /**
-   * Whether a job's report counts although it may be older than the last one. Reports that have
-   * waited in the same stall have no known order. So a result still ends a start, and a failure
-   * still follows a success. A report that may have waited since before that stall does not count.
-   */
-  boolean outranksLastStep(String id, Delivery delivery, Step step) {
-    Entry last = entries.get(id);
-    return last != null
-        && last.step != null
-        && BY_GRAVITY.indexOf(step) > BY_GRAVITY.indexOf(last.step)
-        && last.earliestNanos - delivery.earliestNanos() <= LATE_NANOS;
+  boolean isOutdated(
+      String id,
+      Delivery report,
+      Gravity gravity,
+      long silenceNanos,
+      boolean isBeating,
+      boolean followsBeats,
+      long nowNanos) {
+    Entry last = entries.getOrDefault(id, evicted);
+    boolean isBeat = gravity == Gravity.BEAT;
+    boolean isOvertaken =
+        !isBeat && !followsBeats && mayPredateBeat(report, silenceNanos, nowNanos);
+    if (last == null
+        || report.earliestNanos() - last.atNanos >= 0
+        || (last.source != null && last.source.equals(source(report)))) {
+      return isOvertaken;
+    } else if (last.gravity == null || isBeat) {
+      return isOvertaken || (isBeat && !isBeating);
+    }
+    boolean isFromOtherStall =
+        report.waitedNanos() > StallWatch.STALL_NANOS && !last.origin.equals(report.origin());
+    boolean isGraver =
+        gravity.compareTo(last.gravity) > 0
+            && last.earliestNanos - report.earliestNanos() <= LATE_NANOS;
+    return (isFromOtherStall && !(isBeating && followsBeats))
+        || (!isGraver && (isOvertaken || !isBeating));
   }
 
   /** Whether a report may be older than a beat that arrived this long ago. */
@@ -175,7 +178,13 @@ final class Precedence {
   /** Returns the time since a client's last statement, or -1 if it made none lately. */
   long statementAgeNanos(String id, long nowNanos) {
     Entry entry = entries.get(id);
-    return entry != null && entry.isStatement ? Math.max(0, nowNanos - entry.atNanos) : -1;
+    return entry != null && entry.gravity != null ? Math.max(0, nowNanos - entry.atNanos) : -1;
+  }
+
+  /** Whether this is the last statement that a client's owner has accepted. */
+  boolean isLast(String id, Delivery delivery) {
+    Entry last = entries.get(id);
+    return last != null && last.gravity != null && last.atNanos == delivery.readNanos();
   }
 
   void expire(long nowNanos) {

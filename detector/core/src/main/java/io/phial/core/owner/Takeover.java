@@ -4,7 +4,6 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
-import io.phial.core.blind.BlindPeriods;
 import io.phial.core.limits.PhaseSpreader;
 import io.phial.core.owner.Owner.SlotState;
 import io.phial.core.placement.Slots;
@@ -15,7 +14,8 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.routing.Router;
 import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.ServiceState;
+import io.phial.core.saved.Timing;
 import io.phial.membership.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Not thread-safe; use the {@link Router}'s thread or lock.
  */
 public final class Takeover {
-  /** A node that has not saved by then hangs or has no store. */
+  /** A node that has not saved by then hangs, or cannot reach the store. */
   private static final long HANDOVER_NANOS_MAX = 3 * SECOND;
 
   /** After this long, a failed read no longer keeps the slots' reports waiting. */
@@ -59,57 +59,55 @@ public final class Takeover {
     void run(int shard, ObjLongConsumer<Owner> task);
 
     /**
-     * Fetches the facts of the other nodes and calls {@link #onJobs}. Then reads the records of
-     * some slots, and calls {@link #onRecords} or {@link #onReadFailed}.
+     * Compares this node's rows with those of the others, and calls {@link #onJobs}. Then calls
+     * {@link #onServices} for a few slots at a time, and last {@link #onReadEnded}.
+     *
+     * @param isFirst false if the slots are listed already, so that they need no timings
      */
-    void read(long load, BitSet slots);
+    void read(long load, BitSet slots, boolean isFirst);
 
     /**
-     * Waits until the shards have run their tasks and the store has all changes to clients that
-     * this node does not own. Then calls {@link #onHandedOver}.
+     * Waits until the shards have run their tasks and the store has their timings. Then calls
+     * {@link #onHandedOver}.
      */
     void handOver(Delivery request);
   }
 
   /**
-   * The last event about a client.
+   * The services of some slots.
    *
-   * @param judge the node that decided it
+   * @param timings by {@link Timing#idHash}
+   * @param isComplete false if a running node that has not answered may have later states
    */
-  public record LastEvent(String judge, PastVerdict verdict) {}
+  public record Page(
+      BitSet slots, List<ServiceState> states, Map<Long, Timing> timings, boolean isComplete) {}
 
   /** How the records of one load came to this node. */
-  private record Source(
-      @Nullable View before,
-      Set<String> running,
-      long outageNanos,
-      long spreadNanos,
-      long joinedNanos) {
-    /** Whether a node had the right to judge a client after this record was saved. */
-    boolean wasOwner(String node, ClientRecord stored) {
-      return node.equals(stored.home())
-          || (before != null && before.owner(Slots.slotOf(stored.spec().id())).id().equals(node));
-    }
+  private record Source(@Nullable View before, long outageNanos, long spreadNanos) {
 
     /**
      * Returns the time that a client needs from now to reach this node. It has been looking for
      * another node since its owner failed, or since its record shows it silent.
      */
-    long returnNanos(ClientRecord stored, BlindPeriods blind, long epochMillis) {
+    long returnNanos(ClientRecord stored, Owner owner, long nowNanos) {
       long usedNanos = outageNanos;
       if (stored.spec().isJob()) {
         // In a planned move, a report only has to follow its slot.
         usedNanos = outageNanos == 0 && before != null ? Long.MAX_VALUE : outageNanos;
       } else if (stored.verdict() != Verdict.ALIVE && stored.lastSeenEpochMillis() > 0) {
-        long silenceNanos = ClientRecord.nanosSince(stored.lastSeenEpochMillis(), epochMillis);
+        long silenceNanos =
+            ClientRecord.nanosSince(stored.lastSeenEpochMillis(), owner.epochMillisAt(nowNanos));
         usedNanos = Math.max(usedNanos, silenceNanos - stored.spec().intervalNanos());
       }
-      return blind.failoverNanos(usedNanos) + PhaseSpreader.ofId(stored.spec().id(), spreadNanos);
+      return owner.shard().blind().failoverNanos(usedNanos)
+          + PhaseSpreader.ofId(stored.spec().id(), spreadNanos);
     }
   }
 
   private static final class Load {
+    /** Those that are not complete yet. */
     final BitSet slots;
+
     final Set<String> awaited = new TreeSet<>();
     final Set<String> asked = new HashSet<>();
     @Nullable View before;
@@ -118,16 +116,14 @@ public final class Takeover {
     long epoch;
     boolean isReading;
 
-    /** The nodes of the view that moved the slots. Any other may have dropped its last events. */
-    Set<String> nodes = Set.of();
-
     /** For how long the slots' owners had been silent; 0 unless all have died or keep pausing. */
     long outageNanos;
 
-    /** False if the slots' clients are listed, and other nodes may only have added some. */
+    /** False if the slots' clients are listed, and other nodes may have later states. */
     boolean isFirst = true;
 
     boolean hasJobs;
+    int services;
 
     Load(BitSet slots, long nowNanos) {
       this.slots = slots;
@@ -143,10 +139,12 @@ public final class Takeover {
   private final Actions actions;
   private final Map<Long, Load> loads = new LinkedHashMap<>();
   private final List<Delivery> earlyRequests = new ArrayList<>();
+
+  /** The slots for which states of other nodes have arrived since they were read. */
+  private final BitSet outdated = new BitSet();
+
   private BitSet owned = new BitSet();
   private @Nullable View view;
-  private boolean isHandoverLate;
-  private long joinedNanos;
   private long lastLoad;
   private long releasedEpoch = -1;
 
@@ -167,13 +165,12 @@ public final class Takeover {
   public void onView(View next, long nowNanos) {
     View before = view;
     view = next;
-    joinedNanos = before == null ? nowNanos : joinedNanos;
     BitSet now = new BitSet();
     IntStream.range(0, Slots.COUNT)
         .filter(slot -> next.owner(slot).id().equals(selfId))
         .forEach(now::set);
     BitSet gained = without(now, owned);
-    release(without(owned, now), staysWith(next, selfId));
+    release(without(owned, now));
     owned = now;
     setSlots(gained, SlotState.LOADING);
     // First, because the router forgets an UNREACHABLE node that the view has dropped.
@@ -184,13 +181,11 @@ public final class Takeover {
       loads.put(++lastLoad, load);
       load.outageNanos = outageNanos;
       load.before = before;
-      load.nodes = ids(next);
       load.awaited.addAll(possibleOwners(gained, before, next));
       load.epoch = next.epoch();
     }
     List<Delivery> early = List.copyOf(earlyRequests);
     earlyRequests.clear();
-    eachOwner((owner, atNanos) -> owner.viewOutdated(false));
     early.forEach(this::onHandoverRequest);
     onTick(nowNanos);
   }
@@ -198,10 +193,6 @@ public final class Takeover {
   /** Returns false if a view drops a node because it was DEAD or LEFT. */
   private boolean staysWith(View next, String node) {
     return next.contains(node) || router.isPausing(node);
-  }
-
-  private static Set<String> ids(View view) {
-    return view.nodes().stream().map(NodeInfo::id).collect(Collectors.toSet());
   }
 
   private long outageNanos(BitSet gained, @Nullable View before, View next) {
@@ -245,43 +236,46 @@ public final class Takeover {
     for (String node : List.copyOf(load.awaited)) {
       if (router.isListed(node) && load.asked.add(node)) {
         router.ask(
-            node, new Report.Handover(load.epoch), reply -> onAnswer(load, node, reply), nowNanos);
+            node, new Report.Handover(load.epoch), reply -> load.awaited.remove(node), nowNanos);
       }
     }
   }
 
-  private void onAnswer(Load load, String node, Reply reply) {
-    load.awaited.remove(node);
-    // The read has not waited for this node, so it may lack the clients that came there last.
-    isHandoverLate |= load.isReading && reply instanceof Reply.Applied;
-  }
-
-  /** Drops all clients without events or writes, because other nodes judge them now. */
+  /** Drops all clients without events, because other nodes judge them now. */
   public void releaseAll() {
-    release(owned, false);
+    release(owned);
     owned = new BitSet();
     releasedEpoch = view == null ? releasedEpoch : view.epoch();
     view = null;
   }
 
-  private void release(BitSet lost, boolean isPlanned) {
+  private void release(BitSet lost) {
     if (!lost.isEmpty()) {
+      outdated.andNot(lost);
       loads.values().forEach(load -> load.slots.andNot(lost));
       loads.values().removeIf(load -> load.slots.isEmpty());
-      eachOwner((owner, nowNanos) -> owner.release(lost, isPlanned, nowNanos));
+      eachOwner((owner, nowNanos) -> owner.release(lost, nowNanos));
     }
   }
 
-  /** Reads the records of this node's slots again, because other nodes may have added some. */
-  public void reload(long nowNanos) {
-    if (!owned.isEmpty()
-        && loads.values().stream().allMatch(load -> load.isFirst || load.isReading)) {
-      Load load = new Load((BitSet) owned.clone(), nowNanos);
-      load.isFirst = false;
-      // Until then, a client that is not found may still exist.
-      setSlots(withoutFirstLoads(owned), SlotState.INCOMPLETE);
-      loads.put(++lastLoad, load);
+  /** Reads some slots again, if this node owns them, because states of other nodes have arrived. */
+  public void onServicesChanged(BitSet slots) {
+    outdated.or(slots);
+    outdated.and(owned);
+  }
+
+  /** Drops all clients and loads them again, because some may have been removed long ago. */
+  public void reloadAll(long nowNanos) {
+    View current = view;
+    releaseAll();
+    if (current != null) {
+      onView(current, nowNanos);
     }
+  }
+
+  /** Gives clients time to find a cluster that restarted this long ago. */
+  public void onClusterRestart(long agoNanos) {
+    eachOwner((owner, nowNanos) -> owner.shard().blind().onClusterRestart(agoNanos, nowNanos));
   }
 
   /** Handles another node's {@link Report.Handover}. It waits until this node has that view. */
@@ -291,7 +285,6 @@ public final class Takeover {
     } else {
       earlyRequests.removeIf(earlier -> earlier.origin().equals(request.origin()));
       earlyRequests.add(request);
-      eachOwner((owner, nowNanos) -> owner.viewOutdated(true));
     }
   }
 
@@ -302,9 +295,13 @@ public final class Takeover {
 
   /** Starts the reads that are due. Call it after each {@link Router#flush}. */
   public void onTick(long nowNanos) {
-    if (isHandoverLate) {
-      isHandoverLate = false;
-      reload(nowNanos);
+    if (!outdated.isEmpty() && loads.values().stream().allMatch(load -> load.isFirst)) {
+      Load again = new Load((BitSet) outdated.clone(), nowNanos);
+      again.isFirst = false;
+      loads.values().forEach(first -> again.slots.andNot(first.slots));
+      if (!again.slots.isEmpty()) {
+        loads.put(++lastLoad, again);
+      }
     }
     loads.forEach(
         (number, load) -> {
@@ -314,20 +311,23 @@ public final class Takeover {
           }
           if (!load.isReading && nowNanos - load.readAtNanos >= 0) {
             load.isReading = true;
-            actions.read(number, (BitSet) load.slots.clone());
+            outdated.andNot(load.slots);
+            actions.read(number, (BitSet) load.slots.clone(), load.isFirst);
           }
         });
   }
 
   /** Returns whether no slot waits for its records. */
   public boolean isIdle() {
-    return loads.isEmpty();
+    return loads.isEmpty() && outdated.isEmpty();
   }
 
-  /** Completes a failed {@link Actions#read}, which is then repeated. */
-  public void onReadFailed(long number, long nowNanos) {
+  /** Ends an {@link Actions#read}. It is repeated for the slots that are not complete. */
+  public void onReadEnded(long number, long nowNanos) {
     Load load = loads.get(number);
-    if (load != null) {
+    if (load != null && load.slots.isEmpty()) {
+      loads.remove(number);
+    } else if (load != null) {
       load.isReading = false;
       load.readAtNanos = nowNanos + RETRY_NANOS;
       if (load.isFirst && nowNanos - load.startNanos >= LOAD_NANOS_MAX) {
@@ -336,21 +336,18 @@ public final class Takeover {
     }
   }
 
-  /** Lists the jobs of a load from the facts, which needs no store. */
+  /** Lists the jobs of a load from the facts. */
   public void onJobs(long number, Function<BitSet, List<String>> jobsInSlots) {
     Load load = loads.get(number);
     if (load != null && load.isFirst && !load.hasJobs) {
       load.hasJobs = true;
       List<String> ids = jobsInSlots.apply(load.slots);
       Source source = source(load, ids.size());
-      eachId(
+      each(
           ids,
+          id -> id,
           (owner, id, nowNanos) ->
-              owner.loadJob(
-                  id,
-                  job ->
-                      source.returnNanos(job, owner.shard().blind(), owner.epochMillisAt(nowNanos)),
-                  nowNanos));
+              owner.loadJob(id, job -> source.returnNanos(job, owner, nowNanos), nowNanos));
     }
   }
 
@@ -360,23 +357,26 @@ public final class Takeover {
     loads.values().stream()
         .filter(load -> load.isFirst && !load.hasJobs)
         .forEach(load -> listed.andNot(load.slots));
-    eachId(ids.stream().filter(id -> listed.get(Slots.slotOf(id))).toList(), Owner::reloadJob);
+    each(
+        ids.stream().filter(id -> listed.get(Slots.slotOf(id))).toList(),
+        id -> id,
+        Owner::reloadJob);
   }
 
-  private interface ClientTask {
-    void run(Owner owner, String id, long nowNanos);
+  private interface ClientTask<T> {
+    void run(Owner owner, T client, long nowNanos);
   }
 
-  private void eachId(List<String> ids, ClientTask task) {
-    ids.stream()
-        .collect(Collectors.groupingBy(id -> Slots.slotOf(id) % shards))
+  private <T> void each(List<T> clients, Function<T, String> idOf, ClientTask<T> task) {
+    clients.stream()
+        .collect(Collectors.groupingBy(one -> Slots.slotOf(idOf.apply(one)) % shards))
         .forEach(
             (shard, all) -> {
               for (int from = 0; from < all.size(); from += RECORDS_PER_TASK) {
-                List<String> part =
-                    all.subList(from, Math.min(all.size(), from + RECORDS_PER_TASK));
+                List<T> part = all.subList(from, Math.min(all.size(), from + RECORDS_PER_TASK));
                 actions.run(
-                    shard, (owner, nowNanos) -> part.forEach(id -> task.run(owner, id, nowNanos)));
+                    shard,
+                    (owner, nowNanos) -> part.forEach(one -> task.run(owner, one, nowNanos)));
               }
             });
   }
@@ -384,128 +384,35 @@ public final class Takeover {
   private Source source(Load load, int records) {
     return new Source(
         load.before,
-        router.peers().stream()
-            .filter(node -> !load.isFirst || load.nodes.contains(node))
-            .collect(Collectors.toSet()),
         load.outageNanos,
-        spreadNanos / SPREAD_RECORDS * Math.min(records, SPREAD_RECORDS),
-        joinedNanos);
+        spreadNanos / SPREAD_RECORDS * Math.min(records, SPREAD_RECORDS));
   }
 
-  /** Groups records for {@link #onRecords}. Thread-safe, because it can take long. */
-  public Map<Integer, List<ClientRecord>> byShard(List<ClientRecord> records) {
-    return records.stream()
-        .collect(Collectors.groupingBy(record -> Slots.slotOf(record.spec().id()) % shards));
-  }
-
-  /**
-   * Completes {@link Actions#read}.
-   *
-   * @param byShard the records, {@linkplain #byShard grouped}
-   * @param events the last event of each client, as far as this node remembers
-   */
-  public void onRecords(
-      long number, Map<Integer, List<ClientRecord>> byShard, Map<String, LastEvent> events) {
-    Load load = loads.remove(number);
+  /** Lists the services of some slots of a load, and then applies the reports that have waited. */
+  public void onServices(long number, Page page) {
+    Load load = loads.get(number);
     if (load == null) {
       return;
     }
-    int count = byShard.values().stream().mapToInt(List::size).sum();
-    Source source = source(load, count);
-    // While a first load is pending, an earlier read could hide its newer records.
-    load.slots.and(withoutFirstLoads(owned));
-    byShard.forEach(
-        (shard, all) -> {
-          for (int from = 0; from < all.size(); from += RECORDS_PER_TASK) {
-            List<ClientRecord> part =
-                all.subList(from, Math.min(all.size(), from + RECORDS_PER_TASK));
-            actions.run(
-                shard,
-                (owner, nowNanos) ->
-                    part.stream()
-                        .filter(record -> load.slots.get(Slots.slotOf(record.spec().id())))
-                        .forEach(
-                            record ->
-                                restore(
-                                    owner,
-                                    record,
-                                    events.get(record.spec().id()),
-                                    source,
-                                    nowNanos)));
-          }
-        });
-    events.forEach((id, event) -> restoreMissing(load, id, event.verdict));
-    setSlots(load.slots, SlotState.OWNED);
-  }
-
-  /** The first verdict about an expected client may have reached the history, but not the store. */
-  private void restoreMissing(Load load, String id, PastVerdict last) {
-    if (last.verdict() == Verdict.DEAD && load.slots.get(Slots.slotOf(id))) {
-      actions.run(
-          Slots.slotOf(id) % shards,
-          (owner, nowNanos) -> {
-            if (owner.epochMillisAt(nowNanos) - last.atEpochMillis()
-                < Router.AGE_NANOS_MAX / MILLI) {
-              owner.restoreMissing(id, nowNanos);
-            }
-          });
+    BitSet slots = (BitSet) page.slots.clone();
+    slots.and(load.slots);
+    load.services = Math.max(load.services, page.states.size());
+    Source source = source(load, load.services);
+    each(
+        page.states.stream().filter(state -> slots.get(Slots.slotOf(state.id()))).toList(),
+        ServiceState::id,
+        (owner, state, nowNanos) ->
+            owner.loadService(
+                state,
+                page.timings.get(Slots.hash64(state.id())),
+                record -> source.returnNanos(record, owner, nowNanos),
+                nowNanos));
+    if (load.isFirst) {
+      setSlots(slots, page.isComplete ? SlotState.OWNED : SlotState.INCOMPLETE);
     }
-  }
-
-  /**
-   * A verdict goes to the store and to the history separately, and its owner may have died in
-   * between. The newer of the two counts, so that it is published once.
-   */
-  private void restore(
-      Owner owner, ClientRecord stored, @Nullable LastEvent event, Source source, long nowNanos) {
-    Verdict verdict = stored.verdict();
-    long statedMillis = stored.statedEpochMillis();
-    PastVerdict last = stored.last();
-    long epochMillis = owner.epochMillisAt(nowNanos);
-    // This node may not remember the events from before its start.
-    boolean mustBeLogged =
-        verdict.isOver()
-            && stored.changedEpochMillis() <= epochMillis
-            && ClientRecord.nanosSince(stored.changedEpochMillis(), epochMillis)
-                < Math.min(nowNanos - source.joinedNanos, Router.AGE_NANOS_MAX);
-    Verdict unlogged = mustBeLogged ? Verdict.UNKNOWN : verdict;
-    Verdict published = event == null ? unlogged : event.verdict.verdict();
-    boolean isEventNewer =
-        event != null && event.verdict.atEpochMillis() > stored.changedEpochMillis();
-    if (isEventNewer
-        && event != null
-        && source.wasOwner(event.judge, stored)
-        && published != verdict
-        && mayFollow(verdict, published)) {
-      verdict = published;
-      last = event.verdict.after(last);
-      // It may come from a goodbye or a failure, which the client is still repeating.
-      statedMillis = verdict.isOver() ? event.verdict.atEpochMillis() : statedMillis;
+    if (page.isComplete) {
+      load.slots.andNot(slots);
     }
-    // A running owner has published it, even if this node is behind with the history.
-    boolean isUnpublished =
-        !source.running.contains(stored.home())
-            && !isEventNewer
-            && published != verdict
-            && verdict != Verdict.UNKNOWN;
-    long returnNanos = source.returnNanos(stored, owner.shard().blind(), epochMillis);
-    ClientRecord record = stored.with(verdict, last, statedMillis);
-    owner.restore(record, isUnpublished ? published : null, returnNanos, nowNanos);
-  }
-
-  /** A minority may have gone on suspecting a client whose end the others know. */
-  private static boolean mayFollow(Verdict stored, Verdict published) {
-    return switch (published) {
-      case ALIVE, LEFT -> true;
-      case SUSPECT, DEAD -> !stored.isOver();
-      case UNKNOWN -> false;
-    };
-  }
-
-  private BitSet withoutFirstLoads(BitSet slots) {
-    BitSet rest = (BitSet) slots.clone();
-    loads.values().stream().filter(load -> load.isFirst).forEach(load -> rest.andNot(load.slots));
-    return rest;
   }
 
   private void setSlots(BitSet slots, SlotState state) {

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -194,17 +195,11 @@ public final class Router {
 
   /**
    * Stops routing until the next view, because this node was declared dead. Its clients have gone
-   * elsewhere meanwhile, so the requests that it kept would be old news. A connection that no owner
-   * has confirmed is refused, or its client would think that it is watched.
+   * elsewhere meanwhile, so the requests that it kept would be old news.
    */
   public void onOwnDeath(long nowNanos) {
     view = null;
-    for (Sender unconfirmed : List.copyOf(openings.keySet())) {
-      RoutedConnection connection = connections.of(unconfirmed);
-      if (connection != null) {
-        refuse(connection, STARTING, nowNanos);
-      }
-    }
+    refuseAll(List.copyOf(openings.keySet()), STARTING, nowNanos);
     requests.values().forEach(request -> request.answer(STARTING));
     requests.clear();
     openings.clear();
@@ -509,12 +504,16 @@ public final class Router {
   /** Sends the requests that no owner has, in their order, and ends those that took too long. */
   private void retry(long nowNanos) {
     retryNanos = nowNanos + RETRY_NANOS;
+    List<Sender> unconfirmed = new ArrayList<>();
     for (Iterator<Request> all = requests.values().iterator(); all.hasNext(); ) {
       Request request = all.next();
       if (isExpired(request, nowNanos)) {
         all.remove();
         sendFollowers(request, nowNanos);
         abandon(request, NOT_REACHED);
+        if (request.delivery.report() instanceof Report.Open open) {
+          unconfirmed.add(open.from());
+        }
         continue;
       }
       if (nowNanos - request.delivery.readNanos() >= CONFIRMATION_NANOS) {
@@ -528,6 +527,17 @@ public final class Router {
         transmit(request, nowNanos);
       }
     }
+    refuseAll(unconfirmed, NOT_REACHED, nowNanos);
+  }
+
+  /**
+   * Ends connections that no owner has confirmed, or their clients would think they are watched.
+   */
+  private void refuseAll(List<Sender> unconfirmed, Reply.Refused refusal, long nowNanos) {
+    unconfirmed.stream()
+        .map(connections::of)
+        .flatMap(Stream::ofNullable)
+        .forEach(connection -> refuse(connection, refusal, nowNanos));
   }
 
   private boolean isExpired(Request request, long nowNanos) {

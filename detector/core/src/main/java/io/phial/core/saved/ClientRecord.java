@@ -8,8 +8,7 @@ import io.phial.core.spec.ClientSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored state that lets another node take over a client. Written when its verdict changes, at
- * a handover, at checkpoints, and for each step of a run.
+ * All that another node needs to take over a client. For a service, a {@link Timing} may be later.
  *
  * @param spec what the client declared
  * @param home the id of the node that judged it
@@ -28,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * @param startedEpochMillis the start of a job's run that has not ended, or 0
  * @param missedBeforeRun for a DEAD job whose run may yet take too long, the runs that it had
  *     missed before; otherwise -1
+ * @param unwatchedEpochMillis a deadline that has passed, or may pass, without a verdict: that of a
+ *     service whose verdict has waited for too long, or that which a job had before the wall clock
+ *     jumped; otherwise 0
  * @param log the payload of a job that is DEAD; otherwise empty
  */
 public record ClientRecord(
@@ -45,6 +47,7 @@ public record ClientRecord(
     boolean neverAnswered,
     long startedEpochMillis,
     long missedBeforeRun,
+    long unwatchedEpochMillis,
     byte[] log) {
 
   /** The log of most records. */
@@ -71,6 +74,7 @@ public record ClientRecord(
         false,
         0,
         -1,
+        0,
         NO_LOG);
   }
 
@@ -105,24 +109,8 @@ public record ClientRecord(
         neverAnswered && to != Verdict.ALIVE,
         startedEpochMillis,
         missedBeforeRun,
+        unwatchedEpochMillis,
         newLog);
-  }
-
-  /** Returns the time of the last beat, statement or verdict that this record knows of. */
-  public long changedEpochMillis() {
-    long decided = last == null ? 0 : last.atEpochMillis();
-    return Math.max(decided, Math.max(lastSeenEpochMillis, statedEpochMillis));
-  }
-
-  /** Returns whether this record replaces another. The broker's yields to any other sender's. */
-  public boolean supersedes(ClientRecord other) {
-    return spec.terms().viaBroker() != other.spec.terms().viaBroker()
-        && (spec.terms().viaBroker() ? !other.isOfOtherSender() : isOfOtherSender());
-  }
-
-  /** Returns whether something other than the MQTT broker has reported on the client. */
-  public boolean isOfOtherSender() {
-    return !spec.terms().viaBroker() && (lastSeenEpochMillis != 0 || neverAnswered);
   }
 
   /** Returns whether the client is DEAD or LEFT. */
@@ -158,6 +146,9 @@ public record ClientRecord(
   /** Returns whether the last event says ALIVE. A handover makes a client UNKNOWN without one. */
   public boolean isPublishedAlive() {
     boolean mayBeHandedOver = verdict == Verdict.UNKNOWN && !spec.isJob();
-    return (mayBeHandedOver && last != null ? last.verdict() : verdict) == Verdict.ALIVE;
+    if (mayBeHandedOver) {
+      return last == null ? !neverAnswered : last.verdict() == Verdict.ALIVE;
+    }
+    return verdict == Verdict.ALIVE;
   }
 }

@@ -21,7 +21,7 @@ public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
   private static final int LOG_BYTES_MAX = 4096;
   private static final int FIXED_BYTES_MAX =
-      100 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
+      111 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
   public static final int BYTES_MAX = FIXED_BYTES_MAX + PastVerdictCodec.BYTES_MAX + LOG_BYTES_MAX;
@@ -38,6 +38,7 @@ public final class ClientRecordCodec {
   private static final int LOG = 9;
   private static final int MISSED_BEFORE_RUN = 10;
   private static final int EXCUSED = 11;
+  private static final int UNWATCHED = 12;
 
   private ClientRecordCodec() {}
 
@@ -66,6 +67,7 @@ public final class ClientRecordCodec {
     OptionalFields.write(LOG, record.log(), out);
     OptionalFields.write(MISSED_BEFORE_RUN, record.missedBeforeRun() + 1, out);
     OptionalFields.write(EXCUSED, record.isExcused() ? 1 : 0, out);
+    OptionalFields.write(UNWATCHED, record.unwatchedEpochMillis(), out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -82,13 +84,6 @@ public final class ClientRecordCodec {
     } catch (IllegalArgumentException | MalformedFrameException e) {
       throw malformed(String.valueOf(e.getMessage()));
     }
-  }
-
-  /** Returns only the id of an encoded record, and leaves the buffer as it is. */
-  public static String idOf(ByteBuffer record) throws MalformedFrameException {
-    ByteBuffer in = record.duplicate();
-    WirePrimitives.readByte(in);
-    return WirePrimitives.readString(in);
   }
 
   private static ClientRecord read(ByteBuffer in) throws MalformedFrameException {
@@ -118,6 +113,7 @@ public final class ClientRecordCodec {
         fields.number(NEVER_ANSWERED, 1) == 1,
         fields.number(STARTED, Long.MAX_VALUE),
         fields.number(MISSED_BEFORE_RUN, Long.MAX_VALUE) - 1,
+        fields.number(UNWATCHED, Long.MAX_VALUE),
         bytes("log", fields.bytes(LOG), LOG_BYTES_MAX));
   }
 

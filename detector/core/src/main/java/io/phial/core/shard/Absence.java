@@ -34,4 +34,7 @@ final class Absence {
 
   /** When it was first heard again. Valid while it is returning and has been heard. */
   long backNanos;
+
+  /** Whether its verdict had waited for too long at its last owner. */
+  boolean wasPostponed;
 }

@@ -8,6 +8,7 @@ import io.phial.phi.PhiModel;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -359,10 +360,10 @@ final class BeatHandler {
     }
   }
 
-  /** Implements {@link Shard#takeUnsaved}. */
-  void takeEarly(Collection<String> ids) {
+  /** Implements {@link Shard#takeEarly}. */
+  void takeEarly(Consumer<String> visitor) {
     if (!early.isEmpty()) {
-      ids.addAll(early);
+      early.forEach(visitor);
       early.clear();
     }
   }

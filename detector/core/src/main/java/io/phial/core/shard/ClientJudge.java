@@ -50,6 +50,7 @@ final class ClientJudge {
   private final Deadlines deadlines;
   private final ClientTraces traces;
   private final RowMarks marks = new RowMarks();
+  final StateVersions versions;
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private Set<String> expected = Set.of();
 
@@ -65,6 +66,7 @@ final class ClientJudge {
     this.clients = clients;
     this.records = clients.records();
     this.wheel = wheel;
+    this.versions = new StateVersions(clients);
     this.blind = blind;
     this.clock = clock;
     this.profiles = options.allProfiles();
@@ -202,11 +204,19 @@ final class ClientJudge {
     }
   }
 
+  /** Drops a DEAD or LEFT client for good. */
+  void forget(int row) {
+    sink.onForgotten(row);
+    freed(row);
+    clients.remove(row);
+  }
+
   /** A row is about to be freed. */
   void freed(int row) {
     probes.remove(row);
     count(row, -1);
     marks.freed(row);
+    versions.clear(row);
     wheel.remove(row);
     if (verdict(row).isOver()) {
       retired.remove(row);
@@ -216,6 +226,7 @@ final class ClientJudge {
   /** A client moved to another row; its old one is about to be freed. */
   void moved(int from, int to) {
     marks.moved(from, to);
+    versions.moved(from, to);
     wheel.moved(from, to);
     if (verdict(to).isOver()) {
       retired.moved(from, to);
@@ -358,7 +369,7 @@ final class ClientJudge {
         || blind.mayHaveWaitedForTakeover(clients.lastHeardNanos(row));
   }
 
-  private boolean isReported(int row) {
+  boolean isReported(int row) {
     return RowFlags.evidence(records.flags(row)) == Evidence.REPORTED;
   }
 

@@ -75,6 +75,10 @@ final class ClientReader {
     if (isAwaited && judge.verdict(row) == Verdict.UNKNOWN) {
       judge.marks().savedUnknown.set(row);
     }
+    long postponedMillis =
+        judge.marks().anyPostponed.get(row)
+            ? Math.max(1, clock.epochMillisAt(deadlines.deadlineNanos(row, Verdict.DEAD)))
+            : 0;
     return new ClientRecord(
         clients.spec(
             row,
@@ -94,6 +98,7 @@ final class ClientReader {
             ? nowEpochMillis - (nowNanos - job.startedNanos) / 1_000_000
             : 0,
         judge.awaitsEndOfRun(row) && job != null ? job.missedBeforeRun : -1,
+        job != null ? job.deadlineBeforeJumpMillis : postponedMillis,
         ClientRecord.NO_LOG);
   }
 
@@ -103,16 +108,5 @@ final class ClientReader {
     Job job = clients.jobs().of(row);
     return (job == null || job.hasDeadline())
         && nowNanos - judge.deadlines().deadlineNanos(row, Verdict.DEAD) > 0;
-  }
-
-  /** Implements {@link Shard#isOverdue}. */
-  boolean isOverdue(int row, long nowNanos) {
-    records.check(row);
-    long intervalNanos = clients.intervalNanos(row);
-    return !judge.verdict(row).isOver()
-        && !judge.isJob(row)
-        && (judge.verdict(row) != Verdict.ALIVE
-            || nowNanos - clients.lastArrivalNanos(row)
-                > intervalNanos + Deadlines.slackNanos(intervalNanos));
   }
 }

@@ -181,6 +181,7 @@ final class Deadlines {
       case SILENT_SINCE_CAUSE -> isSilentSince(row, period.causeEndNanos());
       case RECONNECTING -> clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
       case RETURNING -> isReturning(row);
+      case RESTORED -> isReturning(row) && clients.is(row, RowFlags.UNHEARD);
       case BEHIND_BROKER -> clients.isViaBroker(row) && isSilentSince(row, period.causeEndNanos());
       case JOBS, UNLISTED -> false;
     };
@@ -267,7 +268,7 @@ final class Deadlines {
       return false;
     }
     Absence absence = clients.absenceIfAny(row);
-    if (absence == null || absence.period == null) {
+    if (absence == null || absence.period == null || absence.wasPostponed) {
       return true;
     } else if (blindTime(row).has(BlindCause.RESTART) || clients.jobs().contains(row)) {
       // After a long downtime every deadline has passed, and most clients are about to report.

@@ -55,6 +55,9 @@ final class Job {
    */
   long missedBeforeRun = -1;
 
+  /** Its deadline in Unix time before the wall clock jumped, or 0 if it has reported since. */
+  long deadlineBeforeJumpMillis;
+
   /** The Unix time of the cron expression's next run, or 0 until it is needed. */
   private long nextEpochMillis;
 
@@ -72,6 +75,7 @@ final class Job {
   void restart(long atNanos) {
     isRunning = false;
     missedBeforeRun = -1;
+    deadlineBeforeJumpMillis = 0;
     lastNanos = atNanos;
     forgetNextRun();
   }
@@ -131,6 +135,7 @@ final class Job {
   /** Continues from a record. */
   void restore(ClientRecord record, long nowNanos, long nowEpochMillis) {
     restart(nowNanos - ClientRecord.nanosSince(record.lastSeenEpochMillis(), nowEpochMillis));
+    deadlineBeforeJumpMillis = record.unwatchedEpochMillis();
     isRunning = record.startedEpochMillis() > 0;
     missedBeforeRun = isRunning ? record.missedBeforeRun() : -1;
     startedNanos = nowNanos - ClientRecord.nanosSince(record.startedEpochMillis(), nowEpochMillis);

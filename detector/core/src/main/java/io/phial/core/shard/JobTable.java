@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,11 @@ public final class JobTable {
   /** Returns the number of jobs. */
   public int size() {
     return jobs.size();
+  }
+
+  int count(BiPredicate<Job, Integer> isCounted) {
+    return (int)
+        jobs.entrySet().stream().filter(it -> isCounted.test(it.getValue(), it.getKey())).count();
   }
 
   /** Visits the row of every job. */

@@ -209,8 +209,7 @@ final class RegistrationHandler {
     int oldest = row == NONE ? judge.chooseEvicted() : NONE;
     // Repeats only if another shard claims the freed capacity first.
     while (oldest != NONE) {
-      judge.freed(oldest);
-      clients.remove(oldest);
+      judge.forget(oldest);
       row = clients.add(spec);
       oldest = row == NONE ? judge.chooseEvicted() : NONE;
     }
@@ -286,7 +285,10 @@ final class RegistrationHandler {
   private void restoreSilence(int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
     long nowNanos = clock.nowNanos();
     long observedNanos = record.silenceMillis() * MILLI;
-    long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
+    // A wall clock that has stepped back must not prolong an announced silence by that step.
+    long quietNanos =
+        quietNanos(
+            record.quietUntilEpochMillis(), Math.max(nowEpochMillis, record.lastSeenEpochMillis()));
     long lastMillis = Math.max(record.lastSeenEpochMillis(), record.quietUntilEpochMillis());
     long ageNanos = lastMillis == 0 ? 0 : ClientRecord.nanosSince(lastMillis, nowEpochMillis);
     // A wall clock that is behind the last owner's must not undo what that one has observed.
@@ -305,6 +307,7 @@ final class RegistrationHandler {
     boolean wasOverdue =
         record.verdict() != Verdict.ALIVE && observedNanos >= clients.intervalNanos(row);
     absence.unsavedNanos = wasOverdue ? 0 : blindNanos;
+    absence.wasPostponed = record.unwatchedEpochMillis() != 0;
     absence.isReturning = true;
     absence.backNanos = clients.lastArrivalNanos(row);
     absence.isQuiet = quietNanos > 0;

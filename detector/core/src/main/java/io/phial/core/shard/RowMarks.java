@@ -24,7 +24,7 @@ final class RowMarks {
   /** The clients whose verdicts have waited for too long, by the main cause. */
   private final Map<BlindCause, BitSet> postponed = new EnumMap<>(BlindCause.class);
 
-  private final BitSet anyPostponed = new BitSet();
+  final BitSet anyPostponed = new BitSet();
   private final BitSet[] all = {suspectAtCeiling, deadAtCeiling, outOfSight, savedUnknown};
 
   RowMarks() {

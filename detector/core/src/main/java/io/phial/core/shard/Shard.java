@@ -18,8 +18,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.LongUnaryOperator;
@@ -66,6 +68,7 @@ public final class Shard {
   private final JobRuns runs;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
+  private boolean hasClockStepped;
   private final IntFunction<String> idOfRow = this::id;
 
   /** Creates an empty shard. */
@@ -137,11 +140,6 @@ public final class Shard {
     SpecBounds.check(spec);
     clock.input(nowNanos);
     registrations.probeFailed(spec, check);
-  }
-
-  /** Returns whether a client is DEAD, and a check has failed since its last beat. */
-  public boolean isDeadAndChecked(int row) {
-    return verdict(row) == Verdict.DEAD && judge.probes().contains(row);
   }
 
   /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
@@ -408,7 +406,7 @@ public final class Shard {
     Verdict verdict = judge.verdict(row);
     if (verdict == Verdict.DEAD) {
       // A forgotten client would register to repeat its failure, and be ALIVE for a moment.
-      judge.retire(row, clock.nowNanos());
+      judge.restored(row, Verdict.DEAD, Evidence.REPORTED);
     } else if (verdict != Verdict.LEFT) {
       String reason = ClientReasonText.gone(how);
       judge.change(row, Verdict.DEAD, Evidence.REPORTED, reason);
@@ -456,7 +454,10 @@ public final class Shard {
   public List<Blindness> blindness(long nowNanos) {
     List<Blindness> all = new ArrayList<>();
     for (BlindCause cause : BlindCause.values()) {
-      int postponed = judge.marks().countPostponed(cause) + blind.countWaitsPostponed(cause);
+      int postponed =
+          cause == BlindCause.CLOCK_JUMP
+              ? countJumpedRuns(nowNanos)
+              : judge.marks().countPostponed(cause) + blind.countWaitsPostponed(cause);
       boolean isOngoing =
           blind.hasLasted(cause, BlindPeriods.PATIENCE_NANOS, nowNanos)
               || (cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.PATIENCE_NANOS);
@@ -493,8 +494,10 @@ public final class Shard {
    */
   public void onTick(long nowNanos, BooleanSupplier mayGoOn) {
     if (clock.tick(nowNanos)) {
-      if (clock.takeStep()) {
-        clients.jobs().forEachRow(this::onClockStep);
+      long stepMillis = clock.takeStepMillis();
+      if (stepMillis != 0) {
+        hasClockStepped = true;
+        clients.jobs().forEachRow(row -> onClockStep(row, stepMillis));
       }
       broker.onTick();
       blind.onTick(nowNanos);
@@ -508,7 +511,33 @@ public final class Shard {
     clients.compact(onMoved);
   }
 
-  private void onClockStep(int row) {
+  /** Counts the jobs whose runs are overdue by the wall clock alone. */
+  private int countJumpedRuns(long nowNanos) {
+    long nowMillis = clock.epochMillisAt(nowNanos);
+    return clients
+        .jobs()
+        .count(
+            (job, row) ->
+                job.deadlineBeforeJumpMillis != 0
+                    && job.deadlineBeforeJumpMillis < nowMillis
+                    && !judge.verdict(row).isOver());
+  }
+
+  /** Returns, once, whether the wall clock has stepped. */
+  public boolean takeClockStep() {
+    boolean had = hasClockStepped;
+    hasClockStepped = false;
+    return had;
+  }
+
+  private void onClockStep(int row, long stepMillis) {
+    Job job = Objects.requireNonNull(clients.jobs().of(row));
+    if (job.deadlineBeforeJumpMillis == 0 && job.hasDeadline()) {
+      job.deadlineBeforeJumpMillis =
+          Math.max(
+              0,
+              clock.epochMillisAt(judge.deadlines().deadlineNanos(row, Verdict.DEAD)) - stepMillis);
+    }
     clients.jobs().onClockStep(row);
     if (!judge.verdict(row).isOver()) {
       judge.arm(row);
@@ -517,7 +546,7 @@ public final class Shard {
 
   private void onDue(int row) {
     if (!broker.onDue(row) && judge.onDue(row)) {
-      drop(row);
+      judge.forget(row);
     }
   }
 
@@ -543,10 +572,24 @@ public final class Shard {
     return beats.takeWoken(ids);
   }
 
-  /** Adds the ids of the clients whose records are out of date, although their verdicts are not. */
+  /** Adds the ids of the jobs whose records are out of date, although their verdicts are not. */
   public void takeUnsaved(Collection<String> ids) {
-    beats.takeEarly(ids);
     clients.jobs().takeUnsaved(ids, idOfRow);
+  }
+
+  /** Visits, once, the services with a fixed timeout that have beaten before they were due. */
+  public void takeEarly(Consumer<String> visitor) {
+    beats.takeEarly(visitor);
+  }
+
+  /** Returns the versions of the services. */
+  public StateVersions versions() {
+    return judge.versions;
+  }
+
+  /** Returns whether a client is DEAD because it has reported a failure. */
+  public boolean hasReportedFailure(int row) {
+    return verdict(row) == Verdict.DEAD && judge.isReported(row);
   }
 
   /** Returns, once, whether a record that shows this client as UNKNOWN may have been stored. */
@@ -594,22 +637,6 @@ public final class Shard {
   /** Returns whether a client would be DEAD by now if this node had never been blind. */
   public boolean isPastDeadline(int row, long nowNanos) {
     return reader.isPastDeadline(row, nowNanos);
-  }
-
-  /** Returns whether a service has missed a beat, so that a new owner must know its silence. */
-  public boolean isOverdue(int row, long nowNanos) {
-    return reader.isOverdue(row, nowNanos);
-  }
-
-  /** Returns whether a service has beaten after an instant. An announced silence does not count. */
-  public boolean hasBeatenSince(int row, long sinceNanos, long nowNanos) {
-    long lastNanos = clients.lastArrivalNanos(row);
-    return lastNanos - sinceNanos >= 0 && lastNanos - nowNanos <= 0;
-  }
-
-  /** Returns a client's datagram session, or 0. */
-  public int sessionOf(int row) {
-    return records.session(row);
   }
 
   /** Visits every row in use; the visitor may drop the row it is given. */

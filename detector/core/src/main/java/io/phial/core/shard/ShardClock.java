@@ -66,22 +66,24 @@ final class ShardClock {
 
   void timeOfDay(LongUnaryOperator epochMillisAt) {
     timeOfDay = epochMillisAt;
+    comparedNanos = nowNanos;
+    comparedEpochMillis = epochMillisAt.applyAsLong(nowNanos);
   }
 
-  /** Returns whether the wall clock has stepped since it last said so. Looks once a second. */
-  boolean takeStep() {
+  /** Returns how far the wall clock has stepped since it last said so. Looks once a second. */
+  long takeStepMillis() {
     if (nowNanos - lookedNanos < SECOND) {
-      return false;
+      return 0;
     }
     lookedNanos = nowNanos;
     long epochMillis = timeOfDay.applyAsLong(nowNanos);
     long stepMillis = epochMillis - comparedEpochMillis - (nowNanos - comparedNanos) / MILLI;
     if (Math.abs(stepMillis) < STEP_MILLIS_MIN) {
-      return false;
+      return 0;
     }
     comparedEpochMillis = epochMillis;
     comparedNanos = nowNanos;
-    return true;
+    return stepMillis;
   }
 
   /** Returns the Unix time of an instant of the monotonic clock. */

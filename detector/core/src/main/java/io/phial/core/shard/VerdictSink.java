@@ -12,4 +12,7 @@ public interface VerdictSink {
 
   /** Reports a DEAD job that a full shard drops before its time. */
   default void onJobEvicted(String id) {}
+
+  /** A DEAD or LEFT client is about to go, because its time is over or the shard is full. */
+  default void onForgotten(int row) {}
 }

@@ -14,7 +14,6 @@ import io.phial.core.alert.Survey.Coverage;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.health.Expected;
 import io.phial.core.health.Health;
-import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
@@ -119,7 +118,7 @@ class FromBeatToChatTest {
       health.sweep(nowNanos);
       Survey survey = survey();
       canTell = survey.canTell();
-      table.step(survey.present(), nowMillis());
+      table.step(survey.present(List.of()), nowMillis());
       tellChat();
     }
   }
@@ -140,7 +139,7 @@ class FromBeatToChatTest {
               new Survey.Group(
                   id, id + "/", min, live, wereMet.contains(id), false, managed.get(id)));
         });
-    var answer = new Survey.Answer("n1", 0, 0, nowMillis(), found, List.of(), machines);
+    var answer = new Survey.Answer("n1", 0, nowMillis(), found, List.of(), machines);
     return new Survey(
         "n1",
         List.of(answer),
@@ -289,20 +288,6 @@ class FromBeatToChatTest {
     assertThat(last().reason()).endsWith("1 of 2 members are live; 5 failing");
     assertThat(last().members()).map(Alert.Member::id).containsExactly("web/e", "web/d", "web/c");
     assertThat(last().members().get(0).reason()).contains("disk e is full");
-  }
-
-  @Test
-  void shouldTellOfAFailedRunThatOnlyItsRecordShows() {
-    runJob("backup", 3_600);
-    int row = shard.rowOf("backup");
-    var failure = new PastVerdict(nowMillis(), Verdict.DEAD, Evidence.REPORTED, "run failed");
-    lastVerdicts.put("backup", failure);
-    health.onRestored(
-        shard.record(row, "n2", nowNanos, nowMillis()).with(Verdict.DEAD, failure, 0), nowNanos);
-    pass(15);
-
-    assertThat(news()).containsExactly("OPENED client:backup");
-    assertThat(last().reason()).isEqualTo("run failed");
   }
 
   @Test

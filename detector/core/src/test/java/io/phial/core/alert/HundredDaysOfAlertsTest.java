@@ -270,7 +270,7 @@ class HundredDaysOfAlertsTest {
     while (scan.isScanning()) {
       scan.scanMore(nowNanos);
     }
-    var answer = new Survey.Answer("n1", 0, 0, epochMillis(nowNanos), found, List.of(), List.of());
+    var answer = new Survey.Answer("n1", 0, epochMillis(nowNanos), found, List.of(), List.of());
     var survey =
         new Survey(
             "n1",
@@ -282,7 +282,7 @@ class HundredDaysOfAlertsTest {
             id -> false,
             isCutOff ? Coverage.MINORITY : Coverage.WHOLE,
             false);
-    table.step(survey.present(), nowMillis);
+    table.step(survey.present(List.of()), nowMillis);
     chat.cutOff(isCutOff);
     List<Notice> notices = chat.poll(table.alerts(), any -> false, nowMillis);
     if (!notices.isEmpty()) {

@@ -14,13 +14,12 @@ import org.junit.jupiter.api.Test;
 
 class SurveyTest {
   private static Answer answer(String node, long epochMillis, Problem... problems) {
-    return new Answer(
-        node, 0, 0, epochMillis, Findings.sum(List.of()), List.of(problems), List.of());
+    return new Answer(node, 0, epochMillis, Findings.sum(List.of()), List.of(problems), List.of());
   }
 
   private static Answer blind(String node, Blindness... all) {
     var found = new Findings(List.of(), Map.of(), Map.of(), Map.of(), List.of(all));
-    return new Answer(node, 0, 0, 0, found, List.of(), List.of());
+    return new Answer(node, 0, 0, found, List.of(), List.of());
   }
 
   private static Survey survey(Answer... answers) {
@@ -47,7 +46,7 @@ class SurveyTest {
     Survey survey =
         survey(answer("n1", 0, new Problem(Cause.JOIN, "one"), new Problem(Cause.JOIN, "two")));
 
-    assertThat(survey.present().conditions())
+    assertThat(survey.present(List.of()).conditions())
         .map(one -> List.of(one.key(), one.reason()))
         .containsExactly(List.of("problem:n1:JOIN", "one; two"));
   }
@@ -59,7 +58,7 @@ class SurveyTest {
     Survey survey = survey(blind("n2", broker, broker), blind("n1", broker, stall), blind("n3"));
 
     assertThat(survey.canTell()).isFalse();
-    assertThat(survey.present().conditions())
+    assertThat(survey.present(List.of()).conditions())
         .map(Condition::reason)
         .containsExactly(
             "cannot tell whether 1 client is alive, because this node stood still (on n1)",
@@ -72,7 +71,7 @@ class SurveyTest {
     Survey survey =
         survey(answer("n1", now - 600_000), answer("n2", now), answer("n3", now + 2_000));
 
-    assertThat(survey.present().conditions())
+    assertThat(survey.present(List.of()).conditions())
         .singleElement()
         .matches(one -> one.key().equals("problem:n1:CLOCK"))
         .matches(one -> one.reason().startsWith("the clock of n1 is 10m behind that of n2"));
@@ -82,9 +81,9 @@ class SurveyTest {
   void shouldNotCallAProblemSolvedWhenItsNodeIsLost() {
     var table = new AlertTable(0, false, List.of());
     Survey before = survey(answer("n2", 0, new Problem(Cause.DATA_DIR, "the disk is full")));
-    table.step(before.present(), 1);
-    table.step(before.present(), 60_000);
-    table.step(survey().present(), 61_000);
+    table.step(before.present(List.of()), 1);
+    table.step(before.present(List.of()), 60_000);
+    table.step(survey().present(List.of()), 61_000);
 
     assertThat(table.alerts()).map(Alert::ending).containsExactly(Alert.Ending.NODE_LOST);
   }

@@ -9,48 +9,52 @@ class MajorityClockTest {
   private static final long NOON = 1_800_000_000_000L;
   private static final long TOMORROW = NOON + 86_400_000;
 
-  private final MajorityClock clock = new MajorityClock();
+  private final MajorityClock clock = new MajorityClock(NOON, 0);
+
+  private void answer(long ownMillis, String node, long millis, long askedNanos, long nowNanos) {
+    clock.onAnswer(node, millis, 60_000, askedNanos, nowNanos);
+    clock.onTick(ownMillis, nowNanos);
+  }
 
   @Test
   void shouldFollowTheOthersIfMostNodesAgree() {
-    clock.onAnswer("n2", NOON, 0, 0);
-    assertThat(clock.millis(TOMORROW, 0)).as("one against one").isEqualTo(TOMORROW);
+    answer(TOMORROW, "n2", NOON, 0, 0);
 
-    clock.onAnswer("n3", NOON, 0, 0);
+    answer(TOMORROW, "n3", NOON, 0, 0);
     assertThat(clock.millis(TOMORROW + 3_000, 3 * SECOND)).isEqualTo(NOON + 3_000);
     assertThat(clock.millis(NOON + 4_000, 0)).as("nearly right").isEqualTo(NOON + 4_000);
   }
 
   @Test
-  void shouldKeepItsOwnTimeIfTheOthersDisagree() {
-    clock.onAnswer("n2", NOON, 0, 0);
-    clock.onAnswer("n3", TOMORROW, 0, 0);
-
-    assertThat(clock.millis(NOON + 60_000, 0)).isEqualTo(NOON + 60_000);
+  void shouldPreferOfTwoClocksTheOneThatHasRunForLongerWithoutAStep() {
+    answer(NOON + 100_000, "n2", TOMORROW, 100 * SECOND, 100 * SECOND);
+    assertThat(clock.millis(NOON + 100_000, 100 * SECOND)).isEqualTo(NOON + 100_000);
+    clock.onTick(NOON, 100 * SECOND);
+    assertThat(clock.millis(NOON, 100 * SECOND)).isEqualTo(TOMORROW);
   }
 
   @Test
   void shouldFollowAStepOfAllClocksAtTheFirstNewAnswer() {
-    clock.onAnswer("n2", NOON, 0, 0);
-    clock.onAnswer("n3", NOON, 0, 0);
-    clock.onAnswer("n2", TOMORROW, SECOND, SECOND);
+    answer(TOMORROW, "n2", NOON, 0, 0);
+    answer(TOMORROW, "n3", NOON, 0, 0);
+    answer(TOMORROW, "n2", TOMORROW, SECOND, SECOND);
 
     assertThat(clock.millis(TOMORROW, SECOND)).isEqualTo(TOMORROW);
   }
 
   @Test
   void shouldIgnoreAnswersThatWaitedWhileThisNodeStoodStill() {
-    clock.onAnswer("n2", NOON, 0, 30 * SECOND);
-    clock.onAnswer("n3", NOON, 0, 30 * SECOND);
+    answer(TOMORROW, "n2", NOON, 0, 30 * SECOND);
+    answer(TOMORROW, "n3", NOON, 0, 30 * SECOND);
 
     assertThat(clock.millis(NOON + 30_000, 30 * SECOND)).isEqualTo(NOON + 30_000);
   }
 
   @Test
   void shouldNotBeOutvotedForEverByNodesThatAreGone() {
-    clock.onAnswer("n2", NOON, 0, 0);
-    clock.onAnswer("n3", NOON, 0, 0);
-    clock.onTick(601 * SECOND);
+    answer(TOMORROW, "n2", NOON, 0, 0);
+    answer(TOMORROW, "n3", NOON, 0, 0);
+    clock.onTick(TOMORROW, 601 * SECOND);
 
     assertThat(clock.millis(TOMORROW, 601 * SECOND)).isEqualTo(TOMORROW);
   }

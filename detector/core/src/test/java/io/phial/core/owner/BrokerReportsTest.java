@@ -17,11 +17,9 @@ import io.phial.Verdict;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.saved.ClientRecord;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -121,16 +119,6 @@ class BrokerReportsTest {
     f.pass(5_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
     assertThat(f.verdicts()).last().isEqualTo(DEAD);
-  }
-
-  @Test
-  void shouldYieldToARecordFromTheDiskOfANodeThatStartsLater() {
-    f.n3.request(MESSAGE);
-    var saved = new ClientRecord(tcp(1), "n2", DEAD, f.n1.epochMillisAt(f.now) - 1, new byte[0]);
-    assertThat(List.copyOf(f.records.values())).singleElement().matches(saved::supersedes);
-    f.n1.owner.restore(saved, null, 0, f.now);
-    assertThat(f.verdict()).isEqualTo(DEAD);
-    assertRefused();
   }
 
   @Test

@@ -22,6 +22,8 @@ import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.ServiceState;
+import io.phial.core.saved.Timing;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.ProfiledOptions;
 import io.phial.core.shard.Shard;
@@ -52,7 +54,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Three nodes with links and a store in memory. Time moves only when the test moves it. */
+/** Three nodes with links and disks in memory. Time moves only when the test moves it. */
 final class ClusterFixture {
   private static final View FIRST_VIEW = Placement.compute(infos("n1", "n2", "n3"), null);
 
@@ -82,7 +84,7 @@ final class ClusterFixture {
   private static final ShardOptions OPTIONS =
       ProfiledOptions.of(ShardOptions.defaults(), List.of(ADAPTIVE));
 
-  /** While the store is slow or away, writes wait. Reads wait too, or fail if it is away. */
+  /** While the disks are slow or away, writes wait. Reads wait too, or fail if they are away. */
   enum Store {
     UP,
     SLOW,
@@ -107,7 +109,18 @@ final class ClusterFixture {
   Store disks = Store.UP;
 
   final List<Event> events = new ArrayList<>();
-  final Map<String, Takeover.LastEvent> lastEvents = new HashMap<>();
+  private final Map<String, ServiceState> states = new HashMap<>();
+  final Map<Integer, byte[]> timings = new HashMap<>();
+
+  /** While false, a running node does not say what its disk has. */
+  boolean doAllAnswer = true;
+
+  /** For how long each client was expected before any node heard so. */
+  long expectedForNanos;
+
+  /** How far the wall clocks have jumped. */
+  long stepMillis;
+
   Store store = Store.UP;
   View view = FIRST_VIEW;
   long silenceOfDeadNanos;
@@ -244,6 +257,7 @@ final class ClusterFixture {
   void kill(Node node) {
     node.isFrozen = true;
     dead.add(node.id);
+    events.removeAll(node.unwrittenEvents);
     gossip();
     adopt(
         next(
@@ -326,6 +340,34 @@ final class ClusterFixture {
     pass(10);
   }
 
+  /** Brings the state of a service from a node that last heard it this long ago. */
+  void receive(ClientRecord service, long agoMillis) {
+    long version = ServiceState.version(n1.clockAt(now - agoMillis * MILLI), service.verdict());
+    merge(new ServiceState(service.spec().id(), service, version, 0), null);
+    pass(30);
+  }
+
+  private void merge(ServiceState state, @Nullable Node writer) {
+    if (states.merge(state.id(), state, (held, it) -> it.version() >= held.version() ? it : held)
+        == state) {
+      records.compute(state.id(), (id, before) -> state.record());
+    }
+    BitSet slot = new BitSet();
+    slot.set(Slots.slotOf(state.id()));
+    nodes.values().stream()
+        .filter(node -> node != writer)
+        .forEach(node -> node.takeover.onServicesChanged(slot));
+  }
+
+  private Takeover.Page page(BitSet slots) {
+    Map<Long, Timing> byId = new HashMap<>();
+    timings
+        .values()
+        .forEach(bytes -> Timing.decode(bytes).forEach(it -> byId.put(it.idHash(), it)));
+    return new Takeover.Page(
+        slots, records.keySet().stream().map(states::get).toList(), byId, doAllAnswer);
+  }
+
   private List<String> jobsIn(BitSet slots) {
     return jobs.keySet().stream().filter(id -> slots.get(Slots.slotOf(id))).toList();
   }
@@ -345,7 +387,10 @@ final class ClusterFixture {
     /** What the owners asked this node to tell its datagram clients. */
     final List<Reply> notices = new ArrayList<>();
 
-    final Map<String, ClientRecord> unwritten = new HashMap<>();
+    /** A state and its verdict reach the disks together, or not at all. */
+    final List<ServiceState> unwritten = new ArrayList<>();
+
+    private final List<Event> unwrittenEvents = new ArrayList<>();
     boolean isFrozen;
     boolean isQueueFull;
     Reply.@Nullable Refused admission;
@@ -377,14 +422,15 @@ final class ClusterFixture {
         tasks.remove().run();
       }
       if (store == Store.UP) {
-        records.putAll(unwritten);
+        unwritten.forEach(state -> merge(state, this));
         unwritten.clear();
+        unwrittenEvents.clear();
         while (!storeCalls.isEmpty()) {
           storeCalls.remove().run();
         }
       }
       while (disks != Store.SLOW && !jobStatements.isEmpty()) {
-        owner.onJobSaved(jobStatements.remove(), disks == Store.UP);
+        owner.onSaved(jobStatements.remove(), disks == Store.UP);
       }
       router.flush(0, now);
       takeover.onTick(now);
@@ -399,12 +445,11 @@ final class ClusterFixture {
       return owner.shard().snapshot(owner.shard().rowOf(ID), now);
     }
 
-    /** Saves the record of {@link #ID}, as a node does from time to time. */
+    /** Saves the timing of {@link #ID}, as a node does from time to time. */
     void checkpoint() {
-      ClientRecord record = owner.record(owner.shard().rowOf(ID), now);
-      if (!record.spec().isJob()) {
-        save(record, 0);
-      }
+      BitSet slot = new BitSet();
+      slot.set(Slots.slotOf(ID));
+      owner.saveTimings(slot, now);
       pass(10);
     }
 
@@ -508,16 +553,14 @@ final class ClusterFixture {
     }
 
     @Override
-    public void read(long load, BitSet slots) {
+    public void read(long load, BitSet slots, boolean isFirst) {
       tasks.add(() -> takeover.onJobs(load, ClusterFixture.this::jobsIn));
       if (store == Store.AWAY) {
-        tasks.add(() -> takeover.onReadFailed(load, now));
+        tasks.add(() -> takeover.onReadEnded(load, now));
         return;
       }
-      storeCalls.add(
-          () ->
-              takeover.onRecords(
-                  load, takeover.byShard(List.copyOf(records.values())), Map.copyOf(lastEvents)));
+      storeCalls.add(() -> takeover.onServices(load, page(slots)));
+      storeCalls.add(() -> takeover.onReadEnded(load, now));
     }
 
     @Override
@@ -531,32 +574,49 @@ final class ClusterFixture {
     }
 
     @Override
-    public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
+    public void publish(Owner.Event event, long nowNanos) {
+      VerdictChange change = event.change();
       if (!change.isHandover()) {
         var past =
             new PastVerdict(
                 epochMillisAt(nowNanos), change.to(), change.evidence(), change.reason());
-        events.add(new Event(id, change, isPartial));
-        lastEvents.put(change.id(), new Takeover.LastEvent(id, past));
+        events.add(new Event(id, change, event.isPartial()));
         lastVerdicts.put(change.id(), past);
       }
     }
 
     @Override
-    public void save(ClientRecord record, long statement) {
+    public void save(
+        ServiceState state, Owner.@Nullable Event event, long statement, long nowNanos) {
       saves++;
-      String client = record.spec().id();
-      unwritten.put(client, record.withLast(lastVerdicts.get(client)));
+      if (event != null) {
+        publish(event, nowNanos);
+        unwrittenEvents.add(lastEvent());
+      }
+      unwritten.add(state.withLast(lastVerdicts.get(state.id())));
       if (statement != 0) {
-        storeCalls.add(() -> owner.onSaved(statement, now));
+        storeCalls.add(() -> owner.onSaved(statement, true));
       }
     }
 
     @Override
-    public void onRestored(ClientRecord record, boolean wasListed) {
-      if (!wasListed) {
-        lastVerdicts.put(record.spec().id(), record.last());
-      }
+    public void saveTimings(Map<Integer, byte[]> bySlot) {
+      storeCalls.add(() -> timings.putAll(bySlot));
+    }
+
+    @Override
+    public long clockAt(long nowNanos) {
+      return 1_000_000_000_000L + (nowNanos - startNanos) / 1_000;
+    }
+
+    @Override
+    public long expectedForNanos(String client) {
+      return expectedForNanos;
+    }
+
+    @Override
+    public void onRestored(ClientRecord record) {
+      lastVerdicts.put(record.spec().id(), record.last());
     }
 
     @Override
@@ -564,10 +624,6 @@ final class ClusterFixture {
       saves++;
       String client = record.spec().id();
       reports.stream().filter(JobReport::isEnd).forEach(runs::add);
-      if (!record.expires()) {
-        records.remove(client);
-        unwritten.remove(client);
-      }
       jobs.put(client, record.withLast(lastVerdicts.get(client)));
       nodes.values().stream()
           .filter(other -> other != this)
@@ -606,7 +662,7 @@ final class ClusterFixture {
 
     @Override
     public long epochMillisAt(long nowNanos) {
-      return 1_800_000_000_000L + (nowNanos - startNanos) / MILLI;
+      return stepMillis + 1_800_000_000_000L + (nowNanos - startNanos) / MILLI;
     }
   }
 

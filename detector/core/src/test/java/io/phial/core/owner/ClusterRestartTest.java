@@ -4,7 +4,6 @@ import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.UNKNOWN;
 import static io.phial.common.Nanos.SECOND;
-import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,8 +24,7 @@ class ClusterRestartTest {
   void restart() {
     ClientRecord saved =
         new ClientRecord(tcp(1), "n1", ALIVE, f.n1.epochMillisAt(f.now) - 20_000, new byte[0]);
-    f.records.put(ID, saved);
-    f.n1.owner.restore(saved, null, 0, f.now);
+    f.receive(saved, 20_000);
     f.n1.owner.shard().blind().onClusterRestart(0, f.now);
   }
 

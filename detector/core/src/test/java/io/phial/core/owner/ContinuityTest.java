@@ -5,7 +5,6 @@ import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.LEFT;
 import static io.phial.Verdict.SUSPECT;
 import static io.phial.common.Nanos.SECOND;
-import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,8 +42,6 @@ class ContinuityTest {
   @Test
   void shouldHandOverADeadClientThatOnlyItsAgentKeepsListed() {
     failChecks(70);
-    // The store has let the record expire.
-    f.records.remove(ID);
     f.adopt(f.drained());
     failChecks(10);
     assertThat(f.verdicts()).containsExactly(DEAD);

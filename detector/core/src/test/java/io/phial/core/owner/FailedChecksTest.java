@@ -135,17 +135,4 @@ class FailedChecksTest {
     f.pass(90_000);
     assertThat(f.lastEvent().change().reason()).startsWith("never came up");
   }
-
-  @Test
-  void shouldBelieveTheEventThatAProgramHasAnswered() {
-    down(1, STARTING);
-    f.store = ClusterFixture.Store.SLOW;
-    f.n3.request(ClusterFixture.http(ClusterFixture.udp(2)));
-    f.n1.unwritten.clear();
-    f.store = ClusterFixture.Store.UP;
-    f.kill(f.n1);
-    f.pass(120_000);
-    assertThat(f.verdict()).isEqualTo(DEAD);
-    assertThat(f.lastEvent().change().reason()).doesNotContain("never came up");
-  }
 }

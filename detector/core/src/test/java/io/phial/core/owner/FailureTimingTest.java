@@ -12,8 +12,6 @@ import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.Blindness;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
@@ -22,8 +20,6 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -155,22 +151,6 @@ class FailureTimingTest {
 
   private int loadedSlots() {
     return Stream.of(f.n1, f.n2, f.n3).mapToInt(node -> node.owner.loadedSlots()).sum();
-  }
-
-  @Test
-  void shouldPublishTheLastVerdictOfAnOwnerThatIsBackFromTheDead() {
-    f.n3.request(http(udp(1)));
-    var logged = Map.copyOf(f.lastEvents);
-    f.n3.request(goodbye());
-    f.events.clear();
-    f.lastEvents.putAll(logged);
-    f.store = Store.SLOW;
-    f.kill(f.n1);
-    f.start("n1");
-    f.gossip();
-    f.store = Store.UP;
-    f.pass(100);
-    assertThat(f.verdicts()).containsExactly(LEFT);
   }
 
   @Test
@@ -385,26 +365,7 @@ class FailureTimingTest {
   }
 
   @Test
-  void shouldReportAMissingClientOnceThoughOnlyTheLogHasThat() {
-    Runnable expect =
-        () ->
-            Stream.of(f.n1, f.n2)
-                .filter(node -> !node.isFrozen)
-                .forEach(node -> node.owner.expect(Set.of(ID), Map.of(), SECOND, f.now));
-    f.store = Store.SLOW;
-    f.everySecond(3, expect);
-    // The log keeps no evidence.
-    var published = new PastVerdict(f.n1.epochMillisAt(f.now), DEAD, Evidence.SILENCE, "");
-    f.lastEvents.put(ID, new Takeover.LastEvent("n1", published));
-    f.kill(f.n1);
-    f.store = Store.UP;
-    f.everySecond(10, expect);
-    assertThat(f.verdict()).isEqualTo(DEAD);
-    assertThat(f.verdicts()).containsExactly(DEAD);
-  }
-
-  @Test
-  void shouldTellWhenMovingSlotsKeepRestartingTheWaitForAnExpectedClient() {
+  void shouldNotLetMovingSlotsRestartTheWaitForAnExpectedClient() {
     Runnable expect =
         () ->
             Stream.of(f.n1, f.n2)
@@ -414,10 +375,7 @@ class FailureTimingTest {
       assertThat(f.owner().owner.shard().blindness(f.now)).isEmpty();
       f.adopt(move % 2 == 0 ? f.drained() : Placement.giveUp(f.view, "n2", 0, Set.of("n1")));
     }
-    f.everySecond(10, expect);
-    assertThat(f.verdicts()).isEmpty();
-    assertThat(f.owner().owner.shard().blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.TAKEOVER, 1, false));
+    assertThat(f.verdicts()).containsExactly(DEAD);
   }
 
   @Test
@@ -437,6 +395,7 @@ class FailureTimingTest {
   void shouldNotExcuseASecondBeatWhenItsNextOwnerDies() {
     f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
     f.pass(9_900);
+    f.timings.clear();
     f.silenceOfDeadNanos = SECOND / 10;
     f.kill(f.n1);
     f.pass(13_500);

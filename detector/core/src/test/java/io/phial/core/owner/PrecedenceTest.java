@@ -4,10 +4,11 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.owner.Precedence.Weight;
+import io.phial.core.owner.Precedence.Gravity;
 import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.shard.Shard;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -46,24 +47,27 @@ class PrecedenceTest {
   @CsvSource(
       textBlock =
           """
-        # known,    sender,      at, read, waited, weight,    outdated
+        # known,    sender,      at, read, waited, gravity,   outdated
         nothing,    http,        n1,   -1,      0, BEAT,      false
         http,       http,        n1,    0,      0, BEAT,      false
         http,       http,        n1,   -1,      0, BEAT,      true
         http,       http,        n1,  500,    501, BEAT,      true
         http,       http,        n1,  500,    499, BEAT,      false
-        http,       http,        n1,   -1,      0, RUN,       true
-        http,       http,        n1,   -1,      0, STATEMENT, true
-        connection, connection,  n1,  500,    501, BEAT,      false
+        http,       http,        n1,   -1,      0, SUCCESS,   true
+        http,       http,        n1,   -1,      0, CHANGE,    true
+        http,       http,        n1,   -1,      0, FAILURE,   false
+          http,       http,        n2,  500,    501, FAILURE,   true
+          http,       http,        n1,  500,    700, FAILURE,   true
+          connection, connection,  n1,  500,    501, BEAT,      false
         connection, connection,  n2,  500,    501, BEAT,      true
         connection, connection2, n1,  500,    501, BEAT,      true
         session,    session,     n2,   -1,      0, BEAT,      false
         session,    session2,    n1,   -1,      0, BEAT,      true
-        restored,   session,     n1,   -1,      0, RUN,       true
+        restored,   session,     n1,   -1,      0, SUCCESS,   true
         death,      http,        n1,   -1,      0, BEAT,      true
         death,      http,        n1,    1,      0, BEAT,      false
-        death,      http,        n1,   -1,      0, RUN,       false
-        death,      http,        n1,   -1,      0, STATEMENT, false
+        death,      http,        n1,   -1,      0, SUCCESS,   false
+        death,      http,        n1,   -1,      0, CHANGE,    false
         """)
   void shouldTellOldNews(
       String known,
@@ -71,17 +75,15 @@ class PrecedenceTest {
       String origin,
       long readMillis,
       long waitedMillis,
-      Weight weight,
+      Gravity gravity,
       boolean isOutdated) {
     switch (known) {
       case "nothing" -> {}
       case "death" -> precedence.onDeath("a", AT);
       case "restored" -> precedence.onRestored("a", AT);
-      default -> precedence.onStatement("a", report("n1", known, 0, 0));
+      default -> precedence.onStatement("a", report("n1", known, 0, 0), Gravity.SUCCESS);
     }
-    assertThat(
-            precedence.mayPredateStatement(
-                "a", report(origin, sender, readMillis, waitedMillis), weight))
+    assertThat(isOutdated(report(origin, sender, readMillis, waitedMillis), gravity))
         .isEqualTo(isOutdated);
   }
 
@@ -109,9 +111,12 @@ class PrecedenceTest {
     precedence.onRestored("a", AT);
     IntStream.range(0, 1 << 15).forEach(i -> precedence.onDeath("c" + i, AT + SECOND));
     assertThat(precedence.statementAgeNanos("a", AT)).isEqualTo(-1);
-    assertThat(precedence.mayPredateStatement("a", report("n1", "http", -1, 0), Weight.BEAT))
-        .isTrue();
-    assertThat(precedence.mayPredateStatement("a", report("n1", "http", 1, 0), Weight.BEAT))
-        .isFalse();
+    assertThat(isOutdated(report("n1", "http", -1, 0), Gravity.BEAT)).isTrue();
+    assertThat(isOutdated(report("n1", "http", 1, 0), Gravity.BEAT)).isFalse();
+  }
+
+  private boolean isOutdated(Delivery report, Gravity gravity) {
+    return precedence.isOutdated(
+        "a", report, gravity, Shard.SILENCE_UNKNOWN, false, false, report.readNanos());
   }
 }

@@ -32,7 +32,7 @@ class StatementsTest {
   private final ClusterFixture f = new ClusterFixture();
 
   @Test
-  void shouldConfirmOnlyWhatTheStoreHas() {
+  void shouldConfirmOnlyWhatTheDisksHave() {
     f.n3.request(http(udp(1)));
     f.store = Store.SLOW;
     List<Reply> replies = f.n3.request(goodbye());
@@ -52,30 +52,12 @@ class StatementsTest {
   }
 
   @Test
-  void shouldLetTheOwnerSufficeWhileTheStoreIsAway() {
+  void shouldNeverConfirmAGoodbyeWithoutADisk() {
     f.n3.request(http(udp(1)));
     f.store = Store.AWAY;
-    List<Reply> replies = f.n3.request(http(udp(1), 30_000));
-    f.pass(6_000);
-    assertThat(replies).containsExactly(APPLIED);
-    assertThat(f.n1.owner.isStoreAway()).isTrue();
-    assertThat(f.n3.request(goodbye())).containsExactly(APPLIED);
-    f.store = Store.UP;
-    f.pass(10);
-    assertThat(f.n1.owner.isStoreAway()).isFalse();
-  }
-
-  @Test
-  void shouldNotTakeAStoreThatFallsBehindForAway() {
-    f.n3.request(http(udp(1), 30_000));
-    f.store = Store.SLOW;
-    f.n3.request(http(udp(1), 40_000));
     List<Reply> replies = f.n3.request(goodbye());
-    f.pass(2_500);
-    f.n1.owner.onSaved(2, f.now);
-    f.pass(5_000);
-    assertThat(replies).isEmpty();
-    assertThat(f.n1.owner.isStoreAway()).isFalse();
+    f.pass(20_000);
+    assertThat(replies).containsExactly(Router.NOT_REACHED);
   }
 
   @Test
@@ -204,7 +186,7 @@ class StatementsTest {
   }
 
   @Test
-  void shouldPublishOnceWhenTheOwnerDiesBeforeItConfirms() {
+  void shouldRepeatAGoodbyeWhenTheOwnerDiesBeforeItConfirms() {
     int session = f.n3.register(udp(1));
     f.store = Store.SLOW;
     List<Reply> replies = f.n3.goodbye(session, 1);
@@ -275,19 +257,7 @@ class StatementsTest {
   }
 
   @Test
-  void shouldConfirmNothingWhileGossipDistrustsIt() {
-    f.n1.request(http(udp(1)));
-    f.n1.owner.impaired(true, f.now);
-    List<Reply> replies = f.n1.request(goodbye());
-    f.pass(5_000);
-    assertThat(replies).isEmpty();
-    f.n1.owner.impaired(false, f.now);
-    f.pass(10);
-    assertThat(replies).containsExactly(APPLIED);
-  }
-
-  @Test
-  void shouldConfirmNothingThatTheNextOwnerWillNotRead() {
+  void shouldKeepAGoodbyeThatCameAfterTheNextOwnerHadRead() {
     f.n1.request(http(udp(1)));
     f.adopt(f.drained(), f.n1);
     f.pass(3_500);

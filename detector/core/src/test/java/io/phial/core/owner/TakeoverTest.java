@@ -6,7 +6,6 @@ import static io.phial.Verdict.LEFT;
 import static io.phial.Verdict.SUSPECT;
 import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.owner.ClusterFixture.ID;
-import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
@@ -19,12 +18,7 @@ import io.phial.core.placement.Placement;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.report.Reply.Status;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.Evidence;
-import io.phial.core.saved.PastVerdict;
 import io.phial.membership.MemberState;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -80,63 +74,6 @@ class TakeoverTest {
     assertThat(f.verdict()).isEqualTo(LEFT);
     assertThat(f.n3.verdict(dead)).isEqualTo(DEAD);
     assertThat(f.events).isEmpty();
-  }
-
-  @Test
-  void shouldNotRepeatADeathThatOnlyTheLogHas() {
-    f.n3.register(udp(1));
-    f.store = Store.SLOW;
-    f.pass(20_000);
-    f.kill(f.n1);
-    f.store = Store.UP;
-    f.pass(20_000);
-    assertThat(f.verdict()).isEqualTo(DEAD);
-    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
-  }
-
-  @Test
-  void shouldPublishAGoodbyeThatOnlyTheStoreHas() {
-    f.n3.request(http(udp(1)));
-    var logged = Map.copyOf(f.lastEvents);
-    f.n3.request(goodbye());
-    f.events.clear();
-    f.lastEvents.putAll(logged);
-    f.kill(f.n1);
-    assertThat(f.verdicts()).containsExactly(LEFT);
-  }
-
-  @Test
-  void shouldPublishASuspicionThatOnlyTheStoreHas() {
-    f.n3.register(udp(1));
-    var logged = Map.copyOf(f.lastEvents);
-    while (f.verdict() != SUSPECT) {
-      f.pass(100);
-    }
-    f.events.clear();
-    f.lastEvents.putAll(logged);
-    f.kill(f.n1);
-    assertThat(f.verdicts()).containsExactly(SUSPECT);
-  }
-
-  @Test
-  void shouldPublishADeathOfWhichTheLogHasNothing() {
-    f.n3.register(udp(1));
-    f.pass(20_000);
-    f.events.clear();
-    f.lastEvents.clear();
-    f.kill(f.n1);
-    assertThat(f.verdicts()).containsExactly(DEAD);
-  }
-
-  @Test
-  void shouldNotLetALaterSuspicionInTheLogUndoAGoodbye() {
-    f.n3.request(http(udp(1)));
-    f.n3.request(goodbye());
-    f.pass(5_000);
-    var stale = new PastVerdict(f.n1.epochMillisAt(f.now), SUSPECT, Evidence.SILENCE, "");
-    f.lastEvents.put(ID, new Takeover.LastEvent("n1", stale));
-    f.kill(f.n1);
-    assertThat(f.verdict()).isEqualTo(LEFT);
   }
 
   @Test
@@ -360,23 +297,5 @@ class TakeoverTest {
     f.adopt(f.next("n2", "n3"));
     assertThat(f.n1.verdict(ID)).isNull();
     assertThat(f.n1.saves).isEqualTo(saves);
-  }
-
-  @Test
-  void shouldFindWhatTheOtherSideOfAPartitionWrote() {
-    String other = ClusterFixture.id(1);
-    f.n3.register(udp(1));
-    for (String id : List.of(ID, other)) {
-      f.records.put(id, new ClientRecord(udp(id, 1), "n2", SUSPECT, 1, new byte[0]));
-    }
-    f.store = ClusterFixture.Store.SLOW;
-    f.n1.takeover.reload(f.now);
-    f.pass(100);
-    assertThat(f.n1.owner.isLoading()).isTrue();
-    f.store = ClusterFixture.Store.UP;
-    f.pass(100);
-    assertThat(f.n1.owner.isLoading()).isFalse();
-    assertThat(f.verdicts()).containsExactly(ALIVE);
-    assertThat(f.n1.verdict(other)).isEqualTo(SUSPECT);
   }
 }

@@ -227,13 +227,13 @@ class BlindPeriodsTest {
 
   @Test
   void shouldTellOfACauseThatLastsEvenIfNoVerdictIsDue() {
-    f.shard.blind().loading(true, f.now);
+    f.shard.blind().loading(true, false, f.now);
     f.pass(44 * SECOND);
     assertThat(f.shard.blindness(f.now)).isEmpty();
     f.pass(2 * SECOND);
     assertThat(f.shard.blindness(f.now))
         .containsExactly(new Blindness(BlindCause.TAKEOVER, 0, true));
-    f.shard.blind().loading(false, f.now);
+    f.shard.blind().loading(false, false, f.now);
     f.pass(2 * SECOND);
     assertThat(f.shard.blindness(f.now)).isEmpty();
   }
@@ -334,9 +334,9 @@ class BlindPeriodsTest {
     int row = timeout(10);
     f.shard.blind().nodeAway(true);
     f.shard.blind().onNodeLost(f.now);
-    f.shard.blind().loading(true, f.now);
+    f.shard.blind().loading(true, false, f.now);
     f.pass(4 * SECOND);
-    f.shard.blind().loading(false, f.now);
+    f.shard.blind().loading(false, false, f.now);
     f.pass(seconds * SECOND);
     f.shard.onBeat(row, -1, f.now);
     assertDeadIn(row, 10);
@@ -348,9 +348,9 @@ class BlindPeriodsTest {
     int row = timeout(10);
     f.shard.onQuiet(row, -1, f.now + 20 * SECOND, f.now);
     f.shard.blind().nodeAway(true);
-    f.shard.blind().loading(true, f.now);
+    f.shard.blind().loading(true, false, f.now);
     f.pass(4 * SECOND);
-    f.shard.blind().loading(false, f.now);
+    f.shard.blind().loading(false, false, f.now);
     assertDeadIn(row, 26);
     assertThat(f.shard.isOutOfSight(row)).isTrue();
   }

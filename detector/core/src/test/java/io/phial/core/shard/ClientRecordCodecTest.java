@@ -66,6 +66,7 @@ class ClientRecordCodecTest {
           false,
           0,
           -1,
+          0,
           ClientRecord.NO_LOG);
 
   private static ClientRecord decode(String hex) throws MalformedRecordException {
@@ -138,6 +139,7 @@ class ClientRecordCodecTest {
             neverAnswered,
             0,
             -1,
+            0,
             ClientRecord.NO_LOG);
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);

@@ -56,10 +56,10 @@ class FixedTimeoutTest {
     List<String> unsaved = new ArrayList<>();
     int row = register(60 * SECOND);
     f.beat(row, -1, 2, 60 * SECOND);
-    f.shard.takeUnsaved(unsaved);
+    f.shard.takeEarly(unsaved::add);
     assertThat(unsaved).isEmpty();
     f.beat(row, -1, 1, 30 * SECOND);
-    f.shard.takeUnsaved(unsaved);
+    f.shard.takeEarly(unsaved::add);
     assertThat(unsaved).containsExactly("a");
   }
 }

@@ -3,21 +3,19 @@ package io.phial.node.alerts;
 import io.phial.common.Nanos;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertClock;
-import io.phial.core.alert.AlertCopy;
-import io.phial.core.alert.AlertCopy.Stamped;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.Row;
-import io.phial.core.alert.Notifier;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Notices;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The live node with the lowest id evaluates. Its questions tell the others so. A node that is
  * no longer asked takes over, so the choice needs no store, and each side of a partition evaluates.
- * It saves its copy as a fact, and all nodes continue from the copy with the highest version.
+ * The {@link AlertFacts} carry its work to the others.
  */
 public final class AlertEvaluator {
   private static final Logger LOG = LoggerFactory.getLogger(AlertEvaluator.class);
@@ -42,7 +40,7 @@ public final class AlertEvaluator {
   /** A node waits this much longer to be asked, for each live node with a lower id. */
   private static final long SILENCE_NANOS = 5 * Nanos.SECOND;
 
-  /** Messages wait this long for a live node's copy. While the store is away, none comes. */
+  /** Messages wait this long for a live node's facts. While the store is away, none comes. */
   private static final long COMPARE_NANOS = 10 * Nanos.SECOND;
 
   /** Ticks that are further apart mean that this node stood still, and another may have sent. */
@@ -50,9 +48,6 @@ public final class AlertEvaluator {
 
   /** A node that stood in during a stall needs this long to notice its end, and to hand over. */
   private static final long HANDOVER_NANOS = 3 * Nanos.SECOND;
-
-  /** For this long, a node that is alone may be the first of a cluster that restarts. */
-  private static final long ALONE_NANOS = 3_600 * Nanos.SECOND;
 
   /** The clocks and the other nodes. Requests must complete or fail within seconds. */
   public interface Port {
@@ -88,7 +83,7 @@ public final class AlertEvaluator {
   public record Retirement(List<String> keys, String client) {}
 
   /** The last sign of the evaluating node. */
-  private record Sign(String node, long version, boolean isPartial, long atNanos) {}
+  private record Sign(String node, boolean isPartial, long atNanos) {}
 
   private final String selfId;
   private final long steadyMillis;
@@ -96,12 +91,11 @@ public final class AlertEvaluator {
   private final Port port;
   private final Delivery delivery;
   private final AlertClock clock;
-  private final long startNanos;
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
   private final Memory memory;
   private final AlertFacts facts;
-  private volatile AlertCopy copy = AlertCopy.EMPTY;
-  private volatile Sign evaluator = new Sign("", 0, true, 0);
+  private volatile List<Row> rows = List.of();
+  private volatile Sign evaluator = new Sign("", true, 0);
   private volatile List<Problem> wrongClocks = List.of();
   private volatile long askedNanos;
   private volatile long resumedNanos;
@@ -113,8 +107,8 @@ public final class AlertEvaluator {
   // Only one turn runs at a time, and only turns use these.
   private AlertTable table;
 
-  /** Only the first live node joins the copies. Any other evaluates until that one asks again. */
-  private boolean isFirst;
+  /** The nodes whose facts this one has fetched since they were last out of its reach. */
+  private final Set<String> compared = ConcurrentHashMap.newKeySet();
 
   private @Nullable Survey last;
   private boolean wasCalm;
@@ -123,7 +117,6 @@ public final class AlertEvaluator {
   private long lastNanos;
   private long lastEventCount;
   private long busyNanos;
-  private long savedVersion;
 
   /**
    * Creates the evaluator without starting it.
@@ -139,23 +132,23 @@ public final class AlertEvaluator {
       Memory memory,
       Port port) {
     this.memory = memory;
-    this.facts = new AlertFacts(memory, selfId);
     this.selfId = selfId;
     this.steadyMillis = steadyMillis;
     this.areTenantsApart = areTenantsApart;
     this.delivery = delivery;
     this.port = port;
     delivery.onTold((receiver, alert) -> memory.append(Notices.told(alert, receiver)));
-    startNanos = port.nowNanos();
+    long startNanos = port.nowNanos();
     tickNanos = startNanos;
     resumedNanos = startNanos;
     clock = new AlertClock(startNanos, port.epochMillis());
+    facts = new AlertFacts(memory, clock);
     table = new AlertTable(steadyMillis, areTenantsApart, List.of());
   }
 
   /** Continues from the facts. Call once the memory has loaded, before {@link #start}. */
   public Future<?> load() {
-    return follow();
+    return follow(false);
   }
 
   /** Starts to wait for the questions of another node. Call once this node has joined. */
@@ -164,8 +157,8 @@ public final class AlertEvaluator {
   }
 
   /** Returns this node's copy of the alerts. */
-  public AlertCopy copy() {
-    return copy;
+  public List<Row> rows() {
+    return rows;
   }
 
   /** Returns what turns a time of the alerts into one of the wall clock, if it is added. */
@@ -198,7 +191,7 @@ public final class AlertEvaluator {
   public void onQuestion(Survey.Question question) {
     if (question.node().compareTo(selfId) < 0) {
       askedNanos = port.nowNanos();
-      evaluator = new Sign(question.node(), question.version(), question.wasPartial(), askedNanos);
+      evaluator = new Sign(question.node(), question.wasPartial(), askedNanos);
     }
   }
 
@@ -228,30 +221,24 @@ public final class AlertEvaluator {
     onTick();
     long lower = port.peers().stream().filter(peer -> peer.compareTo(selfId) < 0).count();
     long unaskedNanos = port.nowNanos() - askedNanos;
-    if (lower == 0 && !isFirst) {
-      facts.takeAgain();
-    }
-    isFirst = lower == 0;
     boolean wasEvaluating = isEvaluating;
-    isEvaluating = isFirst || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
-    Future<?> work;
+    isEvaluating = lower == 0 || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
+
     if (!isEvaluating) {
       delivery.rest();
       if (port.isBlind() && unaskedNanos > 2 * Nanos.SECOND && !evaluator.node.isEmpty()) {
         port.wake(evaluator.node);
       }
-      Future<?> answered =
-          wasEvaluating ? settled().andThen(done -> recordLastAnswers()) : Future.succeededFuture();
-      work = answered.compose(done -> save()).compose(saved -> follow());
-    } else if (wasEvaluating) {
-      work = (isFirst ? follow() : Future.succeededFuture()).compose(current -> evaluate());
-    } else {
+      return (wasEvaluating
+              ? settled().compose(done -> port.compute(this::save))
+              : Future.succeededFuture())
+          .compose(saved -> follow(false));
+    } else if (!wasEvaluating) {
       LOG.info("this node evaluates the alerts");
-      last = null;
+      compared.clear();
       isBehindOthers = false;
-      work = follow().compose(current -> evaluate());
     }
-    return work.eventually(this::save);
+    return follow(!wasEvaluating).compose(current -> evaluate());
   }
 
   /** Completes when the running requests have. They never fail. */
@@ -261,69 +248,35 @@ public final class AlertEvaluator {
 
   /** Saves what the receivers have accepted, for the node that evaluates next. */
   public Future<?> stop() {
+    return port.compute(() -> isEvaluating && save());
+  }
+
+  /** Continues from what other processes have written, and returns whether there was any. */
+  private Future<Boolean> follow(boolean isTakingOver) {
+    if (!facts.hasUnread() && !isTakingOver) {
+      return Future.succeededFuture(false);
+    }
+    // An answer that came after this would be lost, and its alert would never be closed.
+    Future<?> answered =
+        isEvaluating
+            ? memory.loop().within(STALL_NANOS / Nanos.MILLI, settled())
+            : Future.succeededFuture();
+    return answered.transform(done -> port.compute(() -> readFacts(isTakingOver)));
+  }
+
+  private boolean readFacts(boolean isTakingOver) {
+    if (isEvaluating && !isTakingOver) {
+      // Receivers answer after the step that sent, and must not get that message again.
+      save();
+    }
+    facts.read();
+    rows = facts.rows();
     if (isEvaluating) {
-      recordLastAnswers();
+      table = new AlertTable(steadyMillis, areTenantsApart, rows);
+      delivery.restore(facts.told());
+      last = null;
     }
-    return save().compose(saved -> facts.whenKept());
-  }
-
-  /** Receivers answer after the step that sent. Without this, the next node would send again. */
-  private void recordLastAnswers() {
-    Map<String, Notifier.State> told = delivery.state();
-    if (last != null && !told.equals(copy.told())) {
-      copy = new AlertCopy(copy.version() + 1, selfId, copy.rows(), told);
-    }
-  }
-
-  /**
-   * Continues from the copy with the highest version. The first live node also merges the others
-   * into it, which come from nodes that were cut off. Returns whether this node's copy has changed.
-   */
-  private Future<Boolean> follow() {
-    return !facts.hasNew()
-        ? Future.succeededFuture(false)
-        : port.compute(
-            () -> {
-              long version = copy.version();
-              facts.takeNew().forEach(this::adopt);
-              return copy.version() != version;
-            });
-  }
-
-  private void adopt(AlertFacts.Saved saved) {
-    AlertCopy other = saved.stamped().copy();
-    boolean merges = isEvaluating && isFirst;
-    if (other.version() > copy.version()) {
-      if (saved.isFresh()) {
-        clock.follow(saved.stamped().clockMillis(), port.nowNanos());
-      } else {
-        long ageMillis = port.epochMillis() - saved.stamped().epochMillis();
-        clock.resume(saved.stamped().clockMillis(), ageMillis, port.nowNanos());
-      }
-      AlertCopy own = copy;
-      restore(other);
-      copy = other;
-      savedVersion = other.version();
-      if (merges && selfId.equals(own.node())) {
-        merge(own);
-      }
-    } else if (merges && !other.equals(copy)) {
-      merge(other);
-    }
-  }
-
-  private void merge(AlertCopy other) {
-    AlertCopy both = copy.with(other, clock.millis(port.nowNanos()));
-    if (!both.equals(copy)) {
-      restore(both);
-      copy = new AlertCopy(copy.version() + 1, selfId, both.rows(), both.told());
-    }
-  }
-
-  private void restore(AlertCopy from) {
-    table = new AlertTable(steadyMillis, areTenantsApart, from.rows());
-    delivery.restore(from.told());
-    last = null;
+    return true;
   }
 
   private Future<?> evaluate() {
@@ -344,71 +297,68 @@ public final class AlertEvaluator {
     isWoken = false;
     lastNanos = nowNanos;
     lastEventCount = events;
-    var question =
-        new Survey.Question(selfId, copy.version(), evaluator.isPartial, table.interest());
+    var question = new Survey.Question(selfId, evaluator.isPartial, table.interest());
     return port.ask(question)
         .compose(
             survey ->
-                fetchNewest(survey)
+                compare(survey)
                     // The answers are about the clients of the table that was replaced.
                     .compose(isReplaced -> port.compute(() -> isReplaced || step(survey))));
   }
 
-  private Future<Boolean> fetchNewest(Survey survey) {
-    return survey
-        .newest()
-        .filter(newest -> isFirst && newest.version() > copy.version())
-        .map(newest -> memory.refresh().compose(fetched -> follow()))
-        .orElse(Future.succeededFuture(false));
+  /** Fetches the facts of the nodes that are back, and returns whether they had other alerts. */
+  private Future<Boolean> compare(Survey survey) {
+    List<String> answering =
+        survey.answers().stream()
+            .map(Survey.Answer::node)
+            .filter(id -> !id.equals(selfId))
+            .toList();
+    compared.retainAll(isAfterStall() ? List.of() : answering);
+    return compared.containsAll(answering)
+        ? Future.succeededFuture(false)
+        : memory.refresh().map(compared::addAll).compose(fetched -> follow(false));
+  }
+
+  private boolean isAfterStall() {
+    return lastNanos - resumedNanos < (hasStalled ? HANDOVER_NANOS : 0) && !port.peers().isEmpty();
   }
 
   private boolean step(Survey survey) {
     long nowNanos = port.nowNanos();
+    facts.settleClock(nowNanos);
     long nowMillis = clock.millis(nowNanos);
     for (Retirement next = retirements.poll(); next != null; next = retirements.poll()) {
       table.retire(next.keys, next.client, nowMillis);
     }
-    AlertTable.Present present = survey.present();
+    AlertTable.Present present = survey.present(facts.failedRuns());
     table.step(present, nowMillis);
-    List<Row> rows = table.rows();
-    facts.record(copy.rows(), rows, toEpochMillis());
+    List<Row> next = table.rows();
+    facts.record(rows, next, toEpochMillis());
     if (!waitsForOthers(survey, nowNanos)) {
       delivery.cutOff(survey.coverage() == Survey.Coverage.MINORITY, memory.isCatchingUp());
       if (survey.isIsolated()) {
         delivery.onIsolated(nowMillis);
       }
-      delivery.step(rows, port.muted(rows), survey.canTell(), nowMillis, toEpochMillis());
+      delivery.step(next, port.muted(next), survey.canTell(), nowMillis, toEpochMillis());
     }
     table.dropClosed(delivery::isSettled, nowMillis);
     last = survey;
     wasCalm = !present.isPartial() && present.conditions().isEmpty();
     wrongClocks = List.copyOf(survey.wrongClocks().values());
-    var next = new AlertCopy(copy.version(), copy.node(), table.rows(), delivery.state());
-    if (!next.equals(copy)) {
-      busyNanos = nowNanos;
-      boolean mayLackNodes =
-          present.isPartial()
-              || !isFirst
-              || (port.peers().isEmpty() && nowNanos - startNanos < ALONE_NANOS);
-      long version = Math.max(copy.version() + 1, mayLackNodes ? 0 : nowMillis);
-      copy = new AlertCopy(version, selfId, next.rows(), next.told());
-    }
-    evaluator = new Sign(selfId, copy.version(), present.isPartial(), nowNanos);
+    rows = table.rows();
+    evaluator = new Sign(selfId, present.isPartial(), nowNanos);
+    busyNanos = save() ? nowNanos : busyNanos;
     return true;
   }
 
   /**
    * Returns whether a live node may have told the receivers later news. That is so for a node that
-   * returns from a pause or a partition, until it has compared its copy with all others.
+   * returns from a pause or a partition, until it has the facts of all others.
    */
   private boolean waitsForOthers(Survey survey, long nowNanos) {
     onTick();
-    boolean isFromBeforeStall =
-        lastNanos - resumedNanos < (hasStalled ? HANDOVER_NANOS : 0) && !port.peers().isEmpty();
     boolean mayBeBehind =
-        isFromBeforeStall
-            || !survey.silent().isEmpty()
-            || survey.newest().filter(newest -> newest.version() > copy.version()).isPresent();
+        isAfterStall() || !compared.containsAll(port.peers()) || facts.hasUnread();
     boolean wasWaiting = isBehindOthers;
     isBehindOthers = mayBeBehind && survey.coverage() != Survey.Coverage.MINORITY;
     if (!wasWaiting || behindSinceNanos - resumedNanos < 0) {
@@ -417,24 +367,7 @@ public final class AlertEvaluator {
     return isBehindOthers && nowNanos - behindSinceNanos < COMPARE_NANOS;
   }
 
-  /** Saves the copy if it has changed. The first live node's then replaces those that it merged. */
-  private Future<?> save() {
-    boolean replacesOthers = isEvaluating && isFirst && facts.hasTakenOthers();
-    if (copy.version() == savedVersion && !replacesOthers) {
-      return Future.succeededFuture();
-    }
-    return port.compute(
-        () -> {
-          savedVersion = copy.version();
-          facts.save(stamped());
-          if (replacesOthers) {
-            facts.removeTakenOthers();
-          }
-          return true;
-        });
-  }
-
-  private Stamped stamped() {
-    return new Stamped(copy, clock.millis(port.nowNanos()), port.epochMillis());
+  private boolean save() {
+    return facts.save(rows, delivery.takeProgress(), !evaluator.isPartial);
   }
 }

@@ -1,128 +1,377 @@
 package io.phial.node.alerts;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.phial.core.alert.Alert;
-import io.phial.core.alert.AlertCopy.Stamped;
+import io.phial.core.alert.AlertClock;
 import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.Notifier;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
+import io.phial.core.saved.ClientRecord;
 import io.phial.node.api.Json;
+import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Notices;
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the open alerts and what the receivers were told as one fact for each evaluating process,
- * and the beginnings and ends of alerts as history. Use it from one thread at a time.
+ * Keeps each alert as one fact, and what each receiver has heard of it as another. A fact gets a
+ * new generation only when its alert opens for certain, or a receiver accepts news of it. So after
+ * a partition, the side that spoke last wins, and the receiver believes what that side knows.
+ *
+ * <p>Beginnings and ends are also history. Use it from one thread at a time.
  */
 final class AlertFacts {
   private static final Logger LOG = LoggerFactory.getLogger(AlertFacts.class);
-  private static final String KIND = "alerts";
+  private static final String ALERT = "alert-state";
 
-  /** A copy that was saved this shortly ago tells the present time of the alerts. */
+  /** Its subject is the name of the receiver, a space, and the key of the alert. */
+  private static final String TOLD = "alert-told";
+
+  private static final String CLOCK = "alert-clock";
+
+  /** Version 0.2.0 kept whole tables. */
+  private static final String TABLE = "alerts";
+
+  private static final List<String> KINDS = List.of(ALERT, TOLD, CLOCK, TABLE);
+
+  /** A fact that was saved this shortly ago tells the present time of the alerts. */
   private static final long FRESH_MICROS = 2_000_000;
 
-  /** The copy of one node. */
-  record Saved(Row fact, Stamped stamped, boolean isFresh) {}
+  private static final int FAILED_RUNS_PER_STEP = 500;
+
+  /** The closed episodes of a key that are not told yet, and then the present one. */
+  record Episodes(List<AlertTable.Row> rows) {
+    Episodes {
+      Objects.requireNonNull(rows, "rows");
+    }
+  }
+
+  /** By {@link Notifier#episode}. */
+  record Heard(Map<Long, Notifier.Told> told) {
+    Heard {
+      Objects.requireNonNull(told, "told");
+    }
+  }
+
+  /** The time of the alerts and of the wall clock at one moment, and the receivers' pauses. */
+  record Time(long clockMillis, long epochMillis, Map<String, Notifier.State> pauses) {
+    Time {
+      Objects.requireNonNull(pauses, "pauses");
+    }
+  }
+
+  record OldTable(OldCopy copy, long clockMillis, long epochMillis) {
+    OldTable {
+      Objects.requireNonNull(copy, "copy");
+    }
+  }
+
+  record OldCopy(List<AlertTable.Row> rows, Map<String, Notifier.State> told) {
+    OldCopy {
+      Objects.requireNonNull(rows, "rows");
+      Objects.requireNonNull(told, "told");
+    }
+  }
 
   private final Memory memory;
-  private final String selfId;
+  private final AlertClock clock;
 
-  /** A node that has lost its disk must not overwrite the copy that it saved before. */
-  private final String name;
+  // What the facts said when this node last read or wrote them.
+  private final Map<String, Episodes> alerts = new LinkedHashMap<>();
+  private final Map<String, Heard> heard = new HashMap<>();
+  private Map<String, Notifier.State> pauses = Map.of();
 
-  /** The facts that {@link #takeNew} has returned or this node has written, by name. */
-  private final Map<String, Row> taken = new HashMap<>();
+  /** The kinds and subjects that other processes have changed since then. */
+  private final Set<List<String>> unread = ConcurrentHashMap.newKeySet();
 
-  private List<Row> lastWritten = List.of();
+  /** The failed runs that one step has seen, and those that two have, and so are in an alert. */
+  private Set<Row> seenOnce = Set.of();
 
-  AlertFacts(Memory memory, String selfId) {
+  private final List<Row> seenTwice = new ArrayList<>();
+
+  AlertFacts(Memory memory, AlertClock clock) {
     this.memory = memory;
-    this.selfId = selfId;
-    name = selfId + "@" + memory.clock();
+    this.clock = clock;
+    memory.listen(this::onRows);
+    KINDS.forEach(kind -> onRows(memory.facts(kind)));
   }
 
-  /** Returns whether {@link #takeNew} has anything. */
-  boolean hasNew() {
-    return !untaken().isEmpty();
+  private void onRows(List<Row> rows) {
+    rows.stream()
+        .filter(row -> KINDS.contains(row.text().kind()) && !memory.isOwn(row))
+        .forEach(row -> unread.add(List.of(row.text().kind(), row.text().subject())));
   }
 
-  private List<Row> untaken() {
-    return memory.facts(KIND).stream()
-        .filter(fact -> !fact.isRemoval() && !fact.equals(taken.get(fact.text().subject())))
+  boolean hasUnread() {
+    return !unread.isEmpty();
+  }
+
+  /** Reads what other processes have written. It can take long. */
+  void read() {
+    for (Iterator<List<String>> names = unread.iterator(); hasUnread(); ) {
+      names = names.hasNext() ? names : unread.iterator();
+      List<String> name = names.next();
+      unread.remove(name);
+      Row fact = memory.present(name.get(0), name.get(1));
+      switch (name.get(0)) {
+        case ALERT -> alerts.compute(name.get(1), (key, before) -> decode(fact, Episodes.class));
+        case TOLD -> heard.compute(name.get(1), (key, before) -> decode(fact, Heard.class));
+        case CLOCK -> follow(fact, decode(fact, Time.class));
+        default -> Stream.ofNullable(fact).forEach(this::migrate);
+      }
+    }
+  }
+
+  private static <T> @Nullable T decode(@Nullable Row fact, Class<T> type) {
+    try {
+      return fact == null ? null : Json.decode(fact.text().details().getBytes(UTF_8), type);
+    } catch (IllegalArgumentException e) {
+      LOG.warn("ignoring an unreadable fact about the alerts: {}", e.getMessage());
+      return null;
+    }
+  }
+
+  private void follow(@Nullable Row fact, @Nullable Time time) {
+    if (fact == null || time == null) {
+      return;
+    } else if (memory.millisBeforeStart(fact) < 0 && memory.clock() - fact.clock() < FRESH_MICROS) {
+      clock.follow(time.clockMillis, memory.loop().nowNanos());
+    } else {
+      clock.resume(
+          time.clockMillis, memory.epochMillis() - time.epochMillis, memory.loop().nowNanos());
+    }
+    pauses = time.pauses;
+  }
+
+  /** Fixes the time before the first step. Other nodes may have outvoted the wall clock by then. */
+  void settleClock(long nowNanos) {
+    if (!clock.isInherited()) {
+      Row fact = memory.present(CLOCK, "");
+      follow(fact, decode(fact, Time.class));
+      clock.follow(clock.millis(nowNanos), nowNanos);
+    }
+  }
+
+  /** Splits a table into facts of the lowest generation, so that it replaces nothing newer. */
+  private void migrate(Row fact) {
+    OldTable old = decode(fact, OldTable.class);
+
+    if (old != null) {
+      BiConsumer<List<String>, Object> write =
+          (name, value) -> {
+            memory.write(text(name.get(0), name.get(1), value), 0, fact.clock());
+            unread.add(name);
+          };
+      write.accept(List.of(CLOCK, ""), new Time(old.clockMillis, old.epochMillis, Map.of()));
+      byKey(old.copy.rows)
+          .forEach(
+              (key, own) -> {
+                write.accept(List.of(ALERT, key), own);
+                old.copy.told.forEach(
+                    (name, state) ->
+                        write.accept(List.of(TOLD, name + " " + key), heardOf(own, state)));
+              });
+    }
+    memory.remove(TABLE, fact.text().subject(), "");
+  }
+
+  private static Map<String, Episodes> byKey(List<AlertTable.Row> rows) {
+    Map<String, Episodes> byKey = new LinkedHashMap<>();
+    rows.forEach(
+        row ->
+            byKey
+                .computeIfAbsent(row.alert().key(), first -> new Episodes(new ArrayList<>(1)))
+                .rows
+                .add(row));
+    return byKey;
+  }
+
+  private static Heard heardOf(Episodes episodes, Notifier.State state) {
+    Map<Long, Notifier.Told> told = new HashMap<>();
+    episodes.rows.forEach(
+        row -> told.computeIfAbsent(Notifier.episode(row.alert()), state.told()::get));
+    return new Heard(Map.copyOf(told));
+  }
+
+  /** Returns the hidden, open and closed alerts. */
+  List<AlertTable.Row> rows() {
+    return alerts.values().stream()
+        .flatMap(own -> own.rows.stream())
+        .map(row -> isClosedElsewhere(row.alert()) ? row.outdated() : row)
         .toList();
   }
 
-  /** Returns, once, the copies that have changed, the highest version first. It can take long. */
-  List<Saved> takeNew() {
-    List<Saved> copies = new ArrayList<>();
-    for (Row fact : untaken()) {
-      taken.put(fact.text().subject(), fact);
-      try {
-        byte[] json = fact.text().details().getBytes(StandardCharsets.UTF_8);
-        boolean isFresh =
-            memory.millisBeforeStart(fact) < 0 && memory.clock() - fact.clock() < FRESH_MICROS;
-        copies.add(new Saved(fact, Json.decode(json, Stamped.class), isFresh));
-      } catch (IllegalArgumentException e) {
-        LOG.warn("ignoring the unreadable alerts of node {}", fact.node());
+  /** Whether one node has repeated an alert to a receiver, while another has told of its end. */
+  private boolean isClosedElsewhere(Alert alert) {
+    boolean isRepeated = false;
+    boolean isClosed = false;
+    for (String receiver : pauses.keySet()) {
+      String name = receiver + " " + alert.key();
+      Heard own = heard.get(name);
+      Notifier.Told told = own == null ? null : own.told.get(Notifier.episode(alert));
+      isRepeated |= told != null && told.news() == Notifier.News.REPEATED;
+      isClosed |=
+          told == null ? memory.fact(TOLD, name) != null : told.news() == Notifier.News.CLOSED;
+    }
+    return alert.isOpen() && isRepeated && isClosed;
+  }
+
+  /** Returns what each receiver has heard, by its name. */
+  Map<String, Notifier.State> told() {
+    Map<String, Notifier.State> states = new HashMap<>();
+    pauses.forEach(
+        (name, it) ->
+            states.put(
+                name,
+                new Notifier.State(new HashMap<>(), it.notBeforeMillis(), it.acceptedAtMillis())));
+    heard.forEach(
+        (name, own) -> {
+          String[] parts = name.split(" ", 2);
+          Map<Long, Notifier.Told> told =
+              states
+                  .computeIfAbsent(parts[0], first -> new Notifier.State(new HashMap<>(), 0, 0))
+                  .told();
+          List<Long> episodes =
+              alerts.getOrDefault(parts[parts.length - 1], new Episodes(List.of())).rows.stream()
+                  .map(AlertTable.Row::alert)
+                  .filter(alert -> alert.openedAtMillis() != 0)
+                  .map(Notifier::episode)
+                  .toList();
+          // Each side of a partition opens its own episode, but a receiver knows only the key.
+          own.told.forEach(
+              (episode, last) ->
+                  told.put(
+                      last.isOpen() && !episodes.isEmpty() && !episodes.contains(episode)
+                          ? episodes.get(episodes.size() - 1)
+                          : episode,
+                      last));
+        });
+    return states;
+  }
+
+  /** Returns the failed runs for one step of the table. */
+  List<ClientRecord> failedRuns() {
+    Set<Row> before = seenOnce;
+    seenTwice.addAll(before);
+    seenOnce =
+        memory.facts(JobFacts.UNALERTED).stream()
+            .filter(fact -> !fact.isRemoval() && !before.contains(fact))
+            .sorted(Comparator.comparingLong(Row::clock))
+            .limit(FAILED_RUNS_PER_STEP)
+            .collect(Collectors.toCollection(LinkedHashSet::new));
+    return Stream.concat(before.stream(), seenOnce.stream())
+        .flatMap(fact -> Stream.ofNullable(JobFacts.decode(fact)))
+        .toList();
+  }
+
+  /**
+   * Writes what has changed, and returns whether anything has. It can take long.
+   *
+   * @param isWhole whether this node sees the whole cluster, so that its time counts
+   */
+  boolean save(List<AlertTable.Row> rows, Delivery.Progress progress, boolean isWhole) {
+    Map<String, Episodes> next = byKey(rows);
+    Map<String, Heard> nextHeard = new HashMap<>();
+    Map<String, Notifier.State> nextPauses = new HashMap<>();
+    progress
+        .state()
+        .forEach(
+            (name, state) -> {
+              nextPauses.put(
+                  name,
+                  new Notifier.State(Map.of(), state.notBeforeMillis(), state.acceptedAtMillis()));
+              next.forEach((key, own) -> nextHeard.put(name + " " + key, heardOf(own, state)));
+            });
+    nextHeard.values().removeIf(own -> own.told.isEmpty());
+    Set<String> news = new HashSet<>();
+    Set<String> spoken = new HashSet<>();
+    next.forEach(
+        (key, own) -> {
+          if (isCertain(own) && !isCertain(alerts.get(key))) {
+            news.add(key);
+          }
+        });
+    for (List<String> notice : progress.mentioned()) {
+      String name = String.join(" ", notice);
+      if (!Objects.equals(nextHeard.get(name), heard.get(name))) {
+        spoken.add(name);
+        news.add(notice.get(1));
       }
     }
-    copies.sort(
-        Comparator.<Saved>comparingLong(saved -> -saved.stamped.copy().version())
-            .thenComparing(saved -> saved.fact.text().subject()));
-    return copies;
-  }
-
-  /** Makes {@link #takeNew} return the other nodes' copies again. */
-  void takeAgain() {
-    taken.keySet().retainAll(Set.of(name));
-  }
-
-  /** Saves this node's copy, in place of those of its earlier processes. It can take long. */
-  void save(Stamped copy) {
-    String json = new String(Json.encode(copy), StandardCharsets.UTF_8);
-    // Each is a new generation, so a removal takes only the version that its node has merged.
-    Row fact = memory.declare(new Row.Text(KIND, name, "", json));
-    taken.put(name, fact);
-    removeTaken(other -> other.node().equals(selfId));
-    lastWritten = List.of(fact);
-  }
-
-  /** Returns whether other processes have copies that this one has taken. */
-  boolean hasTakenOthers() {
-    return taken.keySet().stream().anyMatch(other -> !other.equals(name));
-  }
-
-  /** Removes those copies. Call it once this node has saved what it merged from them. */
-  void removeTakenOthers() {
-    removeTaken(any -> true);
-  }
-
-  private void removeTaken(Predicate<Row> isReplaced) {
-    for (Row fact : List.copyOf(taken.values())) {
-      String subject = fact.text().subject();
-      if (!subject.equals(name) && isReplaced.test(fact)) {
-        memory.write(
-            new Row.Text(KIND, subject, Row.REMOVED, "{}"), fact.generation(), memory.clock());
-        taken.remove(subject);
-      }
+    boolean hasChanged =
+        write(ALERT, alerts, next, news) + write(TOLD, heard, nextHeard, spoken) > 0;
+    if (hasChanged || !nextPauses.equals(pauses)) {
+      pauses = nextPauses;
+      write(
+          CLOCK,
+          "",
+          new Time(clock.millis(memory.loop().nowNanos()), memory.epochMillis(), pauses),
+          isWhole);
     }
+    seenTwice.stream()
+        .filter(run -> !hasUnread())
+        .forEach(
+            run ->
+                memory.write(
+                    text(JobFacts.UNALERTED, run.text().subject(), null),
+                    run.generation(),
+                    run.clock()));
+    seenTwice.clear();
+    return hasChanged;
   }
 
-  /** Completes when the last copy is on the disks. */
-  Future<?> whenKept() {
-    return memory.keep(lastWritten, Memory.Quorum.TWO_OR_ONE);
+  private static boolean isCertain(@Nullable Episodes own) {
+    return own != null
+        && own.rows.stream().anyMatch(row -> row.alert().isOpen() && row.isCertain());
+  }
+
+  private <T> int write(String kind, Map<String, T> saved, Map<String, T> next, Set<String> news) {
+    List<String> changed =
+        Stream.concat(
+                next.keySet().stream(), saved.keySet().stream().filter(it -> !next.containsKey(it)))
+            .filter(
+                it ->
+                    news.contains(it)
+                        || (!Objects.equals(saved.get(it), next.get(it))
+                            && !unread.contains(List.of(kind, it))))
+            .toList();
+    changed.forEach(
+        it ->
+            write(kind, it, saved.compute(it, (same, before) -> next.get(it)), news.contains(it)));
+    return changed.size();
+  }
+
+  private void write(String kind, String subject, @Nullable Object value, boolean isNews) {
+    Row before = memory.fact(kind, subject);
+    long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
+    long now = memory.clock();
+    memory.write(text(kind, subject, value), isNews ? now : generation, now);
+  }
+
+  private static Row.Text text(String kind, String subject, @Nullable Object value) {
+    return value == null
+        ? new Row.Text(kind, subject, Row.REMOVED, "{}")
+        : new Row.Text(kind, subject, "", new String(Json.encode(value), UTF_8));
   }
 
   /** Adds the alerts that one step has opened or closed to the history. */

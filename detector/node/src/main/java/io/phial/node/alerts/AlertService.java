@@ -87,7 +87,7 @@ public final class AlertService {
 
   /** Reads the facts and answers other nodes. Call before the store starts. */
   public Future<?> load() {
-    survey.serve(evaluator::onQuestion, () -> evaluator.copy().version());
+    survey.serve(evaluator::onQuestion);
     NodeBus bus = cluster.bus();
     bus.serve(RETIRE, body -> queue(Json.decode(body.getBytes(), Retirement.class)));
     bus.serve(
@@ -184,7 +184,7 @@ public final class AlertService {
     String client = rights.mayExpect(name) ? name : "";
     List<String> keys = new ArrayList<>();
     boolean isWatched = false;
-    for (Row row : evaluator.copy().rows()) {
+    for (Row row : evaluator.rows()) {
       Alert alert = row.alert();
       String scope = alert.kind().isAboutPhial() ? "" : alert.subject();
       if (alert.isOpen() && subjects.contains(alert.subject()) && rights.mayExpect(scope)) {
@@ -200,7 +200,7 @@ public final class AlertService {
   /** Gives up on a node, but not on a client of that name. Returns whether it has an alert. */
   public Future<Boolean> retireNode(String id) {
     List<String> keys =
-        evaluator.copy().rows().stream()
+        evaluator.rows().stream()
             .map(Row::alert)
             .filter(it -> it.isOpen() && it.kind() == Alert.Kind.PHIAL && it.subject().equals(id))
             .map(Alert::key)
@@ -223,7 +223,7 @@ public final class AlertService {
   }
 
   private Stream<Row> open() {
-    return evaluator.copy().rows().stream().filter(Row::isListed);
+    return evaluator.rows().stream().filter(Row::isListed);
   }
 
   private final class NodePort implements AlertEvaluator.Port {

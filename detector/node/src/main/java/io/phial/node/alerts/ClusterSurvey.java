@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -100,13 +99,13 @@ public final class ClusterSurvey {
   }
 
   /** Answers other nodes. Call before the store starts. */
-  void serve(Consumer<Question> onQuestion, LongSupplier version) {
+  void serve(Consumer<Question> onQuestion) {
     bus.serve(
         OPERATION,
         body ->
             decode(body, Question.class)
                 .andThen(asked -> Stream.ofNullable(asked.result()).forEach(onQuestion))
-                .compose(question -> answer(question, version.getAsLong()))
+                .compose(this::answer)
                 .compose(this::encode));
   }
 
@@ -123,8 +122,7 @@ public final class ClusterSurvey {
   /** Asks all nodes. Those that do not answer make the result partial. */
   Future<Survey> ask(Question question) {
     List<Future<Answer>> answers = new ArrayList<>();
-    answers.add(
-        answer(question, question.version()).timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    answers.add(answer(question).timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
     List<String> peers = peers();
     Future<Buffer> body = peers.isEmpty() ? Future.succeededFuture() : encode(question);
     for (String peer : peers) {
@@ -141,7 +139,7 @@ public final class ClusterSurvey {
                     groups));
   }
 
-  private Future<Answer> answer(Question question, long version) {
+  private Future<Answer> answer(Question question) {
     List<Future<Part>> parts =
         shards.all().stream()
             .map(shard -> shard.ask((own, now) -> find(own, question.interest(), now)))
@@ -152,7 +150,6 @@ public final class ClusterSurvey {
             nodes ->
                 new Answer(
                     selfId,
-                    version,
                     parts.stream()
                         .mapToInt(part -> part.result().slots())
                         .reduce(Shards::steadySlots)

@@ -20,9 +20,11 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -67,6 +69,7 @@ public final class Delivery {
   private final Map<String, String> errors = new HashMap<>();
   private final Map<String, Future<?>> lastRequests = new HashMap<>();
   private final Map<String, Long> failedAtMillis = new HashMap<>();
+  private Set<List<String>> mentioned = new HashSet<>();
   private long isolatedUntilMillis;
   private boolean isSending;
   private long nowMillis;
@@ -115,6 +118,19 @@ public final class Delivery {
     Map<String, Notifier.State> state = new HashMap<>();
     notifiers.forEach((name, notifier) -> state.put(name, notifier.state()));
     return state;
+  }
+
+  /**
+   * What the receivers have heard.
+   *
+   * @param mentioned the receiver and the key of each notice that was accepted since the last time
+   */
+  record Progress(Map<String, Notifier.State> state, Set<List<String>> mentioned) {}
+
+  synchronized Progress takeProgress() {
+    var progress = new Progress(state(), mentioned);
+    mentioned = new HashSet<>();
+    return progress;
   }
 
   /** Continues from a {@link #state}. Answers to earlier requests no longer count. */
@@ -224,13 +240,17 @@ public final class Delivery {
       List<Notifier.Notice> notices =
           isHeld(receiver) ? List.of() : notifier.poll(own, isMuted, nowMillis);
       if (!notices.isEmpty()) {
+        Map<Long, Row> byEpisode = new HashMap<>();
+        rows.forEach(row -> byEpisode.put(Notifier.episode(row.alert()), row));
         var messages =
             new Messages(
                 cluster,
                 page.get(),
                 toEpochMillis,
                 this::notesOf,
-                alert -> outageMillis(alert, rows, nowMillis));
+                alert ->
+                    outageMillis(
+                        Objects.requireNonNull(byEpisode.get(Notifier.episode(alert))), nowMillis));
         lastRequests.put(
             receiver.name(),
             send(receiver, messages.of(receiver.format(), notices, nowMillis))
@@ -251,15 +271,8 @@ public final class Delivery {
   /**
    * An alert opens a moment after its subject has failed, and closes minutes after its recovery.
    */
-  private static long outageMillis(Alert alert, List<Row> rows, long nowMillis) {
-    Row own =
-        rows.stream()
-            .filter(
-                row ->
-                    row.alert().key().equals(alert.key())
-                        && row.alert().openedAtMillis() == alert.openedAtMillis())
-            .findAny()
-            .orElseThrow();
+  private static long outageMillis(Row own, long nowMillis) {
+    Alert alert = own.alert();
     long endMillis =
         own.steadyAtMillis() != 0
             ? own.steadyAtMillis()
@@ -319,6 +332,7 @@ public final class Delivery {
           .filter(one -> one.news() == Notifier.News.OPENED || one.news() == Notifier.News.MISSED)
           .forEach(one -> onTold.accept(name, one.alert()));
       notifier.onAccepted(nowMillis);
+      notices.forEach(one -> mentioned.add(List.of(name, one.alert().key())));
       if (errors.remove(name) != null) {
         LOG.info("alert receiver recovered name={}", name);
       }

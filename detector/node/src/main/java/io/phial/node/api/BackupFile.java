@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackupFile {
   /** A released version never changes, and later releases read all earlier ones. */
-  static final int VERSION = 1;
+  static final int VERSION = 2;
 
   private static final int BUFFER_BYTES = 64 << 10;
 

@@ -21,6 +21,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,11 +35,20 @@ final class DatabaseFile {
   private static final Logger LOG = LoggerFactory.getLogger(DatabaseFile.class);
 
   /** The number of the last migration. Each is a resource beside this class, such as 1.sql. */
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
 
   /** Those that nothing else can bring back come first. */
   private static final List<String> TABLES =
-      List.of("facts", "process", "self", "nodes", "clients", "pruned", "history");
+      List.of(
+          "facts",
+          "process",
+          "self",
+          "nodes",
+          "services",
+          "clients",
+          "timings",
+          "pruned",
+          "history");
 
   /** To check a larger history would hold up the start. Its damage shows when it is used. */
   private static final long CHECKED_BYTES_MAX = 32 << 20;
@@ -56,6 +66,7 @@ final class DatabaseFile {
   private final @Nullable Path path;
   private final Connection connection;
   private int version;
+  private int unreadableClients;
   private long checkpointNanos = System.nanoTime() - LOG_NANOS_MAX;
 
   private DatabaseFile(@Nullable Path path, Connection connection, int version) {
@@ -101,6 +112,9 @@ final class DatabaseFile {
       if (!Files.exists(kept) || file.salvage(kept)) {
         Files.delete(unsalvaged);
       }
+    }
+    if (file.unreadableClients > 0) {
+      onDamage.accept(file.unreadableClients + " of its clients are unreadable");
     }
     return file;
   }
@@ -168,7 +182,7 @@ final class DatabaseFile {
   private static void check(Connection connection, Path path) throws IOException, SQLException {
     boolean isWhole = path.toFile().length() <= CHECKED_BYTES_MAX || Files.exists(suspect(path));
     // The argument is either the most errors to list, or one table.
-    for (String part : isWhole ? List.of("1") : List.of("facts", "spans", "clients")) {
+    for (String part : isWhole ? List.of("1") : List.of("facts", "spans")) {
       String verdict = first(connection, "PRAGMA integrity_check(" + part + ")");
       if (!verdict.equals("ok")) {
         throw damage(verdict);
@@ -204,7 +218,15 @@ final class DatabaseFile {
     try {
       write(connection -> true);
     } catch (SQLException e) {
-      if (!is(e, SQLiteErrorCode.SQLITE_FULL) && !is(e, SQLiteErrorCode.SQLITE_IOERR)) {
+      if (hasSchema()
+          && version < VERSION
+          && !is(e, SQLiteErrorCode.SQLITE_CORRUPT)
+          && !is(e, SQLiteErrorCode.SQLITE_BUSY)) {
+        throw new StartException(
+            "cannot migrate %s to this version of Phial: %s. Nothing in it was changed"
+                .formatted(path, e.getMessage()),
+            e);
+      } else if (!is(e, SQLiteErrorCode.SQLITE_FULL) && !is(e, SQLiteErrorCode.SQLITE_IOERR)) {
         throw e;
       }
     }
@@ -231,6 +253,9 @@ final class DatabaseFile {
       for (int next = version + 1; next <= VERSION; next++) {
         execute(connection, migration(next) + "PRAGMA user_version = " + next);
       }
+      if (version < VERSION) {
+        migrateClients();
+      }
       changes.run(connection);
       execute(connection, "COMMIT");
       version = VERSION;
@@ -243,6 +268,10 @@ final class DatabaseFile {
       throw e;
     }
     checkpointIfDue();
+  }
+
+  private void migrateClients() throws SQLException {
+    unreadableClients = Statements.of(SavedServices::migrate).run(connection);
   }
 
   /** Moves the changes from the log into the database's own file. */
@@ -294,14 +323,17 @@ final class DatabaseFile {
       execute(old, "PRAGMA writable_schema = ON");
       write(
           fresh -> {
+            boolean lacksStates = false;
             for (String table : TABLES) {
-              String key = table.equals("clients") ? "id" : "rowid";
+              String key = Map.of("clients", "id", "services", "slot").getOrDefault(table, "rowid");
               String query = "SELECT * FROM %s ORDER BY %s".formatted(table, key);
               if (!copy(old, query, table)) {
                 copy(old, query + " DESC", table);
+                lacksStates |= table.equals("services");
               }
             }
-            return rebuildSpans();
+            migrateClients();
+            return rebuildSpans(lacksStates);
           });
       return true;
     } catch (SQLException e) {
@@ -312,22 +344,30 @@ final class DatabaseFile {
 
   /**
    * Claims only the rows that are there, so that the others are fetched again. The facts become a
-   * new stream, because the rows that they replaced would leave a gap beside each of them.
+   * new stream, because the rows that they replaced would leave a gap beside each of them. So do
+   * the states of services. If some are lost, a node with peers fetches all verdicts again.
    */
-  private boolean rebuildSpans() throws SQLException {
+  private boolean rebuildSpans(boolean lacksStates) throws SQLException {
     execute(
         connection,
         """
         UPDATE facts SET stream = %s, number = rowid;
+        UPDATE services SET stream = %s, number = place FROM (
+          SELECT slot AS s, id AS i, is_failure AS f, row_number() OVER () AS place FROM services)
+        WHERE (slot, id, is_failure) = (s, i, f);
         DELETE FROM spans WHERE is_expired = 0;
+        INSERT INTO spans SELECT 0, stream, 1, max(number) FROM services GROUP BY stream;
         INSERT INTO spans SELECT 0, stream, 1, max(number) FROM facts GROUP BY stream;
         INSERT INTO spans SELECT 0, stream, min(number), max(number) FROM (
           SELECT stream, number,
             number - row_number() OVER (PARTITION BY stream ORDER BY number) AS island
-          FROM history)
+          FROM history WHERE NOT (is_verdict AND %s AND (SELECT count(*) FROM nodes) > 1))
         GROUP BY stream, island;
         """
-            .formatted(Lane.FACTS.stream(new SecureRandom().nextLong())));
+            .formatted(
+                Lane.FACTS.stream(new SecureRandom().nextLong()),
+                Lane.VERDICTS.stream(new SecureRandom().nextLong()),
+                lacksStates));
     return true;
   }
 

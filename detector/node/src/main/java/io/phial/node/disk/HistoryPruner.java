@@ -25,6 +25,10 @@ public final class HistoryPruner {
   /** What a verdict needs in the table and its indexes. */
   private static final long VERDICT_BYTES = 350;
 
+  /** About what the services need, with their index and timings. They displace no history. */
+  private static final String SERVICE_BYTES =
+      "SELECT total(130 + 2 * length(id) + coalesce(1.2 * length(record), 30 + length(id))) FROM services";
+
   private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
   /**
@@ -64,6 +68,8 @@ public final class HistoryPruner {
   private final Part verdicts = new Part(1);
   private final Part others = new Part(0);
   private long rewoundMillis;
+  private long serviceBytes;
+  private long countedAtBytes;
   private @Nullable Long fullMillis;
   private volatile boolean isLimitedBySize;
 
@@ -116,6 +122,12 @@ public final class HistoryPruner {
     long pages =
         number(connection, "PRAGMA page_count") - number(connection, "PRAGMA freelist_count");
     long bytes = pages * number(connection, "PRAGMA page_size");
+    // Counting reads the whole table, so it waits until the file has changed by much.
+    if (bytes > bytesMax - bytesMax / 8 && Math.abs(bytes - countedAtBytes) > bytesMax / 16) {
+      countedAtBytes = bytes;
+      serviceBytes = number(connection, SERVICE_BYTES);
+    }
+    bytes -= serviceBytes;
     if (bytes <= bytesMax - bytesMax / 8) {
       return null;
     }

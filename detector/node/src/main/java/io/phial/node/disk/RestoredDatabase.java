@@ -97,6 +97,9 @@ public final class RestoredDatabase {
         // either: if it meets the old cluster after all, both must agree on who counts.
         held.remove(Span.of(row));
         continue;
+      } else if (row.hasServiceState()) {
+        // It may have changed during the backup, and other nodes fetch only what is held.
+        held.add(Span.of(row));
       }
       page.add(row);
       bytes += row.bytes();

@@ -1,6 +1,7 @@
 package io.phial.node.disk;
 
 import io.phial.core.memory.Row;
+import io.phial.node.disk.Statements.Question;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.sql.SQLException;
@@ -172,19 +173,8 @@ public final class SavedHistory {
         id);
   }
 
-  @FunctionalInterface
-  private interface Question<T> {
-    T ask(Statements statements) throws SQLException;
-  }
-
   private <T> Future<T> read(Question<T> question, T ifEmpty) {
-    return database.read(
-        connection -> {
-          try (Statements statements = new Statements(connection)) {
-            return question.ask(statements);
-          }
-        },
-        ifEmpty);
+    return database.read(Statements.of(question), ifEmpty);
   }
 
   private <T> Future<T> inTurn(Supplier<Future<T>> question) {

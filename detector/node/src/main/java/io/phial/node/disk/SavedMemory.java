@@ -6,6 +6,8 @@ import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
 import io.phial.node.memory.Disk;
+import io.phial.node.memory.StatePage;
+import io.phial.node.memory.TimingStore;
 import io.vertx.core.Future;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -13,15 +15,20 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tables {@code facts}, {@code history}, {@code spans} and {@code process}. Thread-safe; no
- * method blocks. Results complete on the caller's context.
+ * The tables {@code facts}, {@code history}, {@code services}, {@code timings}, {@code spans} and
+ * {@code process}. Thread-safe; no method blocks. Results complete on the caller's context.
  */
-public final class SavedMemory implements Disk {
+public final class SavedMemory implements Disk, TimingStore {
   /** The process that used the disk before this one. Times are Unix milliseconds. */
   public record LastProcess(String node, long startedAtMillis, long seenAtMillis) {
     /** Whether it stands for a restored backup, which has only the moment at which it was taken. */
@@ -106,18 +113,7 @@ public final class SavedMemory implements Disk {
 
   /** Runs a query for all columns of the facts or of the history. */
   static List<Row> rows(Connection connection, String query, Object... values) throws SQLException {
-    List<Row> found = new ArrayList<>();
-    try (PreparedStatement statement = connection.prepareStatement(query)) {
-      for (int i = 0; i < values.length; i++) {
-        statement.setObject(i + 1, values[i]);
-      }
-      try (ResultSet rows = statement.executeQuery()) {
-        while (rows.next()) {
-          found.add(row(rows));
-        }
-      }
-    }
-    return found;
+    return Statements.of(sql -> sql.list(SavedMemory::row, query, values)).run(connection);
   }
 
   static Row row(ResultSet at) throws SQLException {
@@ -152,25 +148,28 @@ public final class SavedMemory implements Disk {
   /** Runs the statements of one transaction. */
   static int write(Connection connection, DiskState changes, LastProcess writer)
       throws SQLException {
-    try (PreparedStatement delete =
-        connection.prepareStatement("DELETE FROM facts WHERE kind = ? AND subject = ?")) {
+    try (Statements sql = new Statements(connection)) {
       for (Row fact : changes.deleted()) {
-        delete.setString(1, fact.text().kind());
-        delete.setString(2, fact.text().subject());
-        delete.executeUpdate();
+        sql.update(
+            "DELETE FROM facts WHERE kind = ? AND subject = ?",
+            fact.text().kind(),
+            fact.text().subject());
       }
-    }
-    insert(connection, changes.rows());
-    replace(connection, 0, changes.held());
-    replace(connection, 1, changes.expired());
-    try (PreparedStatement process =
-        connection.prepareStatement("REPLACE INTO process VALUES (1, ?, ?, ?, ?, ?)")) {
-      process.setString(1, writer.node);
-      process.setLong(2, writer.startedAtMillis);
-      process.setLong(3, writer.seenAtMillis);
-      process.setLong(4, changes.clock());
-      process.setLong(5, changes.runningMillis());
-      return process.executeUpdate();
+      insert(
+          connection,
+          changes.rows().stream()
+              .filter(row -> row.lane() == Lane.FACTS || row.belongsInHistory())
+              .toList());
+      SavedServices.write(sql, changes);
+      replace(sql, 0, changes.held());
+      replace(sql, 1, changes.expired());
+      return sql.update(
+          "REPLACE INTO process VALUES (1, ?, ?, ?, ?, ?)",
+          writer.node,
+          writer.startedAtMillis,
+          writer.seenAtMillis,
+          changes.clock(),
+          changes.runningMillis());
     }
   }
 
@@ -199,35 +198,81 @@ public final class SavedMemory implements Disk {
     }
   }
 
-  private static void replace(Connection connection, int isExpired, List<Span> spans)
-      throws SQLException {
-    try (PreparedStatement clear =
-            connection.prepareStatement("DELETE FROM spans WHERE is_expired = ? AND stream = ?");
-        PreparedStatement insert =
-            connection.prepareStatement("INSERT INTO spans VALUES (?, ?, ?, ?)")) {
-      clear.setInt(1, isExpired);
-      for (long stream : spans.stream().map(Span::stream).distinct().toList()) {
-        clear.setLong(2, stream);
-        clear.executeUpdate();
-      }
-      insert.setInt(1, isExpired);
-      for (Span span : spans) {
-        insert.setLong(2, span.stream());
-        insert.setLong(3, span.first());
-        insert.setLong(4, span.last());
-        insert.executeUpdate();
-      }
+  private static void replace(Statements sql, int isExpired, List<Span> spans) throws SQLException {
+    for (long stream : spans.stream().map(Span::stream).distinct().toList()) {
+      sql.update("DELETE FROM spans WHERE is_expired = ? AND stream = ?", isExpired, stream);
+    }
+    for (Span span : spans) {
+      sql.update(
+          "INSERT INTO spans VALUES (?, ?, ?, ?)",
+          isExpired,
+          span.stream(),
+          span.first(),
+          span.last());
     }
   }
 
   @Override
   public Future<List<Row>> read(Span span) {
+    return database.read(Statements.of(sql -> read(sql, span)), List.of());
+  }
+
+  /** A verdict gets its state back, unless a later one has replaced that. */
+  private static List<Row> read(Statements sql, Span span) throws SQLException {
     String query =
         "SELECT * FROM history WHERE stream = ? AND number BETWEEN ? AND ? ORDER BY number LIMIT ?";
+    int countMax = Batch.ROWS_MAX + 1;
+    Map<Long, Row> rows = new TreeMap<>();
+    sql.list(SavedMemory::row, query, span.stream(), span.first(), span.last(), countMax)
+        .forEach(row -> rows.put(row.number(), row));
+    for (Row state : SavedServices.read(sql, span, countMax)) {
+      rows.merge(
+          state.number(),
+          state,
+          (verdict, it) -> verdict.withState(it.generation(), it.text().record()));
+    }
+    return rows.values().stream().limit(countMax).toList();
+  }
+
+  @Override
+  public Future<StatePage> states(int[] slots) {
     return database.read(
-        connection ->
-            rows(connection, query, span.stream(), span.first(), span.last(), Batch.ROWS_MAX + 1),
-        List.of());
+        Statements.of(sql -> SavedServices.read(sql, slots)),
+        new StatePage(List.of(), slots.length, true));
+  }
+
+  @Override
+  public Future<List<Span>> removedServices(long bornBeforeMillis) {
+    return database.read(
+        Statements.of(sql -> SavedServices.removed(sql, bornBeforeMillis)), List.of());
+  }
+
+  @Override
+  public Future<Void> writeTimings(Map<Integer, byte[]> bySlot) {
+    Statements.Question<?> write =
+        sql -> {
+          for (Map.Entry<Integer, byte[]> slot : bySlot.entrySet()) {
+            sql.update("REPLACE INTO timings VALUES (?, ?)", slot.getKey(), slot.getValue());
+          }
+          return true;
+        };
+    return database.isOnDisk()
+        ? database.write("clients' last beats", Statements.of(write))
+        : Future.succeededFuture();
+  }
+
+  @Override
+  public Future<Map<Integer, byte[]>> readTimings(BitSet slots) {
+    Map<Integer, byte[]> found = new HashMap<>();
+    String query = "SELECT * FROM timings WHERE slot IN (SELECT value FROM json_each(?))";
+    String wanted = Arrays.toString(slots.stream().toArray());
+    return database
+        .read(
+            Statements.of(
+                sql ->
+                    sql.list(at -> found.put(at.getInt(1), at.getBytes(2)) == null, query, wanted)),
+            List.of())
+        .map(found);
   }
 
   @Override

@@ -21,15 +21,14 @@ import java.util.List;
  * What a node keeps about the cluster across a restart: the tables {@code self} and {@code nodes}.
  *
  * @param incarnation the highest incarnation that this node used
- * @param era identifies one run of the cluster; empty if unknown
  * @param formatLevel the highest format level that the cluster has had; 0 if unknown
  * @param nodes all known nodes, including this one
  */
-public record SavedNodeState(long incarnation, String era, int formatLevel, List<Row> nodes) {
+public record SavedNodeState(long incarnation, int formatLevel, List<Row> nodes) {
   private static final int SEEDS_MAX = 64;
 
   /** The state of a node that has never run. */
-  public static final SavedNodeState NONE = new SavedNodeState(0, "", 0, List.of());
+  public static final SavedNodeState NONE = new SavedNodeState(0, 0, List.of());
 
   /**
    * A saved node.
@@ -49,11 +48,10 @@ public record SavedNodeState(long incarnation, String era, int formatLevel, List
         connection -> {
           List<Row> nodes = readNodes(connection, database);
           try (Statement query = connection.createStatement();
-              ResultSet own =
-                  query.executeQuery("SELECT incarnation, era, format_level FROM self")) {
+              ResultSet own = query.executeQuery("SELECT incarnation, format_level FROM self")) {
             return own.next()
-                ? new SavedNodeState(own.getLong(1), own.getString(2), own.getInt(3), nodes)
-                : new SavedNodeState(0, "", 0, nodes);
+                ? new SavedNodeState(own.getLong(1), own.getInt(2), nodes)
+                : new SavedNodeState(0, 0, nodes);
           }
         },
         NONE);
@@ -87,13 +85,12 @@ public record SavedNodeState(long incarnation, String era, int formatLevel, List
 
   private int replace(Connection connection) throws SQLException {
     try (PreparedStatement own =
-            connection.prepareStatement("REPLACE INTO self VALUES (1, ?, ?, ?)");
+            connection.prepareStatement("REPLACE INTO self VALUES (1, ?, '', ?)");
         PreparedStatement clear = connection.prepareStatement("DELETE FROM nodes");
         PreparedStatement put =
             connection.prepareStatement("REPLACE INTO nodes VALUES (?, ?, ?, ?)")) {
       own.setLong(1, incarnation);
-      own.setString(2, era);
-      own.setInt(3, formatLevel);
+      own.setInt(2, formatLevel);
       own.executeUpdate();
       clear.executeUpdate();
       for (Row row : nodes) {

@@ -8,13 +8,23 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** The queries of one question, each prepared once. Use it only on the database's thread. */
+/**
+ * The statements of one question or transaction, each prepared once. Use it only on the database's
+ * thread.
+ */
 final class Statements implements AutoCloseable {
   /** Reads the current row of a result. */
   @FunctionalInterface
   interface Reader<T> {
     T read(ResultSet row) throws SQLException;
+  }
+
+  /** Work that needs statements. */
+  @FunctionalInterface
+  interface Question<T> {
+    T ask(Statements statements) throws SQLException;
   }
 
   private final Connection connection;
@@ -24,7 +34,19 @@ final class Statements implements AutoCloseable {
     this.connection = connection;
   }
 
-  <T> List<T> list(Reader<T> reader, String query, Object... values) throws SQLException {
+  static <T> Database.Work<T> of(Question<T> question) {
+    return connection -> {
+      try (Statements statements = new Statements(connection)) {
+        return question.ask(statements);
+      }
+    };
+  }
+
+  int update(String change, @Nullable Object... values) throws SQLException {
+    return prepare(change, values).executeUpdate();
+  }
+
+  private PreparedStatement prepare(String query, @Nullable Object... values) throws SQLException {
     PreparedStatement statement = prepared.get(query);
     if (statement == null) {
       statement = connection.prepareStatement(query);
@@ -33,8 +55,12 @@ final class Statements implements AutoCloseable {
     for (int i = 0; i < values.length; i++) {
       statement.setObject(i + 1, values[i]);
     }
+    return statement;
+  }
+
+  <T> List<T> list(Reader<T> reader, String query, Object... values) throws SQLException {
     List<T> found = new ArrayList<>();
-    try (ResultSet rows = statement.executeQuery()) {
+    try (ResultSet rows = prepare(query, values).executeQuery()) {
       while (rows.next()) {
         found.add(reader.read(rows));
       }

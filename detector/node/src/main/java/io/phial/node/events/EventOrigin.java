@@ -2,7 +2,7 @@ package io.phial.node.events;
 
 /**
  * The origin of an event. Together, {@code judge}, {@code life} and {@code number} form a unique
- * key that identifies duplicates. Numbers are consecutive, so a gap means that events were dropped.
+ * key that identifies duplicates.
  *
  * @param judge the node that decided the event
  * @param life a number for each start of that node

@@ -7,7 +7,6 @@ import io.phial.core.health.ClientHealth;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
-import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Slots;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
@@ -17,14 +16,12 @@ import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.net.GossipLoop;
 import io.phial.node.events.EventJournal.Stamped;
+import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
 import io.phial.node.view.SlotOwners;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -46,9 +43,6 @@ public final class EventService {
 
   /** A row from longer before this process is no news, however late it comes. */
   private static final long NEWS_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
-
-  /** A row that has taken longer may have been overtaken by a change of owner. */
-  private static final long LATE_CLOCK_MICROS = 500_000;
 
   /** Slots, records and events need a few seconds to reach their owners. */
   private static final int SETTLE_TICKS = 5;
@@ -94,6 +88,7 @@ public final class EventService {
     life = memory.epochMillis();
     journal = new EventJournal(capacity);
     memory.listen(this::onRows);
+    slots.rejoinsWhile(memory::isRejoining);
   }
 
   /** Returns the latest events of the cluster. */
@@ -133,6 +128,9 @@ public final class EventService {
   }
 
   private void onRows(List<Row> rows) {
+    if (rows.stream().anyMatch(this::isByOtherOwner)) {
+      isCheckDue = true;
+    }
     // The disk's answer may lack the rows that come after the question.
     long ageMillisMax = hasAskedDisk ? NEWS_MILLIS_MAX : 0;
     // Each node tells its readers what it sees of the other nodes itself.
@@ -145,15 +143,13 @@ public final class EventService {
     if (news.isEmpty()) {
       return;
     }
-    long nowClock = memory.clock();
-    List<Stamped> events = stamped(news);
-    for (Stamped one : events) {
-      EventOrigin origin = Objects.requireNonNull(one.event().origin());
-      if (origin.partial() || nowClock - one.clock() > LATE_CLOCK_MICROS) {
-        isCheckDue = true;
-      }
-    }
-    journal.add(events, nowClock);
+    journal.add(stamped(news), memory.clock());
+  }
+
+  private boolean isByOtherOwner(Row row) {
+    return (row.lane() == Lane.VERDICTS || JobFacts.isAboutJob(row))
+        && !memory.isOwn(row)
+        && slots.isMine(Slots.slotOf(row.text().subject()));
   }
 
   private static List<Stamped> stamped(List<Row> rows) {
@@ -166,18 +162,6 @@ public final class EventService {
     }
     events.sort(Comparator.comparingLong(Stamped::clock));
     return events;
-  }
-
-  /** Returns the last event of each client that the journal has one about. */
-  public Map<String, Takeover.LastEvent> lastEvents() {
-    Map<String, Takeover.LastEvent> last = new HashMap<>();
-    for (VerdictEvent event : journal.newestOfEach()) {
-      Verdict to = Verdict.valueOf(event.to());
-      var verdict = new PastVerdict(event.atEpochMillis(), to, usualEvidence(to), event.reason());
-      String judge = Objects.requireNonNull(event.origin()).judge();
-      last.put(event.id(), new Takeover.LastEvent(judge, verdict));
-    }
-    return last;
   }
 
   private static Evidence usualEvidence(Verdict verdict) {
@@ -195,6 +179,11 @@ public final class EventService {
    */
   public void offer(VerdictEvent event, boolean isOutOfSight) {
     append(event, isPartial(isOutOfSight));
+  }
+
+  /** As {@link #offer}, but leaves it to the caller to write the row. */
+  public Row.Text rowOf(VerdictEvent event, boolean isOutOfSight) {
+    return EventRows.text(event, slots.epoch(), isPartial(isOutOfSight));
   }
 
   private Row append(VerdictEvent event, boolean isPartial) {
@@ -225,11 +214,6 @@ public final class EventService {
     long number = -sightings.incrementAndGet();
     return event.withOrigin(
         new EventOrigin(slots.selfId(), life, number, slots.epoch(), isPartial(false)));
-  }
-
-  /** Has the owners check their clients' last events, because some jobs' facts have changed. */
-  public void checkSoon() {
-    isCheckDue = true;
   }
 
   /** Notes that this node was declared dead, so the others may lack its events. */

@@ -1,5 +1,7 @@
 package io.phial.node.expect;
 
+import static io.phial.common.Nanos.MILLI;
+
 import io.phial.common.Quota;
 import io.phial.core.health.Expected;
 import io.phial.core.memory.Row;
@@ -36,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * change does not depend on their number. Thread-safe; no method blocks.
  */
 public final class Expectations {
+  /** The kind of the facts that show which expectations an owner has found in its settings. */
+  public static final String DECLARED = "declared";
+
   /** The most expectations that the API stores. */
   public static final int STORED_MAX = DerivedLimits.byHeap(25_000);
 
@@ -448,5 +453,11 @@ public final class Expectations {
           onRows(rows);
           return known != null;
         });
+  }
+
+  /** Returns for how long nodes have been running since an id's expectation was written, or 0. */
+  public long expectedForNanos(String id) {
+    Row fact = memory.present(isFromSettings(id) ? DECLARED : EXPECTATION, id);
+    return fact == null ? 0 : Math.max(0, memory.runningMillis() - fact.bornMillis()) * MILLI;
   }
 }

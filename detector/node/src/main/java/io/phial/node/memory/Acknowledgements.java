@@ -1,7 +1,6 @@
 package io.phial.node.memory;
 
 import io.phial.core.memory.Batch;
-import io.phial.core.memory.Lane;
 import io.phial.core.memory.Replica;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
@@ -138,7 +137,7 @@ final class Acknowledgements {
   /** Notes which rows another node's disk has. */
   void onCopied(List<Span> spans) {
     if (hasUncopied) {
-      spans.stream().filter(span -> span.lane() != Lane.VERDICTS).forEach(uncopied::remove);
+      spans.forEach(uncopied::remove);
       hasUncopied = !uncopied.isEmpty();
     }
   }

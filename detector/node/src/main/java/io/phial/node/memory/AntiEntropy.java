@@ -55,6 +55,9 @@ final class AntiEntropy {
     /** This node now has all facts that a peer had when it answered. */
     void onFactsOf(String peer, Inventory inventory);
 
+    /** This node has missed removals of services, and has discarded its states. */
+    void onStatesDiscarded();
+
     /** Returns false once this node has begun to stop. */
     boolean isStaying();
   }
@@ -67,6 +70,9 @@ final class AntiEntropy {
 
     /** The history that it had at its last answer, and this node may still lack. */
     List<Span> history = List.of();
+
+    /** The same, but it outlasts a fetch that fails. */
+    List<Span> ahead = List.of();
 
     /** When the last question that it answered was asked. */
     long askedClock;
@@ -86,7 +92,7 @@ final class AntiEntropy {
   private final Loop loop;
   private final Host host;
   private final Map<String, Peer> peers = new TreeMap<>();
-  private final MajorityClock wallClock = new MajorityClock();
+  private final MajorityClock wallClock;
 
   /** When each stream last grew, if that was lately. */
   private final Map<Long, Long> recent = new TreeMap<>();
@@ -95,12 +101,16 @@ final class AntiEntropy {
   private Future<Void> largeTransfer = Future.succeededFuture();
   private boolean isFetchingHistory;
 
+  /** What this node had when it began to leave. Later verdicts are those of nodes that stay. */
+  private SpanSet toHandOver = new SpanSet();
+
   AntiEntropy(String selfId, Replica replica, Peers network, Loop loop, Host host) {
     this.selfId = selfId;
     this.replica = replica;
     this.network = network;
     this.loop = loop;
     this.host = host;
+    this.wallClock = new MajorityClock(loop.epochMillis(), loop.nowNanos());
     this.askedNanos = loop.nowNanos();
   }
 
@@ -124,8 +134,8 @@ final class AntiEntropy {
     long nowNanos = loop.nowNanos();
     List<String> ids = network.ids();
     peers.keySet().retainAll(ids);
-    wallClock.onTick(nowNanos);
     long ownMillis = loop.epochMillis();
+    wallClock.onTick(ownMillis, nowNanos);
     if (wallClock.millis(ownMillis, nowNanos) != ownMillis) {
       // The other clocks may have stepped too.
       askAllSoon();
@@ -179,7 +189,12 @@ final class AntiEntropy {
     network
         .ask(id, question)
         .andThen(
-            ifOk(it -> wallClock.onAnswer(id, it.epochMillis(), peer.askedNanos, loop.nowNanos())))
+            ifOk(
+                it -> {
+                  wallClock.onAnswer(
+                      id, it.epochMillis(), it.steadyMillis(), peer.askedNanos, loop.nowNanos());
+                  wallClock.onTick(loop.epochMillis(), loop.nowNanos());
+                }))
         .compose(inventory -> fetchFacts(id, inventory).map(inventory))
         .onComplete(
             result -> {
@@ -210,6 +225,12 @@ final class AntiEntropy {
 
   private Future<Void> fetchFacts(String id, Inventory inventory) {
     replica.observe(inventory.clock(), loop.nowNanos());
+    List<Span> ofStates =
+        inventory.expired().stream().filter(it -> it.lane() == Lane.VERDICTS).toList();
+    if (replica.mustSweep(ofStates) && replica.discardStates(inventory.held())) {
+      host.onStatesDiscarded();
+    }
+    replica.adoptExpired(ofStates);
     Supplier<FactTransfer> plan =
         () -> new FactTransfer(replica, inventory.held(), inventory.expired());
     FactTransfer transfer = plan.get();
@@ -263,13 +284,15 @@ final class AntiEntropy {
 
   private void onFacts(String id, Peer peer, Question question, Inventory inventory) {
     peer.history = replica.lacking(inventory.held());
+    peer.ahead = peer.history;
     peer.askedClock = question.clock();
     List<Span> own = inventory.isComplete() ? replica.held() : question.recent();
     peer.isHeir =
         inventory.isStaying()
             && inventory.isSaving()
             && SpanSet.of(inventory.held()).lacking(own).stream()
-                .allMatch(span -> span.lane() == Lane.VERDICTS);
+                .allMatch(
+                    span -> span.lane() == Lane.VERDICTS && toHandOver.within(span).isEmpty());
     host.onFactsOf(id, inventory);
     fetchHistory();
   }
@@ -312,9 +335,25 @@ final class AntiEntropy {
     return clock;
   }
 
+  /** Returns that clock for one node, and asks the node again soon. */
+  long completeClock(String id) {
+    peer(id).isDue = true;
+    return peer(id).completeClock;
+  }
+
   /** Returns whether some node stays, and had all facts and runs of this one at its last answer. */
   boolean hasHeir() {
     return peers.values().stream().anyMatch(peer -> peer.isHeir);
+  }
+
+  void beginToLeave() {
+    toHandOver = SpanSet.of(replica.held());
+    peers.values().forEach(peer -> peer.isHeir = false);
+  }
+
+  /** Returns whether a node had verdicts or states at its last answer that this one still lacks. */
+  boolean isAhead(String id) {
+    return replica.lacking(peer(id).ahead).stream().anyMatch(span -> span.lane() == Lane.VERDICTS);
   }
 
   boolean doesAnyStay() {
@@ -336,6 +375,7 @@ final class AntiEntropy {
     return new Inventory(
         replica.clock(loop.nowNanos()),
         loop.epochMillis(),
+        wallClock.steadyMillis(loop.epochMillis(), loop.nowNanos()),
         isComplete ? replica.held() : replica.held(streams),
         isComplete,
         isComplete ? replica.expired() : List.of(),

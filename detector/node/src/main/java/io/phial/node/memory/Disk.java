@@ -15,9 +15,20 @@ public interface Disk {
   /** Runs one transaction, and completes when it would survive a power cut. */
   Future<Void> write(DiskState changes);
 
-  /** Reads the history in a span, in order. It may stop after {@link Batch#ROWS_MAX} + 1 rows. */
+  /**
+   * Reads the history and the states in a span, in order. It may stop after {@link Batch#ROWS_MAX}
+   * + 1 rows.
+   */
   Future<List<Row>> read(Span span);
 
   /** Reads the verdicts that were written last, in any order. */
   Future<List<Row>> latestVerdicts(int countMax);
+
+  /** Reads the first page of the states in some slots, which are in ascending order. */
+  Future<StatePage> states(int[] slots);
+
+  /**
+   * Returns each stream up to its last removal of a service that was born before a running time.
+   */
+  Future<List<Span>> removedServices(long bornBeforeMillis);
 }

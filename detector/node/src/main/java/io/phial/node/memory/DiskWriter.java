@@ -35,10 +35,10 @@ final class DiskWriter {
   private final Runnable onWritten;
   private final List<Waiter> waiters = new ArrayList<>();
 
-  private boolean isWriting;
+  private volatile boolean isWriting;
   private boolean isPlanned;
-  private boolean hasFailed;
-  private long begunNanos;
+  private volatile boolean hasFailed;
+  private volatile long begunNanos;
 
   DiskWriter(Replica replica, Disk disk, Loop loop, Runnable onWritten) {
     this.replica = replica;
@@ -52,6 +52,11 @@ final class DiskWriter {
   boolean isSaving() {
     return !hasFailed
         && !(isWriting && loop.nowNanos() - begunNanos > Peers.TIMEOUT_MILLIS * MILLI);
+  }
+
+  /** Returns whether the disk fails or hangs, rather than being slow. Thread-safe. */
+  boolean isBroken() {
+    return hasFailed || (isWriting && loop.nowNanos() - begunNanos > IDLE_NANOS_MAX);
   }
 
   /** Completes when the disk has these rows. Fails if a write fails, or after a few seconds. */
@@ -107,7 +112,7 @@ final class DiskWriter {
     hasFailed = false;
     replica.onWritten(written);
     List<Waiter> done = take(waiter -> replica.isSaved(waiter.spans));
-    if (!replica.unsaved().isEmpty()) {
+    if (!replica.unsaved().isEmpty() || !replica.isSaved(List.of())) {
       if (waiters.isEmpty() && replica.hasRoom()) {
         plan(GATHER_MILLIS / 10);
       } else {

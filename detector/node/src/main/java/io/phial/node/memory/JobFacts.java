@@ -17,14 +17,15 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps each job as two facts, and its runs as history. Thread-safe, but one thread at a time must
- * save and take any one job.
+ * Keeps each job as a few facts, and its runs as history. Thread-safe, but one thread at a time
+ * must save and take any one job.
  *
  * <ul>
  *   <li>The fact {@code job} is its record. Only a report moves its clock to the present. So the
@@ -32,11 +33,16 @@ import org.jspecify.annotations.Nullable;
  *       run yet" beats nothing. Its generation counts how often it was retired.
  *   <li>The fact {@code failure} lasts until a node that knows of it gets a success. So if the
  *       order of two runs is unknown, the failure wins.
+ *   <li>The fact {@code unalerted} lasts from a failed run until an alert has it, even if the next
+ *       run succeeds.
  * </ul>
  */
 public final class JobFacts {
   /** The kind of the history's rows about runs. */
   public static final String RUN = "run";
+
+  /** The kind of the facts about failed runs that no alert has yet. */
+  public static final String UNALERTED = "unalerted";
 
   private static final String JOB = "job";
   private static final String FAILURE = "failure";
@@ -64,6 +70,10 @@ public final class JobFacts {
 
   private final Memory memory;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
+
+  /** The jobs that were known, until another node changed them. */
+  private final Set<String> outdated = ConcurrentHashMap.newKeySet();
+
   private final long retentionMillis;
 
   /**
@@ -79,16 +89,22 @@ public final class JobFacts {
         rows -> {
           List<String> ids =
               rows.stream()
-                  .filter(row -> row.text().kind().equals(JOB) || row.text().kind().equals(FAILURE))
+                  .filter(JobFacts::isAboutJob)
                   .filter(row -> !memory.isOwn(row))
                   .map(row -> row.text().subject())
                   .distinct()
                   .toList();
           if (!ids.isEmpty()) {
+            ids.stream().filter(known::containsKey).forEach(outdated::add);
             ids.forEach(known::remove);
             onChange.accept(ids);
           }
         });
+  }
+
+  /** Returns whether a row is one of the facts that make up a job. */
+  public static boolean isAboutJob(Row row) {
+    return row.text().kind().equals(JOB) || row.text().kind().equals(FAILURE);
   }
 
   /** Returns the jobs in some slots, unless they were retired longer ago than they stay listed. */
@@ -114,6 +130,8 @@ public final class JobFacts {
 
   /** Returns a job's record for its owner, or null if it has none or was retired long ago. */
   public @Nullable ClientRecord take(String id) {
+    outdated.remove(id);
+    known.remove(id);
     Row job = memory.fact(JOB, id);
     Row failure = memory.present(FAILURE, id);
     if (job == null
@@ -149,25 +167,38 @@ public final class JobFacts {
     Known now = Known.of(record);
     Known last = known.get(id);
     // An owner that has yet to take a change of another node has only its reports to add.
+    boolean isDeclared =
+        record.verdict() == Verdict.UNKNOWN || (last == null && !outdated.contains(id));
     boolean isNews =
-        isRetired ? isListed || before == null : !isListed || (last != null && !now.isLike(last));
+        isRetired
+            ? isListed || before == null
+            : isListed ? last != null && !now.isLike(last) : isDeclared;
     if (reports.isEmpty() && !isNews) {
       return Stream.of(memory.fact(FAILURE, id), before).flatMap(Stream::ofNullable).toList();
     }
     String details = JsonObject.of("record", ClientRecordCodec.encode(record)).encode();
+    long step = record.verdict() == Verdict.DEAD ? DEAD_STEP_MICROS : 1;
+    long nextClock = before == null || !isListed ? 0 : before.clock() + step;
+    // A report that has waited out a partition must not beat the runs that another node has taken.
+    long clock =
+        reports.isEmpty()
+            ? nextClock
+            : Math.max(
+                last == null && before != null && !memory.isOwn(before) ? 0 : nextClock,
+                clockOfReport(record));
     List<Row> rows = new ArrayList<>();
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
     if (end != null && end.step() == Step.FAILURE && !isRetired) {
       rows.add(memory.declare(new Row.Text(FAILURE, id, "", details)));
-    } else if (end != null || isRetired || !isListed) {
+    } else if ((end != null && clock >= nextClock - step) || isRetired || !isListed) {
       rows.addAll(memory.remove(FAILURE, id, ""));
     }
+    if (isRetired) {
+      memory.remove(UNALERTED, id, "");
+    } else if (reports.stream().anyMatch(run -> run.step() == Step.FAILURE)) {
+      rows.add(memory.declare(new Row.Text(UNALERTED, id, "", details)));
+    }
     long generation = before == null ? 0 : before.generation() + (isListed ? 0 : 1);
-    long step = record.verdict() == Verdict.DEAD ? DEAD_STEP_MICROS : 1;
-    long clock =
-        !reports.isEmpty()
-            ? memory.clock()
-            : before == null || !isListed ? 0 : before.clock() + step;
     String state = isRetired ? Row.REMOVED : record.verdict().name();
     rows.add(memory.write(new Row.Text(JOB, id, state, details), generation, clock));
     // After a start, the owner may still lack a failure that another node has.
@@ -178,6 +209,12 @@ public final class JobFacts {
     }
     reports.stream().filter(JobReport::isEnd).forEach(run -> rows.add(append(id, run)));
     return rows;
+  }
+
+  private long clockOfReport(ClientRecord record) {
+    long statedMillis = record.statedEpochMillis();
+    return memory.clock()
+        - (statedMillis == 0 ? 0 : 1_000 * Math.max(0, memory.epochMillis() - statedMillis));
   }
 
   /** Forgets a job that a full node has dropped. */
@@ -205,7 +242,8 @@ public final class JobFacts {
     return memory.append(new Row.Text(RUN, id, state, details.encode(), run.caller()));
   }
 
-  private static @Nullable ClientRecord decode(Row row) {
+  /** Returns the record in a fact, or null if it has none. */
+  public static @Nullable ClientRecord decode(Row row) {
     if (row.isRemoval() && row.text().details().equals("{}")) {
       return null;
     }

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,16 @@ public final class Memory {
 
   private static final int BATCHES_PER_TURN = 8;
   private static final long REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(90);
+  private static final long SHORT_REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(7);
+
+  /** With the transaction that is under way, this keeps admission two seconds ahead of the disk. */
+  private static final long UNSAVED_MILLIS_MAX = 1_000;
+
+  /**
+   * If this node's disk needs longer for a page of states, the other nodes are asked for theirs.
+   */
+  private static final long READ_MILLIS_MAX = 1_000;
+
   private static final long EXPIRE_TICKS = 3_600;
   private static final long LEAVE_NANOS_MAX = 2 * SECOND;
   private static final long LEAVE_RETRY_MILLIS = 50;
@@ -77,6 +88,7 @@ public final class Memory {
   private final DiskWriter writer;
   private final AntiEntropy antiEntropy;
   private final RememberedNodes nodes;
+  private final Reunions reunions;
   private final Acknowledgements acknowledgements;
   private final List<Consumer<List<Row>>> listeners = new CopyOnWriteArrayList<>();
 
@@ -93,6 +105,8 @@ public final class Memory {
   private volatile long droppedUntilMillis;
   private long droppedRows;
   private long ticks;
+  private Future<?> overdueRead = Future.succeededFuture();
+  private volatile Runnable onStatesDiscarded = () -> {};
 
   /** Creates an empty memory. */
   public Memory(Options options, Loop loop, Disk disk, Peers peers) {
@@ -108,6 +122,7 @@ public final class Memory {
     writer = new DiskWriter(replica, disk, loop, antiEntropy::fetchHistory);
     nodes = new RememberedNodes(id, this, options.isShared);
     listeners.add(nodes::onRows);
+    reunions = new Reunions(id, peers, loop);
     acknowledgements = new Acknowledgements(id, replica, writer, peers, nodes, loop);
   }
 
@@ -159,12 +174,15 @@ public final class Memory {
       antiEntropy.onGrown(acknowledgements.uncopied());
     }
     antiEntropy.onTick();
+    reunions.onTick(nodes.ids(), hasMajority(), clock(), antiEntropy::completeClock);
     ticks++;
     // Dropping a removal early costs a node that has missed it only a comparison of all facts.
     if (isFull() && ticks % 10 == 0) {
       replica.expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
     } else if (ticks % EXPIRE_TICKS == 1) {
-      replica.expire(runningMillis() - REMOVAL_MILLIS);
+      // Each alert about a new id leaves some removals.
+      replica.expire(runningMillis() - (shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
+      disk.removedServices(runningMillis() - SHORT_REMOVAL_MILLIS).onSuccess(replica::expireWithin);
     }
   }
 
@@ -179,6 +197,7 @@ public final class Memory {
    */
   public Future<?> leave() {
     beginToStop();
+    loop.later(0, antiEntropy::beginToLeave);
     long endNanos = loop.nowNanos() + LEAVE_NANOS_MAX;
     return startNanos == null
         ? Future.succeededFuture()
@@ -284,14 +303,39 @@ public final class Memory {
   }
 
   /** Adds a row to the history. If too many wait for the disk, only the other nodes get it. */
-  public synchronized Row append(Lane lane, Row.Text text, long atMillis) {
-    Row row = replica.write(lane, 0, clock(), text, atMillis, loop.nowNanos());
+  public Row append(Lane lane, Row.Text text, long atMillis) {
+    return append(lane, 0, text, atMillis);
+  }
+
+  /** As above, for a row that may carry this version of a service's state. */
+  public synchronized Row append(Lane lane, long version, Row.Text text, long atMillis) {
+    Row row = replica.write(lane, version, clock(), text, atMillis, loop.nowNanos());
     if (!replica.isHeld(row)) {
       droppedRows++;
       droppedUntilMillis = epochMillis();
       droppedSinceMillis = droppedSinceMillis == 0 ? droppedUntilMillis : droppedSinceMillis;
     }
     return send(row);
+  }
+
+  /** Returns whether a row of this node found no room. */
+  public boolean isDropped(Row row) {
+    return !replica.isHeld(row);
+  }
+
+  /** Returns whether the disk works, and few rows wait for it. */
+  public boolean hasRoom() {
+    return replica.hasRoom() && !writer.isBroken();
+  }
+
+  /** Returns for how long this node's oldest verdict or state has waited for the disk, or 0. */
+  public long unsavedMillis() {
+    return replica.unsavedMillis(loop.nowNanos());
+  }
+
+  /** Returns whether new services must wait for a disk that works. A broken one stops nothing. */
+  public boolean isDiskBehind() {
+    return unsavedMillis() > UNSAVED_MILLIS_MAX && !writer.isBroken();
   }
 
   /** Returns how many rows of its own history this process has dropped. */
@@ -412,6 +456,59 @@ public final class Memory {
         : disk.read(span).map(rows -> replica.page(span, rows, loop.nowNanos()));
   }
 
+  /** Returns the first page of this node's states in some slots, which are in ascending order. */
+  public Future<StatePage> onStates(int[] slots) {
+    if (!overdueRead.isComplete()) {
+      return Future.failedFuture(new NotKeptException("the disk does not answer"));
+    }
+    var unsaved = new StatePage(replica.unsavedStates(), slots.length, true);
+    // This waits only if the disk still has states that were discarded.
+    Future<StatePage> read = writer.whenSaved(List.of()).compose(clean -> disk.states(slots));
+    loop.within(READ_MILLIS_MAX, read)
+        .onFailure(late -> overdueRead = read.isComplete() ? overdueRead : read);
+    return read.map(page -> page.merge(unsaved, slots));
+  }
+
+  /**
+   * As {@link #onStates}, merged with the pages of the nodes that were ahead at the last {@link
+   * #refresh}. So a takeover waits neither for the history nor for a disk that hangs. On the loop.
+   */
+  public Future<StatePage> readStates(int[] slots) {
+    // Ask first. Rows that arrive during the read may be missing from its page.
+    List<String> ahead = peers.ids().stream().filter(antiEntropy::isAhead).toList();
+    Future<StatePage> own = onStates(slots);
+    return loop.within(READ_MILLIS_MAX, own)
+        .transform(
+            read -> {
+              List<Future<StatePage>> others =
+                  peers.ids().stream()
+                      .filter(peer -> read.failed() || ahead.contains(peer))
+                      .map(peer -> peers.states(peer, slots))
+                      .toList();
+              return Future.join(others)
+                  .transform(
+                      all -> {
+                        var rest =
+                            new StatePage(
+                                read.failed() ? replica.unsavedStates() : List.of(),
+                                slots.length,
+                                all.succeeded());
+                        return Stream.concat(Stream.of(own), others.stream())
+                            .filter(Future::succeeded)
+                            .map(Future::result)
+                            .reduce((one, other) -> one.merge(other, slots))
+                            .map(Future::succeededFuture)
+                            .orElse(own)
+                            .map(page -> page.merge(rest, slots));
+                      });
+            });
+  }
+
+  /** Sets what runs when this node has been away for so long that it must fetch all states anew. */
+  public void whenStatesAreDiscarded(Runnable task) {
+    onStatesDiscarded = task;
+  }
+
   /** Returns the facts and the names of all rows, at one moment. */
   DiskState state() {
     return replica.state(loop.nowNanos());
@@ -427,10 +524,27 @@ public final class Memory {
     return loop.call(() -> writer.whenSaved(replica.unsaved()));
   }
 
-  /** Fetches the facts of all nodes that answer. Never fails. */
-  public Future<?> refresh() {
-    return loop.call(() -> Future.join(peers.ids().stream().map(antiEntropy::sync).toList()))
-        .otherwiseEmpty();
+  /** Fetches the facts of all nodes that answer, and returns those nodes. Never fails. */
+  public Future<Set<String>> refresh() {
+    Set<String> answered = new HashSet<>();
+    return loop.call(
+            () ->
+                Future.join(
+                    peers.ids().stream()
+                        .map(id -> antiEntropy.sync(id).map(done -> answered.add(id)))
+                        .toList()))
+        .otherwiseEmpty()
+        .map(answered);
+  }
+
+  /** Returns whether some nodes are all that this one can reach, or a majority together with it. */
+  public boolean areEnough(Set<String> others) {
+    return others.containsAll(peers.ids()) || nodes.isMajorityWith(others);
+  }
+
+  /** Returns whether an earlier process has used this disk. */
+  public boolean hasPast() {
+    return loadedMillis != 0;
   }
 
   /**
@@ -480,6 +594,16 @@ public final class Memory {
     return !nodes.isCaughtUp() && isYoung();
   }
 
+  /** Returns whether a node is back in reach, and what it did meanwhile may not have arrived. */
+  public boolean isRejoining() {
+    return reunions.isAnyOpen();
+  }
+
+  /** As {@link #isRejoining}, if it was this node that stood still or was cut off. */
+  public boolean mayHaveBeenReplaced() {
+    return reunions.mayHaveBeenReplaced();
+  }
+
   /** Returns whether this node may be the first of a cluster that has no disk to tell it so. */
   public boolean mayLackCluster() {
     return options.isShared && loadedMillis == 0 && isYoung() && nodes.hasMetNobody();
@@ -510,6 +634,11 @@ public final class Memory {
   /** Reads the clock that orders the rows. */
   public long clock() {
     return replica.clock(loop.nowNanos());
+  }
+
+  /** Returns about what {@link #clock} showed at a recent instant. */
+  public long clockAt(long nanos) {
+    return replica.clockAt(nanos);
   }
 
   /** Returns for how long nodes have run with this disk. */
@@ -545,7 +674,7 @@ public final class Memory {
     }
     if (acknowledgements.hasUncopied()) {
       texts.add(
-          "some runs or mutes are only on this node's disk, because no other has stored them");
+          "some confirmed reports or mutes are only on this node's disk, because no other has stored them");
     }
     if (isFull()) {
       texts.add(
@@ -577,6 +706,11 @@ public final class Memory {
         nodes.addOnceCaughtUp();
       }
       acknowledgements.onCopied(inventory.isSaving() ? inventory.held() : List.of());
+    }
+
+    @Override
+    public void onStatesDiscarded() {
+      onStatesDiscarded.run();
     }
 
     @Override

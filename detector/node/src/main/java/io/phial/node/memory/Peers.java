@@ -30,6 +30,7 @@ public interface Peers {
    * Answers a {@link Question}.
    *
    * @param epochMillis the node's own wall clock
+   * @param steadyMillis for how long that has run without a step
    * @param held the rows that the node has had, of the question's streams or of all
    * @param isComplete true if it covers all streams, because the digests differ
    * @param expired if it is complete, the spans that no longer have their removals
@@ -38,6 +39,7 @@ public interface Peers {
   record Inventory(
       long clock,
       long epochMillis,
+      long steadyMillis,
       List<Span> held,
       boolean isComplete,
       List<Span> expired,
@@ -69,4 +71,7 @@ public interface Peers {
 
   /** Calls {@link Memory#onFetch}. */
   Future<Batch> fetch(String node, Span span);
+
+  /** Calls {@link Memory#onStates}. */
+  Future<StatePage> states(String node, int[] slots);
 }

@@ -6,17 +6,20 @@ import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
 import io.phial.core.memory.SpanSet;
+import io.phial.core.placement.Slots;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** All rows that a node had at one moment, page by page. Read one page at a time. */
 /*
  * The history never changes, so it can be fetched later by name. The facts cannot: one that is
  * replaced meanwhile has a new name, and would be missing. So this holds on to all of them.
+ * The states of services are too many for that. They come last, as they are by then.
  */
 public final class Snapshot {
   private final Memory memory;
@@ -24,6 +27,8 @@ public final class Snapshot {
   private final boolean isPartial;
   private final Iterator<Row> facts;
   private final Deque<Span> history = new ArrayDeque<>();
+
+  private int nextSlot;
 
   private Snapshot(Memory memory) {
     this.memory = memory;
@@ -54,12 +59,15 @@ public final class Snapshot {
 
   /** Returns whether there is another page. */
   public synchronized boolean hasNext() {
-    return facts.hasNext() || !history.isEmpty();
+    return nextSlot < Slots.COUNT;
   }
 
   /** Reads the next page. It is empty where the history was pruned. */
   public synchronized Future<List<Row>> next() {
-    if (!facts.hasNext()) {
+    if (!facts.hasNext() && history.isEmpty()) {
+      int[] slots = IntStream.range(nextSlot, Slots.COUNT).toArray();
+      return memory.loop().call(() -> memory.onStates(slots)).map(this::rowsOf);
+    } else if (!facts.hasNext()) {
       Span wanted = history.remove();
       return memory.loop().call(() -> memory.onFetch(wanted)).map(page -> rowsOf(page, wanted));
     }
@@ -77,6 +85,14 @@ public final class Snapshot {
     if (!page.spans().isEmpty()) {
       SpanSet.of(page.spans()).lacking(wanted).forEach(history::push);
     }
+    return page.rows().stream()
+        .filter(Row::belongsInHistory)
+        .map(row -> row.withState(0, ""))
+        .toList();
+  }
+
+  private synchronized List<Row> rowsOf(StatePage page) {
+    nextSlot += page.slots();
     return page.rows();
   }
 }

@@ -29,7 +29,6 @@ final class ShardGauges {
   // Any thread may read these. They are updated at each tick.
   volatile int sizeSeen;
   volatile int slotsSeen;
-  volatile boolean isStoreAwaySeen;
   volatile boolean hasJobsSeen;
 
   // These are updated every second.
@@ -82,7 +81,6 @@ final class ShardGauges {
   void onTick(Owner owner) {
     copies.forEach((count, copy) -> copy.lazySet(count.applyAsLong(owner)));
     Shard shard = owner.shard();
-    isStoreAwaySeen = owner.isStoreAway();
 
     // No reader may take the counts of some slots for those of others.
     slotsSeen = Shards.steadySlots(slotsSeen, owner.loadedSlots());

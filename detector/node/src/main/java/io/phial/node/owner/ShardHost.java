@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
 import io.phial.core.alert.FailureScan;
 import io.phial.core.health.ClientHealth;
+import io.phial.core.memory.Row;
 import io.phial.core.owner.JobReport;
 import io.phial.core.owner.Owner;
 import io.phial.core.report.Caller;
@@ -14,6 +15,7 @@ import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
@@ -24,8 +26,8 @@ import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.protocol.SessionMasterSecret;
-import io.vertx.core.Future;
 import java.security.SecureRandom;
+import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +54,7 @@ final class ShardHost implements Owner.Actions {
   private final Map<Verdict, Counter> published = new EnumMap<>(Verdict.class);
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger(ShardHost.class));
   private final Counter evictedJobs;
+  private final Counter deferred;
   private final Counter crashesDropped;
   private volatile long evictionShownUntilNanos = System.nanoTime();
 
@@ -75,6 +78,7 @@ final class ShardHost implements Owner.Actions {
             Runtime.getRuntime().maxMemory() / LastVerdicts.HEAP_DIVISOR / shards, meters);
     duplicates = new DuplicateIds(meters);
     crashesDropped = meters.counter("phial_table_full", "table", "crashes");
+    deferred = meters.counter("phial.registrations.deferred");
     evictedJobs = meters.counter("phial.jobs.evicted");
     for (Verdict to : Verdict.values()) {
       published.put(to, meters.counter("phial.client.verdicts", "to", to.name()));
@@ -100,7 +104,15 @@ final class ShardHost implements Owner.Actions {
   }
 
   @Override
-  public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
+  public void publish(Owner.Event verdict, long nowNanos) {
+    VerdictEvent event = onVerdict(verdict.change(), verdict.incarnation(), nowNanos);
+    if (event != null) {
+      outputs.publish(event, verdict.isPartial());
+    }
+  }
+
+  /** Logs and counts a verdict, and returns its event unless the history leaves it out. */
+  private @Nullable VerdictEvent onVerdict(VerdictChange change, long incarnation, long nowNanos) {
     // Not the time of the batch, which may be before that of the report behind this verdict.
     long atEpochMillis = outputs.epochMillis();
     VerdictEvent event = VerdictEvent.of(change, atEpochMillis, incarnation);
@@ -109,7 +121,7 @@ final class ShardHost implements Owner.Actions {
     }
     // The handovers of a dead node's clients would flood the history.
     if (change.isHandover()) {
-      return;
+      return null;
     }
 
     int row = loop.shard().rowOf(change.id());
@@ -118,43 +130,70 @@ final class ShardHost implements Owner.Actions {
       lastVerdicts.put(change.id(), last.after(lastVerdicts.of(change.id())));
     }
     if (change.isRoutine()) {
-      return;
+      return null;
     }
     Objects.requireNonNull(published.get(change.to())).increment();
     loop.health().onVerdict(change, incarnation, nowNanos);
     boolean isViaBroker = row != Shard.NONE && loop.shard().spec(row).terms().viaBroker();
-    outputs.publish(
-        event.withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker)), isPartial);
+    return event.withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker));
   }
 
   @Override
-  public void save(ClientRecord record, long statement) {
-    Future<Void> saved = outputs.save(withLastVerdict(record), statement != 0);
-    if (statement != 0) {
-      saved.onSuccess(done -> loop.command((own, now) -> own.owner().onSaved(statement, now)));
+  public void save(
+      ServiceState state, Owner.@Nullable Event verdict, long statement, long nowNanos) {
+    VerdictEvent event =
+        verdict == null ? null : onVerdict(verdict.change(), verdict.incarnation(), nowNanos);
+    if (state.record() != null) {
+      charge(state.record().spec());
     }
+    confirm(
+        outputs.save(
+            state.withLast(lastVerdicts.of(state.id())),
+            event,
+            verdict != null && verdict.isPartial()),
+        statement);
+  }
+
+  private void confirm(List<Row> rows, long statement) {
+    outputs
+        .store()
+        .confirm(rows, statement, task -> loop.command((own, now) -> task.accept(own.owner())));
+  }
+
+  @Override
+  public void saveTimings(Map<Integer, byte[]> bySlot) {
+    outputs.store().saveTimings(bySlot);
+  }
+
+  @Override
+  public BitSet takeDropped(BitSet slots) {
+    return outputs.store().takeDropped(slots);
+  }
+
+  @Override
+  public long clockAt(long nowNanos) {
+    return outputs.store().memory().clockAt(nowNanos);
+  }
+
+  @Override
+  public long expectedForNanos(String id) {
+    return outputs.expectedForNanos(id);
   }
 
   @Override
   public void saveJob(ClientRecord record, List<JobReport> reports, long statement) {
-    Future<Void> kept = outputs.saveJob(withLastVerdict(record), reports, statement != 0);
-    if (statement != 0) {
-      kept.onComplete(
-          done -> loop.command((own, now) -> own.owner().onJobSaved(statement, done.succeeded())));
-    }
+    charge(record.spec());
+    confirm(
+        outputs.store().jobs().save(record.withLast(lastVerdicts.of(record.spec().id())), reports),
+        statement);
   }
 
   @Override
   public @Nullable ClientRecord takeJob(String id) {
-    return outputs.jobs().take(id);
+    return outputs.store().jobs().take(id);
   }
 
-  /** Adds the last verdict. Each change of a client's names is saved, so this also counts them. */
-  ClientRecord withLastVerdict(ClientRecord bare) {
-    charge(bare.spec());
-    return bare.withLast(lastVerdicts.of(bare.spec().id()));
-  }
-
+  /** Each change of a client's names is saved, so that is when they are counted. */
   private void charge(ClientSpec spec) {
     int row = loop.shard().rowOf(spec.id());
     if (row != Shard.NONE) {
@@ -165,6 +204,15 @@ final class ShardHost implements Owner.Actions {
   @Override
   public Reply.@Nullable Refused register(
       ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    // The broker cannot be told to come back later.
+    if (!mayBeKnown
+        && !spec.anonymous()
+        && !caller.equals(Caller.BROKER)
+        && loop.shard().rowOf(spec.id()) == Shard.NONE
+        && outputs.store().memory().isDiskBehind()) {
+      deferred.increment();
+      return new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "busy", 1_000);
+    }
     loop.health().onRegistering(spec, nowNanos);
     Runnable add = () -> loop.shard().register(spec, nowNanos);
     return withinQuotas(spec, caller, mayBeKnown, add, nowNanos);
@@ -175,7 +223,7 @@ final class ShardHost implements Owner.Actions {
       ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
     // Every node keeps every job. One that an operator expects was admitted with its expectation.
     if (spec.isJob()
-        && outputs.jobs().isFullFor(spec.id())
+        && outputs.store().jobs().isFullFor(spec.id())
         && !loop.shard().runs().isExpected(spec.id())) {
       return new Reply.Refused("no room for another job", 60_000);
     }
@@ -268,31 +316,30 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void onJobEvicted(String id) {
     evictedJobs.increment();
-    long nowNanos = System.nanoTime();
-    evictionShownUntilNanos = nowNanos + TimeUnit.DAYS.toNanos(1);
-    log.warn("", "dropped the DEAD job " + id + " early, because clients.max is reached", nowNanos);
-    outputs.jobs().remove(id);
+    outputs.store().jobs().remove(id);
+    onNoRoom(id);
   }
 
-  /** Whether a DEAD job was dropped early within the last day. Thread-safe. */
-  boolean hasEvictedJob() {
+  @Override
+  public void onNoRoom(String id) {
+    outputs.store().readAgainLater(id);
+    long nowNanos = System.nanoTime();
+    evictionShownUntilNanos = nowNanos + TimeUnit.DAYS.toNanos(1);
+    log.warn("", "does not list " + id + ", because clients.max is reached", nowNanos);
+  }
+
+  /** Whether a DEAD job or a saved service found no room within the last day. Thread-safe. */
+  boolean hasLackedRoom() {
     return evictionShownUntilNanos - System.nanoTime() > 0;
   }
 
   @Override
-  public void onRestored(ClientRecord record, boolean wasListed) {
+  public void onRestored(ClientRecord record) {
     String id = record.spec().id();
-    if (!wasListed) {
-      lastVerdicts.put(id, record.last());
-      loop.health().onRestored(record, System.nanoTime());
-    }
-    if (!wasListed && !record.spec().isJob()) {
-      outputs.onTakenOver(record);
-    }
+    lastVerdicts.put(id, record.last());
+    loop.health().onRestored(record, outputs.epochMillis(), System.nanoTime());
     charge(record.spec());
-    if (!wasListed
-        && record.spec().isJob()
-        && (record.log().length > 0 || payloads.of(id) != null)) {
+    if (record.spec().isJob() && (record.log().length > 0 || payloads.of(id) != null)) {
       long ageMillis = Math.max(0, outputs.epochMillis() - record.lastSeenEpochMillis());
       payloads.put(id, "", record.log(), System.nanoTime() - ageMillis * MILLI);
       payloads.endRun(id);

@@ -7,7 +7,6 @@ import io.netty.util.internal.ThreadExecutorMap;
 import io.phial.core.alert.FailureScan;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.owner.Owner;
-import io.phial.core.saved.ClientRecord;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.node.sockets.EventLoopYield;
@@ -149,17 +148,12 @@ public final class ShardLoop extends VerticleBase {
     return failures;
   }
 
-  boolean hasEvictedJob() {
-    return host.hasEvictedJob();
+  boolean hasLackedRoom() {
+    return host.hasLackedRoom();
   }
 
   ShardGauges gauges() {
     return gauges;
-  }
-
-  /** Builds the record of a row, with its last verdict. Shard thread only. */
-  ClientRecord record(int row, long nowNanos) {
-    return host.withLastVerdict(owner.record(row, nowNanos));
   }
 
   /**

@@ -10,12 +10,12 @@ import io.phial.common.Nanos;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.limits.TenantRateLimit;
-import io.phial.core.owner.JobReport;
+import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply.Refused;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.BeatStatistics;
 import io.phial.core.shard.ClientTraces;
 import io.phial.core.shard.ShardOptions;
@@ -25,10 +25,8 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.events.UptimeRecorder.Blind;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.memory.JobFacts;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.SessionMasterSecret;
-import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,17 +64,16 @@ public final class Shards {
     /** Publishes a verdict that is not a handover. */
     void publish(VerdictEvent event, boolean isPartial);
 
-    /** Queues a service's record. For a statement, the result completes once the record is safe. */
-    Future<Void> save(ClientRecord record, boolean isStatement);
+    /** Saves the state of a service, and publishes its verdict in the same row. */
+    List<Row> save(ServiceState state, @Nullable VerdictEvent event, boolean isPartial);
 
-    /** Saves a job. If somebody waits for that, the result completes once the disks have it. */
-    Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited);
+    /** Returns the saved clients. */
+    ClientStore store();
 
-    /** Returns the facts about jobs. */
-    JobFacts jobs();
-
-    /** A client was listed from a record that the store has. */
-    default void onTakenOver(ClientRecord record) {}
+    /** See {@link Owner.Actions#expectedForNanos}. */
+    default long expectedForNanos(String id) {
+      return 0;
+    }
 
     /** Reads the time of day in Unix milliseconds. */
     default long epochMillis() {
@@ -117,6 +114,7 @@ public final class Shards {
       shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX);
       shard.gauges().watchLoad(config.clients().busyMax());
       shard.shard().blind().shareCounts(services);
+      shard.owner().checkpointEvery(config.get(Settings.CLUSTER_CHECKPOINT).toNanos());
       shards.add(shard);
     }
     meter(meters);
@@ -146,14 +144,16 @@ public final class Shards {
     shards.forEach(shard -> shard.command(task));
   }
 
-  /** Returns whether statements are confirmed without the store. Thread-safe. */
-  public boolean isStoreAway() {
-    return shards.stream().anyMatch(shard -> shard.gauges().isStoreAwaySeen);
+  /** Returns whether any shard lists a job. Thread-safe. */
+  public boolean hasJobs() {
+    return shards.stream().anyMatch(shard -> shard.gauges().hasJobsSeen);
   }
 
-  /** Returns whether a DEAD job was dropped early within the last day. Thread-safe. */
-  public boolean hasEvictedJob() {
-    return shards.stream().anyMatch(ShardLoop::hasEvictedJob);
+  /**
+   * Returns whether a DEAD job or a saved service found no room within the last day. Thread-safe.
+   */
+  public boolean hasLackedRoom() {
+    return shards.stream().anyMatch(ShardLoop::hasLackedRoom);
   }
 
   /** Returns the blind time that the shards reported at most a second ago. */

@@ -66,6 +66,7 @@ public final class ClusterQueries implements NodeQueries {
 
   private final Vertx vertx;
   private final SlotOwners slotOwners;
+  private volatile boolean hasStarted;
   private final Shards clients;
   final ClientPages pages;
   private final ClusterSummary summary;
@@ -215,7 +216,7 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   private boolean isViewPartial() {
-    return !members.all().majority() || !allAsked() || !slotOwners.isConfirmed();
+    return !members.all().majority() || !allAsked() || !slotOwners.isSettled();
   }
 
   /**
@@ -433,11 +434,17 @@ public final class ClusterQueries implements NodeQueries {
     // So the store matters only until the first view, and an impaired node is unready only while a
     // majority can serve its clients.
     boolean others = now.majority();
-    checks.put("view", member ? HealthReport.OK : "this node is not in the view");
+    String ifMember = hasStarted ? HealthReport.OK : "this node is loading its clients";
+    checks.put("view", member ? ifMember : "this node is not in the view");
     checks.put(
         "gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
     checks.put(
         "join", now.shutOut() ? "the nodes listed in join reject this node" : HealthReport.OK);
     return Future.succeededFuture(new HealthReport(checks, problems.get()));
+  }
+
+  /** Lets this node be ready. */
+  public void onStarted() {
+    hasStarted = true;
   }
 }

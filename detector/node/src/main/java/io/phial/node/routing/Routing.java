@@ -24,18 +24,17 @@ import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
-import io.phial.core.saved.ClientRecord;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.ClusterStore;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -51,15 +50,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.ObjLongConsumer;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs this node's {@link Router} and {@link Takeover}. Any thread may call them under one lock,
@@ -79,7 +76,7 @@ public final class Routing implements ReportSink {
   private static final long TAKEOVER_SPREAD_NANOS = SECOND;
 
   private static final long SWEEP_MILLIS = 5_000;
-  private static final long STOP_NANOS_MAX = 2 * SECOND;
+  private static final long WAIT_NANOS_MAX = 2 * SECOND;
   private static final long PROBLEM_NANOS = 600 * SECOND;
 
   /** A client may give up after waiting this long to be admitted. */
@@ -94,13 +91,9 @@ public final class Routing implements ReportSink {
   private final Vertx vertx;
   private final String selfId;
   private final Shards shards;
-  private final ClusterStore store;
-  private final Supplier<Map<String, Takeover.LastEvent>> lastEvents;
-  private final Supplier<Future<?>> refresh;
-  private final Function<BitSet, List<String>> jobsInSlots;
+  private final ClientStore store;
   private final ContextInternal loop;
   private final StreamConnections connections;
-  private final StoreMergeWatch merges;
   private final InputAge inputAge = new InputAge();
   private final Map<Router.Outcome, Counter> outcomes = new EnumMap<>(Router.Outcome.class);
   private final AdmissionBacklog admissions;
@@ -127,36 +120,23 @@ public final class Routing implements ReportSink {
   private long wakeNanos = flushedNanos + SECOND;
   private long abandonedNanos = flushedNanos - PROBLEM_NANOS;
 
-  /**
-   * Creates the routing without a view.
-   *
-   * @param refresh fetches the other nodes' facts
-   * @param lastEvents returns the last event of each client; may take long
-   */
+  /** Creates the routing without a view. */
   public Routing(
       Vertx vertx,
       NodeConfig config,
       Shards shards,
       ClusterBackend cluster,
-      Supplier<Map<String, Takeover.LastEvent>> lastEvents,
-      Supplier<Future<?>> refresh,
-      Function<BitSet, List<String>> jobsInSlots,
+      ClientStore store,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.admissions = AdmissionBacklog.of(vertx);
     this.selfId = config.node().id();
     this.shards = shards;
-    this.store = cluster.store();
-    this.lastEvents = lastEvents;
-    this.refresh = refresh;
-    this.jobsInSlots = jobsInSlots;
+    this.store = store;
     this.loop = (ContextInternal) DedicatedEventLoop.of(vertx);
     this.connections =
         new StreamConnections(
             vertx, loop.nettyEventLoop(), config, cluster.keys(), this::onPacket, meters);
-    this.merges =
-        new StoreMergeWatch(
-            (task, millis) -> vertx.setTimer(millis, id -> task.run()), store, this::reload);
     int queueBytesMax =
         (int) Math.min(16 << 20, Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 64));
     router =
@@ -196,13 +176,24 @@ public final class Routing implements ReportSink {
 
   /** Completes when all requests are answered, or after 2 s. */
   public Future<Void> stop() {
-    return whenAnswered(System.nanoTime() + STOP_NANOS_MAX);
+    return when(() -> requestsWaiting() == 0, System.nanoTime() + WAIT_NANOS_MAX);
   }
 
-  private Future<Void> whenAnswered(long endNanos) {
-    return requestsWaiting() == 0 || System.nanoTime() - endNanos >= 0
+  /** Completes when the shards have the clients of the present view, or after 2 s. */
+  public Future<Void> whenLoaded() {
+    AtomicBoolean isIdle = new AtomicBoolean();
+    return when(
+        () -> {
+          locked(nowNanos -> isIdle.set(takeover.isIdle()));
+          return isIdle.get();
+        },
+        System.nanoTime() + WAIT_NANOS_MAX);
+  }
+
+  private Future<Void> when(BooleanSupplier isDone, long endNanos) {
+    return isDone.getAsBoolean() || System.nanoTime() - endNanos >= 0
         ? Future.succeededFuture()
-        : vertx.timer(20).compose(waited -> whenAnswered(endNanos));
+        : vertx.timer(20).compose(waited -> when(isDone, endNanos));
   }
 
   private int requestsWaiting() {
@@ -313,7 +304,7 @@ public final class Routing implements ReportSink {
   }
 
   /** Loads the clients of gained slots, drops those of lost ones, and routes by this view. */
-  public void onView(@Nullable View previous, View next) {
+  public void onView(View next) {
     locked(
         nowNanos -> {
           takeover.onView(next, nowNanos);
@@ -321,17 +312,15 @@ public final class Routing implements ReportSink {
           isRefusing = router.isRefusing(nowNanos);
           isFlushWanted = true;
         });
-    merges.onView(previous, next);
   }
 
-  /** Reads the records of this node's slots again, because other nodes may have added some. */
-  public void reload() {
-    locked(takeover::reload);
-  }
-
-  /** Has the owners take these jobs again, because other nodes have changed their facts. */
-  public void onJobsChanged(List<String> ids) {
-    locked(nowNanos -> takeover.onJobsChanged(ids));
+  /** Implements {@link ClientStore.TakeoverAccess}. */
+  public void withTakeover(ObjLongConsumer<Takeover> task) {
+    locked(
+        nowNanos -> {
+          task.accept(takeover, nowNanos);
+          isFlushWanted |= !takeover.isIdle();
+        });
   }
 
   /** Drops all clients without events, because other nodes judge them now. */
@@ -614,7 +603,6 @@ public final class Routing implements ReportSink {
   }
 
   private final class TakeoverActions implements Takeover.Actions {
-    private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
 
     @Override
     public void run(int shard, ObjLongConsumer<Owner> task) {
@@ -622,33 +610,8 @@ public final class Routing implements ReportSink {
     }
 
     @Override
-    public void read(long load, BitSet slots) {
-      loop.runOnContext(
-          onLoop ->
-              readJobsAndRecords(load, slots)
-                  .compose(
-                      records ->
-                          vertx.executeBlocking(() -> onRecords(load, slots, records), false))
-                  .onFailure(
-                      failure -> {
-                        LOG.warn("takeover is waiting for the store: {}", failure.toString());
-                        locked(nowNanos -> takeover.onReadFailed(load, nowNanos));
-                      }));
-    }
-
-    private Future<List<ClientRecord>> readJobsAndRecords(long load, BitSet slots) {
-      Future<List<ClientRecord>> records = store.readRecords(slots);
-      return Future.fromCompletionStage(refresh.get().toCompletionStage(), loop)
-          .andThen(fetched -> locked(nowNanos -> takeover.onJobs(load, jobsInSlots)))
-          .compose(listed -> records);
-    }
-
-    private boolean onRecords(long load, BitSet slots, List<ClientRecord> records) {
-      Map<Integer, List<ClientRecord>> byShard = takeover.byShard(records);
-      Map<String, Takeover.LastEvent> events = records.isEmpty() ? Map.of() : lastEvents.get();
-      locked(nowNanos -> takeover.onRecords(load, byShard, events));
-      LOG.info("takeover slots={} records={}", slots.cardinality(), records.size());
-      return true;
+    public void read(long load, BitSet slots, boolean isFirst) {
+      store.read(load, slots, isFirst);
     }
 
     @Override
@@ -662,7 +625,7 @@ public final class Routing implements ReportSink {
       afterwards.add(
           () ->
               Future.all(released)
-                  .compose(all -> store.whenWritten(foreignSlots()))
+                  .compose(all -> store.whenTimingsShared())
                   .onSuccess(
                       written ->
                           locked(
@@ -670,12 +633,6 @@ public final class Routing implements ReportSink {
                                 takeover.onHandedOver(request, nowNanos);
                                 isFlushWanted = true;
                               })));
-    }
-
-    private BitSet foreignSlots() {
-      BitSet slots = new BitSet(Slots.COUNT);
-      IntStream.range(0, Slots.COUNT).filter(slot -> !isOwn(slot)).forEach(slots::set);
-      return slots;
     }
   }
 }

@@ -71,8 +71,7 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
         config.get(Settings.HAZELCAST_BUS_PORT),
         members(config),
         config.cluster().operationTimeout(),
-        config.cluster().startTimeout(),
-        config.get(Settings.CLIENTS_DEAD_RETENTION));
+        config.cluster().startTimeout());
   }
 
   /** Offset from the gossip port to the Hazelcast port; the same on all nodes. */

@@ -2,22 +2,16 @@ package io.phial.node.store;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Timer;
 import io.phial.common.MalformedFrameException.Kind;
 import io.phial.node.metrics.Counters;
 
 /** Metrics of the store and the bus, all prefixed {@code phial_cluster_}. Thread-safe. */
 final class ClusterMeters extends Counters {
-  final Counter recordsWritten = counter("records_written");
-  final Counter recordsDropped = counter("records_dropped");
-  final Counter recordsLeftOut = counter("records_left_out");
   final Counter recordsMalformed = counter("records_malformed");
-  final Counter recordBatchesFailed = counter("record_batches_failed");
   final Counter membersEvicted = counter("members_evicted");
   final Counter rejoins = counter("rejoins");
   final Counter connectionsRefused = counter("connections_refused");
   final Counter publicationsDropped = counter("publications_dropped");
-  final Timer recordScan = registry.timer("phial_cluster_record_scan");
 
   ClusterMeters(MeterRegistry registry) {
     super(registry, "phial_cluster_");

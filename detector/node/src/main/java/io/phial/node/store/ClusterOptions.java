@@ -17,7 +17,6 @@ import java.util.List;
  * @param operationTimeout timeout per operation. To survive the loss of a member that owns the
  *     data, set it above the few seconds that gossip needs to declare a hung node DEAD
  * @param startTimeout timeout for {@code start} and {@code rejoin}
- * @param deadRetention how long to keep the records of DEAD and LEFT clients; 0 keeps none
  */
 public record ClusterOptions(
     String nodeId,
@@ -28,5 +27,4 @@ public record ClusterOptions(
     int busPort,
     List<String> members,
     Duration operationTimeout,
-    Duration startTimeout,
-    Duration deadRetention) {}
+    Duration startTimeout) {}

@@ -3,14 +3,11 @@ package io.phial.node.store;
 import io.phial.common.MalformedFrameException;
 import io.phial.core.placement.View;
 import io.phial.core.placement.ViewCodec;
-import io.phial.core.saved.ClientRecord;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.ValueSeal;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,31 +96,6 @@ final class ClusterSeal {
     }
   }
 
-  byte[] pack(String groupKey, RecordChunk chunk) {
-    return pack(HazelcastSettings.CLIENTS_MAP, groupKey, 0, chunk.encode());
-  }
-
-  /** Returns the wanted clients of a group. Counts and skips a chunk that it cannot read. */
-  RecordChunk open(String groupKey, RecordGroup group, Predicate<String> isWanted) {
-    RecordChunk all = new RecordChunk();
-    for (byte[] chunk : group.chunks()) {
-      try {
-        all.add(unpack(HazelcastSettings.CLIENTS_MAP, groupKey, chunk), isWanted);
-      } catch (IllegalArgumentException e) {
-        malformed(e);
-        all.isWhole = false;
-      } catch (MalformedFrameException e) {
-        meters.recordsMalformed.increment();
-      }
-    }
-    return all;
-  }
-
-  /** Decodes some records. Counts and skips those that it cannot read. */
-  List<ClientRecord> records(RecordChunk chunk) {
-    return chunk.records(meters.recordsMalformed::increment);
-  }
-
   byte[] pack(View view) {
     byte[] bytes = ViewCodec.encode(view);
     return pack(HazelcastSettings.VIEW_MAP, HazelcastSettings.VIEW_KEY, view.epoch(), bytes);
@@ -170,10 +142,6 @@ final class ClusterSeal {
   /** Whether a value is encrypted with the first key. */
   boolean isCurrent(byte[] packed) {
     return values == null || values.isCurrent(packed);
-  }
-
-  boolean isCurrent(RecordGroup group) {
-    return group.chunks().stream().allMatch(this::isCurrent);
   }
 
   /** Re-encrypts a value with the first key. Returns empty if it cannot be decrypted. */

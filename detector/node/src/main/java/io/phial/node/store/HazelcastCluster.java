@@ -1,14 +1,12 @@
 package io.phial.node.store;
 
+import static io.phial.node.store.HazelcastSettings.TIMINGS_MAP;
 import static io.phial.node.store.HazelcastSettings.VIEW_KEY;
 
 import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.limits.TenantRateLimit;
-import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Future;
@@ -16,8 +14,8 @@ import io.vertx.core.Vertx;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.BitSet;
-import java.util.Collection;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,21 +36,16 @@ import org.slf4j.LoggerFactory;
  * must {@link #rejoin}, or its Hazelcast member would evict healthy peers after a pause. If
  * Hazelcast shuts down unexpectedly, this class rejoins automatically.
  *
- * <p>Queued record changes, batches (one in flight), scans (two running, 16 queued), bus requests
- * and body sizes are bounded, and every operation has a timeout. Excess work fails immediately with
- * {@link Reason#REFUSED}, or is dropped and counted if it has no future.
+ * <p>Reads of timings (two running, 16 queued), bus requests and body sizes are bounded, and every
+ * operation has a timeout. Excess work fails immediately with {@link Reason#REFUSED}, or is dropped
+ * and counted if it has no future.
  */
 public final class HazelcastCluster implements ClusterStore {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
   private static final long PROBE_MILLIS = 1_500;
   private static final long USABLE_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long REOPEN_SECONDS = 3;
-  private static final int FLUSH_MILLIS_MAX = 2_000;
   private static final int STOP_SECONDS_MAX = 40;
-  private static final int RETIRED_MAX =
-      (int) Math.min(100_000, Runtime.getRuntime().maxMemory() / 5000);
-  private static final int TENANTS_MAX = 1_024;
-  private static final int QUEUED_RECORDS_MAX = 65_536;
 
   private enum State {
     NEW,
@@ -70,12 +64,7 @@ public final class HazelcastCluster implements ClusterStore {
   private final BusHandlers handlers;
   private final ClusterThreads threads = ClusterThreads.create();
   private final MemberEviction eviction = new MemberEviction();
-  private final RecordQueue queue = new RecordQueue(QUEUED_RECORDS_MAX);
 
-  /** Limits the DEAD and LEFT records per retention period, so at most twice as many exist. */
-  private final TenantRateLimit retired;
-
-  private final RecordWriter writer;
   private final NodeBus bus;
   private final ViewChangeNotifier hints;
   private final HazelcastInvoker operations;
@@ -112,20 +101,12 @@ public final class HazelcastCluster implements ClusterStore {
     this.seal = new ClusterSeal(options.clusterName(), options.advertisedAddress(), keys, meters);
     this.handlers = new BusHandlers(vertx);
     this.hints = new ViewChangeNotifier(handlers);
-    this.retired =
-        new TenantRateLimit(
-            RETIRED_MAX,
-            Math.max(1, options.deadRetention().toNanos()),
-            TENANTS_MAX,
-            System.nanoTime());
-    this.writer = new RecordWriter(queue, options, seal, meters, this::writable, threads);
     this.bus = new ClusterBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
     this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
     this.probe =
         new StoreProbe(
             operations, this::joined, threads.scan(), () -> renewed("bus registration lost"));
     this.renewal = new ValueResealer(seal, options, meters, threads, this::joined);
-    meters.gauge("record_queue", queue::size);
     meters.gauge("members", this::members);
     meters.gauge("usable", () -> isUsable() ? 1 : 0);
   }
@@ -185,7 +166,6 @@ public final class HazelcastCluster implements ClusterStore {
         options.clusterName(),
         opened.memberCount(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun));
-    writer.kick();
     hints.hint();
   }
 
@@ -224,82 +204,40 @@ public final class HazelcastCluster implements ClusterStore {
   }
 
   @Override
-  public void putRecords(Collection<ClientRecord> records) {
-    records.forEach(record -> enqueue(record.spec().id(), RecordChange.put(record)));
-    writer.kick();
-  }
-
-  @Override
-  public void retireRecords(Collection<ClientRecord> records) {
-    for (ClientRecord record : records) {
-      boolean stays = false;
-      if (!options.deadRetention().isZero()) {
-        stays = retired.retryAfterMillis(record.spec().id(), System.nanoTime()) == 0;
-        meters.recordsLeftOut.increment(stays ? 0 : 1);
-      }
-      enqueue(record.spec().id(), stays ? RecordChange.retire(record) : RecordChange.REMOVE);
-    }
-    writer.kick();
-  }
-
-  @Override
-  public Future<Void> whenWritten(String id) {
-    return Future.fromCompletionStage(queue.whenWritten(id));
-  }
-
-  @Override
-  public Future<Void> whenWritten(BitSet slots) {
-    return Future.fromCompletionStage(
-        CompletableFuture.allOf(
-            queue.pending().keySet().stream()
-                .filter(id -> slots.get(Slots.slotOf(id)))
-                .map(queue::whenWritten)
-                .toArray(CompletableFuture[]::new)));
-  }
-
-  @Override
-  public int recordsWaiting() {
-    return queue.size();
-  }
-
-  private void enqueue(String id, RecordChange change) {
-    meters.recordsDropped.increment(queue.offer(id, change));
-  }
-
-  @Override
-  public Future<List<ClientRecord>> readRecords(BitSet slots) {
-    BitSet wanted = (BitSet) slots.clone();
-    long endNanos = System.nanoTime() + options.operationTimeout().toNanos();
+  public Future<Void> writeTimings(Map<Integer, byte[]> bySlot) {
     return operations.run(
-        "read records",
+        "write timings",
+        threads.records(),
+        joined -> {
+          Map<String, byte[]> sealed = new HashMap<>();
+          long version = joined.clusterMillis();
+          bySlot.forEach(
+              (slot, bytes) ->
+                  sealed.put(
+                      slot.toString(), seal.pack(TIMINGS_MAP, slot.toString(), version, bytes)));
+          return joined.timings().setAllAsync(sealed);
+        },
+        written -> null);
+  }
+
+  @Override
+  public Future<Map<Integer, byte[]>> readTimings(BitSet slots) {
+    Set<String> keys = slots.stream().mapToObj(Integer::toString).collect(Collectors.toSet());
+    return operations.run(
+        "read timings",
         threads.scan(),
-        joined ->
-            CompletableFuture.completedFuture(
-                meters.recordScan.record(() -> joined.scan().run(wanted, queue, endNanos))),
-        records -> records);
-  }
-
-  @Override
-  public void removeRecord(String id) {
-    enqueue(id, RecordChange.REMOVE);
-    writer.kick();
-  }
-
-  @Override
-  public Future<Optional<byte[]>> readMark(String name) {
-    return operations.run(
-        "read mark",
-        joined -> joined.marks().getAsync(name),
-        bytes ->
-            Optional.ofNullable(bytes)
-                .flatMap(it -> seal.open(HazelcastSettings.MARKS_MAP, name, it)));
-  }
-
-  @Override
-  public Future<Void> writeMark(String name, long version, byte[] mark) {
-    byte[] packed = seal.pack(HazelcastSettings.MARKS_MAP, name, version, mark);
-    return operations.run(
-        "write mark", joined -> joined.marks().setAsync(name, packed), written -> null);
+        joined -> {
+          Map<Integer, byte[]> found = new HashMap<>();
+          joined
+              .timings()
+              .getAll(keys)
+              .forEach(
+                  (key, value) ->
+                      seal.open(TIMINGS_MAP, key, value)
+                          .ifPresent(it -> found.put(Integer.valueOf(key), it)));
+          return CompletableFuture.completedFuture(found);
+        },
+        found -> found);
   }
 
   @Override
@@ -327,7 +265,6 @@ public final class HazelcastCluster implements ClusterStore {
 
   @Override
   public Future<Void> rejoin() {
-    meters.recordsDropped.increment(queue.clear());
     return FutureAdapters.toCaller(renew("declared dead"));
   }
 
@@ -407,10 +344,9 @@ public final class HazelcastCluster implements ClusterStore {
     if (last == null) {
       return;
     }
-    writer.flush(FLUSH_MILLIS_MAX, last::isRunning);
     link = null;
     last.leave();
-    LOG.info("left the shared store node={} unwritten={}", options.nodeId(), queue.size());
+    LOG.info("left the shared store node={}", options.nodeId());
   }
 
   /** True if joined, not merging, and an operation succeeded within the last 3 s. */
@@ -446,20 +382,6 @@ public final class HazelcastCluster implements ClusterStore {
   public Set<String> memberIds() {
     HazelcastSession joined = link;
     return joined == null || !joined.isRunning() ? Set.of() : joined.memberIds();
-  }
-
-  @Override
-  public long lossEpochMillis() {
-    HazelcastSession joined = link;
-    return joined == null ? 0 : joined.lossEpochMillis;
-  }
-
-  /** Unlike {@link #joined}, it also works while the node stops. */
-  private RecordWriter.@Nullable Target writable() {
-    HazelcastSession joined = link;
-    return joined == null || !joined.isRunning()
-        ? null
-        : new RecordWriter.Target(joined.clients(), joined.clusterMillis());
   }
 
   private void renewed(String reason) {

@@ -39,25 +39,20 @@ final class HazelcastSession {
   private final ExecutorService membership;
   private final SingleThreadClusterManager manager;
   private final IMap<String, byte[]> view;
-  private final IMap<String, RecordGroup> clients;
-  private final RecordScan scan;
   private final Cluster cluster;
-  private final IMap<String, byte[]> marks;
+  private final IMap<String, byte[]> timings;
   private @Nullable Vertx vertx;
   private @Nullable HazelcastBus bus;
   private volatile boolean closing;
   private volatile boolean merging;
-  volatile long lossEpochMillis;
 
-  private HazelcastSession(HazelcastInstance hazelcast, ClusterSeal seal) {
+  private HazelcastSession(HazelcastInstance hazelcast) {
     this.hazelcast = hazelcast;
     this.membership = ClusterThreads.pool("membership", 1, 10_000);
     this.manager = new SingleThreadClusterManager(hazelcast, this::onMembership);
     this.view = hazelcast.getMap(HazelcastSettings.VIEW_MAP);
-    this.clients = hazelcast.getMap(HazelcastSettings.CLIENTS_MAP);
-    this.marks = hazelcast.getMap(HazelcastSettings.MARKS_MAP);
+    this.timings = hazelcast.getMap(HazelcastSettings.TIMINGS_MAP);
     this.cluster = hazelcast.getCluster();
-    this.scan = new RecordScan(clients, cluster, seal);
   }
 
   /**
@@ -75,10 +70,8 @@ final class HazelcastSession {
     HazelcastInstance hazelcast = PeerJoiner.start(config, isPeer, seal.gate());
     LifecycleService lifecycle = hazelcast.getLifecycleService();
     try {
-      HazelcastSession link = new HazelcastSession(hazelcast, seal);
+      HazelcastSession link = new HazelcastSession(hazelcast);
       lifecycle.addLifecycleListener(event -> link.onLifecycle(event.getState(), hints, onLost));
-      link.clients.addPartitionLostListener(
-          event -> link.lossEpochMillis = System.currentTimeMillis());
       return link;
     } catch (RuntimeException e) {
       lifecycle.terminate();
@@ -90,8 +83,6 @@ final class HazelcastSession {
       LifecycleState state, ViewChangeNotifier hints, Consumer<HazelcastSession> onLost) {
     merging = state == LifecycleState.MERGING;
     if (state == LifecycleState.MERGED) {
-      // What this side of a partition missed is on the other side.
-      lossEpochMillis = 0;
       hints.hint();
     } else if (state == LifecycleState.SHUTDOWN && !closing) {
       onLost.accept(this);
@@ -172,20 +163,12 @@ final class HazelcastSession {
     return view;
   }
 
-  IMap<String, RecordGroup> clients() {
-    return clients;
-  }
-
   long clusterMillis() {
     return cluster.getClusterTime();
   }
 
-  RecordScan scan() {
-    return scan;
-  }
-
-  IMap<String, byte[]> marks() {
-    return marks;
+  IMap<String, byte[]> timings() {
+    return timings;
   }
 
   HazelcastInstance hazelcast() {
@@ -243,7 +226,6 @@ final class HazelcastSession {
       bounded("terminate", () -> hazelcast.getLifecycleService().terminate());
     }
     membership.shutdownNow();
-    // Let queued parts run and fail. If they were discarded, their scan would wait forever.
   }
 
   /**

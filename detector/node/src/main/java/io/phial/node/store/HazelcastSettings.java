@@ -27,8 +27,7 @@ import java.util.UUID;
 final class HazelcastSettings {
   static final String VIEW_MAP = "phial.view";
   static final String VIEW_KEY = "view";
-  static final String CLIENTS_MAP = "phial.clients";
-  static final String MARKS_MAP = "phial.marks";
+  static final String TIMINGS_MAP = "phial.timings";
   static final String NODE_ATTRIBUTE = "phial.node";
 
   /** The node's gossip incarnation when it joined. Distinguishes its restarts. */
@@ -73,7 +72,6 @@ final class HazelcastSettings {
                 port.setSocketInterceptorConfig(
                     new SocketInterceptorConfig().setEnabled(seal.gate() != null)));
     serialization(config);
-    config.getUserContext().put(SealedOperation.SEAL, seal);
     maps(config, hints);
     properties(config, options);
     config.getMetricsConfig().setEnabled(false);
@@ -127,10 +125,7 @@ final class HazelcastSettings {
   private static void maps(Config config, MapListener viewListener) {
     MapConfig view = map(VIEW_MAP);
     view.addEntryListenerConfig(new EntryListenerConfig(viewListener, false, false));
-    // As bytes, a whole group would be copied for each chunk that is appended.
-    MapConfig clients = map(CLIENTS_MAP).setInMemoryFormat(InMemoryFormat.OBJECT);
-    clients.setMergePolicyConfig(new MergePolicyConfig(RecordMergePolicy.class.getName(), 1));
-    config.addMapConfig(view).addMapConfig(clients).addMapConfig(map(MARKS_MAP));
+    config.addMapConfig(view).addMapConfig(map(TIMINGS_MAP));
     config.addMapConfig(new MapConfig("__vertx.haInfo").setBackupCount(BACKUPS));
     config.addMapConfig(new MapConfig("__vertx.nodeInfo").setBackupCount(BACKUPS));
     config.addMultiMapConfig(

@@ -10,13 +10,9 @@ import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 final class SerializableFactory implements DataSerializableFactory {
   static final int FACTORY = 0x50484941;
   static final int VIEW_SWAP = 1;
-  static final int RECORD_FILTER = 2;
   static final int MERGE_POLICY = 3;
   static final int VALUE_SWAP = 4;
   static final int VIEW_EPOCH = 5;
-  static final int RECORD_GROUP = 6;
-  static final int RECORD_APPEND = 7;
-  static final int RECORD_MERGE = 8;
 
   /** An object that this factory creates. */
   interface Identified extends IdentifiedDataSerializable {
@@ -31,14 +27,10 @@ final class SerializableFactory implements DataSerializableFactory {
   public IdentifiedDataSerializable create(int typeId) {
     return switch (typeId) {
       case VIEW_SWAP -> new ViewCompareAndSet();
-      case RECORD_FILTER -> new RecordFilter();
       case MERGE_POLICY -> new HigherVersionMergePolicy();
       case VALUE_SWAP -> new ResealEntryProcessor();
       case VIEW_EPOCH -> new ViewEpochReader();
-      case RECORD_GROUP -> new RecordGroup();
-      case RECORD_APPEND -> new RecordAppend();
-      case RECORD_MERGE -> new RecordMergePolicy();
-      default -> throw new IllegalArgumentException("typeId must be 1 to 8, was " + typeId);
+      default -> throw new IllegalArgumentException("typeId must be 1, 3, 4 or 5, was " + typeId);
     };
   }
 }

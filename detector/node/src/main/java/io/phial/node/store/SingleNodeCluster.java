@@ -1,16 +1,10 @@
 package io.phial.node.store;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.saved.ClientRecordCodec;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.BitSet;
-import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,15 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-memory store and bus of a single node. Uses no Hazelcast, threads or ports.
  *
- * <p>No other node can take over, so the shards alone hold the clients. The store holds only the
- * records that a warm restart hands to them. Scans hold the lock and run on the caller's thread.
+ * <p>No other node can take over, so it keeps no timings.
  */
 public final class SingleNodeCluster implements ClusterStore {
   private final ClusterMeters meters;
   private final NodeBus bus;
   private final ViewChangeNotifier hints;
-  private final Map<String, byte[]> records = new HashMap<>();
-  private final Map<String, byte[]> marks = new HashMap<>();
   private @Nullable View view;
   private volatile boolean running;
 
@@ -90,57 +81,13 @@ public final class SingleNodeCluster implements ClusterStore {
   }
 
   @Override
-  public synchronized void putRecords(Collection<ClientRecord> changed) {
-    changed.forEach(record -> records.put(record.spec().id(), ClientRecordCodec.encode(record)));
-    meters.recordsWritten.increment(changed.size());
+  public Future<Void> writeTimings(Map<Integer, byte[]> bySlot) {
+    return done();
   }
 
   @Override
-  public synchronized void retireRecords(Collection<ClientRecord> over) {
-    over.forEach(record -> records.remove(record.spec().id()));
-    meters.recordsWritten.increment(over.size());
-  }
-
-  @Override
-  public Future<Void> whenWritten(String id) {
-    return Future.succeededFuture();
-  }
-
-  @Override
-  public Future<Void> whenWritten(BitSet slots) {
-    return Future.succeededFuture();
-  }
-
-  @Override
-  public int recordsWaiting() {
-    return 0;
-  }
-
-  @Override
-  public Future<List<ClientRecord>> readRecords(BitSet slots) {
-    return operate("read records", () -> find(slots));
-  }
-
-  private List<ClientRecord> find(BitSet slots) {
-    return records.entrySet().stream()
-        .filter(entry -> slots.get(Slots.slotOf(entry.getKey())))
-        .map(entry -> SharedValueDecoder.decode(entry.getValue()))
-        .toList();
-  }
-
-  @Override
-  public synchronized void removeRecord(String id) {
-    records.remove(id);
-  }
-
-  @Override
-  public Future<Optional<byte[]>> readMark(String name) {
-    return operate("read mark", () -> Optional.ofNullable(marks.get(name)));
-  }
-
-  @Override
-  public Future<Void> writeMark(String name, long version, byte[] mark) {
-    return operate("write mark", () -> marks.put(name, mark)).mapEmpty();
+  public Future<Map<Integer, byte[]>> readTimings(BitSet slots) {
+    return done(Map.of());
   }
 
   private <T extends @Nullable Object> Future<T> operate(

@@ -84,22 +84,12 @@ final class ValueResealer {
         life = here;
         ring = now;
       }
-      found = renew(here.view()) + renewRecords(here.clients()) + renew(here.marks());
+      found = renew(here.view()) + renew(here.timings());
       clean = found == 0 ? clean + 1 : 0;
     } catch (RuntimeException e) {
       clean = 0;
       LOG.debug("re-encryption failed; retrying in the next pass", e);
     }
-  }
-
-  /** Any write merges a group that has another key. */
-  private int renewRecords(IMap<String, RecordGroup> map) {
-    List<CompletableFuture<?>> writes = new ArrayList<>();
-    for (String key : map.localKeySet(entry -> !seal.isCurrent(entry.getValue()))) {
-      var nothing = new RecordAppend(seal.pack(key, new RecordChunk()));
-      writes.add(map.submitToKey(key, nothing).toCompletableFuture());
-    }
-    return awaitAll(writes);
   }
 
   /** Re-encrypts a map's local values that use another key, and returns their number. */

@@ -7,6 +7,7 @@ import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,8 @@ public final class SlotOwners {
   private final String selfId;
   private volatile @Nullable Held held;
   private volatile int life;
+  private volatile boolean isStoreNew;
+  private volatile BooleanSupplier isRejoining = () -> false;
   private volatile int firstFormatLevel = FormatLevels.SUPPORTED.lowest();
 
   public SlotOwners(String selfId) {
@@ -48,6 +51,16 @@ public final class SlotOwners {
   public boolean isConfirmed() {
     Held current = held;
     return current != null && current.source() == Source.STORE;
+  }
+
+  /** Sets what tells whether states from the other side of a healed partition are still missing. */
+  public void rejoinsWhile(BooleanSupplier condition) {
+    isRejoining = condition;
+  }
+
+  /** True if the view is confirmed, and no node that was away may know more about the clients. */
+  public boolean isSettled() {
+    return isConfirmed() && !isRejoining.getAsBoolean();
   }
 
   /** True while this side of a partition uses a locally computed view. */
@@ -80,6 +93,15 @@ public final class SlotOwners {
   public int formatLevel() {
     View current = view();
     return current == null ? firstFormatLevel : current.formatLevel();
+  }
+
+  /** True if this node has found the shared store without a view, so no other node was at work. */
+  public boolean isStoreNew() {
+    return isStoreNew;
+  }
+
+  void onEmptyStore() {
+    isStoreNew = true;
   }
 
   void startAtFormatLevel(int level) {
@@ -127,7 +149,7 @@ public final class SlotOwners {
     Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);
     return new Footing(
         now.majority() && !now.shutOut(),
-        current == null || isConfirmed(),
+        current == null || isSettled(),
         current == null || current.nodes().stream().allMatch(node -> reached.contains(node.id())));
   }
 }

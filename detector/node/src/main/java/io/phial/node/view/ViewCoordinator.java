@@ -330,7 +330,7 @@ public final class ViewCoordinator extends VerticleBase {
               if (result.succeeded() && !stopped && life == slotOwners.life()) {
                 unsure = false;
                 storedEpoch = result.result().map(View::epoch).orElse(0L);
-                result.result().ifPresent(this::adopt);
+                result.result().ifPresentOrElse(this::adopt, slotOwners::onEmptyStore);
                 coordinate();
               }
               if (again) {
@@ -350,6 +350,9 @@ public final class ViewCoordinator extends VerticleBase {
       LOG.info(
           "view epoch={} nodes={}", next.epoch(), next.nodes().stream().map(NodeInfo::id).toList());
       listener.onView(previous, next);
+    } else if (previous != null && next.epoch() < previous.epoch() && isNewsAgain(next)) {
+      // The others have restarted without this node, and count from 1. It would never follow them.
+      write(next.withEpoch(previous.epoch() + 1));
     }
   }
 

@@ -1,8 +1,10 @@
 package io.phial.node.alerts;
 
+import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.Verdict;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.Findings;
@@ -12,18 +14,26 @@ import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.Expected;
 import io.phial.core.health.Health;
+import io.phial.core.owner.JobReport;
+import io.phial.core.report.Report;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
+import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.MemoriesFixture;
+import io.phial.node.memory.Memory;
 import io.phial.node.outbound.HttpReceiver;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,6 +46,8 @@ class AlertEvaluatorTest {
   private final Map<String, Node> nodes = new TreeMap<>();
   private final Map<String, Health> clients = new HashMap<>();
   private final List<String> chat = new ArrayList<>();
+  private final List<String> pager = new ArrayList<>();
+  private List<Survey.Group> groups = List.of();
   private long events;
   private boolean areSlotsMoving;
 
@@ -44,17 +56,23 @@ class AlertEvaluatorTest {
     final AlertEvaluator evaluator;
     final MemoriesFixture.Node process;
     List<Blindness> blindness = List.of();
+    Map<String, Health> clients = AlertEvaluatorTest.this.clients;
 
     Node(String id, long aheadMillis) throws ConfigException {
       this.id = id;
       process = memories.node(id);
       process.aheadMillis = aheadMillis;
-      var settings = Map.of("PHIAL_ALERTS_RECEIVERS", "chat http://chat/ format=text");
+      var settings =
+          Map.of(
+              "PHIAL_ALERTS_RECEIVERS",
+              "chat http://chat/ format=text, pager http://pager/ format=alertmanager");
       var delivery =
           new Delivery(
               ConfigLoader.load(null, settings, Map.of()).config(),
               (receiver, body) -> {
-                body.lines().filter(line -> !line.startsWith("http")).forEach(chat::add);
+                body.lines()
+                    .filter(line -> !line.startsWith("http"))
+                    .forEach((receiver.name().equals("chat") ? chat : pager)::add);
                 return Future.succeededFuture(new HttpReceiver.Answer(200, "", 0));
               },
               () -> "http://page",
@@ -98,7 +116,8 @@ class AlertEvaluatorTest {
               .toList();
       List<Survey.Answer> answers =
           nodes.values().stream()
-              .filter(node -> !node.process.isFrozen && !silent.contains(node.id))
+              .filter(
+                  node -> node == this || (peers().contains(node.id) && !silent.contains(node.id)))
               .map(node -> node.answer(question))
               .toList();
       return Future.succeededFuture(
@@ -106,11 +125,15 @@ class AlertEvaluatorTest {
               id,
               answers,
               silent,
-              List.of(),
+              groups,
               List.of(),
               Expected.NOTHING,
               any -> false,
-              silent.isEmpty() && !areSlotsMoving ? Survey.Coverage.WHOLE : Survey.Coverage.PARTIAL,
+              process.isCutOff
+                  ? Survey.Coverage.MINORITY
+                  : silent.isEmpty() && !areSlotsMoving
+                      ? Survey.Coverage.WHOLE
+                      : Survey.Coverage.PARTIAL,
               false));
     }
 
@@ -124,7 +147,7 @@ class AlertEvaluatorTest {
             }
           });
       var found = new Findings(tally.counts(), clients, Map.of(), Map.of(), blindness);
-      return new Survey.Answer(id, evaluator.copy().version(), 0, 0, found, List.of(), List.of());
+      return new Survey.Answer(id, 0, 0, found, List.of(), List.of());
     }
 
     @Override
@@ -155,11 +178,12 @@ class AlertEvaluatorTest {
   /** Returns the beginnings of the lines that the chat gets in this time. */
   private List<String> pass(int duration) {
     chat.clear();
+    pager.clear();
     for (int i = 0; i < duration; i++) {
       memories.pass(1_000);
       nodes.values().stream()
           .filter(node -> !node.process.isFrozen)
-          .forEach(node -> assertThat(node.evaluator.turn().cause()).isNull());
+          .forEach(node -> memories.await(node.evaluator.turn()));
     }
     return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
   }
@@ -231,11 +255,10 @@ class AlertEvaluatorTest {
     set("pump", Health.DEAD);
     pass(15);
     set("pump", Health.WELL);
-    while (first.evaluator.copy().rows().get(0).alert().isOpen()) {
+    while (first.evaluator.rows().get(0).alert().isOpen()) {
       pass(1);
     }
 
-    // While slots move, the copy of the stand-in cannot get the higher version.
     first.process.isFrozen = true;
     areSlotsMoving = true;
     set("pump", Health.DEAD);
@@ -278,10 +301,9 @@ class AlertEvaluatorTest {
     pass(15);
     new Node("n2", 0);
     pass(30);
-    assertThat(first.evaluator.copy().rows())
+    assertThat(first.evaluator.rows())
         .extracting(row -> row.alert().subject())
         .containsExactlyInAnyOrder("pump", "other");
-    assertThat(first.process.memory.facts("alerts")).filteredOn(it -> !it.isRemoval()).hasSize(1);
   }
 
   @ParameterizedTest
@@ -293,5 +315,81 @@ class AlertEvaluatorTest {
 
     nodes.get(blind).blindness = List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true));
     assertThat(pass(4)).containsExactly("ALERT: Phial broker-away");
+  }
+
+  @Test
+  void shouldTellOfAFailedRunThoughItsRetrySucceededAndTheNodeCrashed() throws Exception {
+    Memory memory = new Node("n1", 0).process.memory;
+    JobFacts jobs = new JobFacts(memory, SECOND, ids -> {});
+    for (var step : List.of(Report.Run.Step.FAILURE, Report.Run.Step.SUCCESS)) {
+      var job =
+          new ClientRecord(
+              ClientSpec.of("backup").asJob(),
+              "n1",
+              step == Report.Run.Step.FAILURE ? Verdict.DEAD : Verdict.ALIVE,
+              1,
+              new byte[0]);
+      memories.await(
+          memory.keep(
+              jobs.save(job, List.of(new JobReport(step, 1, 0, "", "", new byte[0]))),
+              Memory.Quorum.TWO_OR_ONE));
+    }
+    set("backup", Health.WELL);
+    for (int seconds = 0; seconds <= 3; seconds++) {
+      assertThat(pass(seconds)).isEmpty();
+      new Node("n1", 0);
+    }
+    assertThat(pass(30)).containsExactly("ALERT: backup");
+    new Node("n1", 0);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+  }
+
+  @Test
+  void shouldKeepTwentyThousandAlertsWhenTheSendingNodeIsLost() throws Exception {
+    new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    Node third = new Node("n3", 0);
+    groups =
+        IntStream.range(0, 20_000)
+            .mapToObj(i -> new Survey.Group("g" + i, "g" + i + "/", 1, 0, true, false, null))
+            .toList();
+    assertThat(pass(12)).isNotEmpty();
+    Set<AlertTable.Row> before = Set.copyOf(nodes.remove("n1").evaluator.rows());
+    assertThat(before).hasSize(20_000).allMatch(AlertTable.Row::isListed);
+    memories.destroy("n1");
+    memories.pass(30_000);
+    assertThat(pass(8)).as("nothing is told again").isEmpty();
+    assertThat(List.of(second, third))
+        .allMatch(it -> before.equals(Set.copyOf(it.evaluator.rows())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void shouldCloseAgainWhatACutOffNodeHasRepeated(String id) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    nodes.get(id).process.isCutOff = true;
+    set("pump", Health.WELL);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+    nodes.get(id).process.isCutOff = false;
+    assertThat(pass(30)).isEmpty();
+    assertThat(pager).last().asString().contains("had already closed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void shouldTellAgainWhatOneSideOfAPartitionHasWronglyResolved(String id) throws Exception {
+    new Node("n1", 0);
+    new Node("n2", 0);
+    nodes.get(id).process.isCutOff = true;
+    nodes.get(id).clients = Map.of("pump", Health.DEAD);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+    nodes.get(id).process.isCutOff = false;
+    assertThat(pass(50)).containsExactly("ALERT: pump");
   }
 }

@@ -7,22 +7,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.Verdict;
 import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
 import io.phial.core.memory.SpanSet;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.placement.Slots;
 import io.phial.node.config.StartException;
+import io.phial.node.memory.StatePage;
 import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,7 +44,6 @@ class DatabaseTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private Path directory;
   private Database database;
-  private SavedClients clients;
   private SavedMemory facts;
   private long lastRow;
 
@@ -58,7 +62,6 @@ class DatabaseTest {
   private void open() throws Exception {
     database = new Database(vertx, directory.toString(), meters);
     await(database.open());
-    clients = new SavedClients(vertx, database, 5_000);
     facts = new SavedMemory(database, "n1");
   }
 
@@ -67,14 +70,28 @@ class DatabaseTest {
     open();
   }
 
-  private static ClientRecord record(String id, Verdict verdict) {
-    return new ClientRecord(ShardsFixture.udp(id), "n1", verdict, 5, new byte[25]);
+  private Row state(String id, String record, long version) {
+    var text = new Row.Text(Row.SERVICE, id, record.isEmpty() ? Row.REMOVED : "", "{}", "", record);
+    return new Row(Lane.VERDICTS.stream(1), ++lastRow, version, lastRow % 3, 1, 0, "", text);
   }
 
-  private List<String> saved() throws Exception {
-    return await(clients.read(any -> true)).stream()
-        .map(record -> record.spec().id() + " " + record.verdict())
-        .toList();
+  private List<Row> states() throws Exception {
+    List<Row> rows = new ArrayList<>();
+    for (int slot = 0; slot < Slots.COUNT; ) {
+      StatePage page = await(facts.states(IntStream.range(slot, Slots.COUNT).toArray()));
+      rows.addAll(page.rows());
+      slot += page.slots();
+    }
+    return rows;
+  }
+
+  private void writeServices(int count) throws Exception {
+    await(
+        write(
+            List.of(),
+            IntStream.range(0, count)
+                .mapToObj(i -> state("c" + i, "bmVlZGxl".repeat(10), 4))
+                .toArray(Row[]::new)));
   }
 
   private Row fact(String subject, String details) {
@@ -104,30 +121,16 @@ class DatabaseTest {
 
   @Test
   void shouldKeepTheLastChangeOfEachRow() throws Exception {
-    clients.put(record("a", Verdict.ALIVE));
-    await(clients.putNow(record("a", Verdict.LEFT)));
-    clients.putNow(record("b", Verdict.LEFT));
-    clients.put(record("b", Verdict.ALIVE));
-    clients.put(record("c", Verdict.ALIVE));
-    clients.delete("c");
-    await(clients.flush());
     await(write(List.of(), fact("x", "1"), fact("y", "2")));
     await(write(List.of(fact("x", "1")), fact("y", "3")));
     var row = new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7);
-    SavedNodeState state = new SavedNodeState(7, "era", 1, List.of(row));
+    SavedNodeState state = new SavedNodeState(7, 1, List.of(row));
     await(state.write(database));
 
     reopen();
-    assertThat(saved()).containsExactly("a LEFT", "b ALIVE");
     assertThat(savedFacts()).containsExactly("3");
     assertThat(await(SavedNodeState.read(database))).isEqualTo(state);
     assertThat(database.problems()).isEmpty();
-  }
-
-  @Test
-  void shouldWriteAChangeThatNobodyWaitsFor() throws Exception {
-    clients.put(record("a", Verdict.ALIVE));
-    until("it is saved", () -> !saved().isEmpty());
   }
 
   @Test
@@ -150,63 +153,92 @@ class DatabaseTest {
   }
 
   @Test
-  void shouldConfirmNothingWhileWritesFailAndCatchUpAfterwards() throws Exception {
+  void shouldShowThatWritesFailUntilOneSucceeds() throws Exception {
     Disks.fail(database, true);
-    Future<Void> statement = clients.putNow(record("a", Verdict.LEFT));
     assertThatThrownBy(() -> await(writeFact("1"))).hasMessageContaining("READONLY");
-    until("two problems", () -> database.problems().size() == 2);
-    assertThat(statement.isComplete()).isFalse();
-    clients.put(record("a", Verdict.ALIVE));
-
+    assertThat(database.problems()).hasSize(1);
     Disks.fail(database, false);
-    await(statement);
-    await(clients.flush());
     await(writeFact("1"));
-    assertThat(saved()).containsExactly("a ALIVE");
     assertThat(savedFacts()).containsExactly("1");
     assertThat(database.problems()).isEmpty();
   }
 
   @Test
-  void shouldBoundAndShowWhatWaitsForADiskThatHangs() throws Exception {
-    clients = new SavedClients(vertx, database, 2);
-    CountDownLatch hang = Disks.hang(database);
-    List<Future<Void>> writes =
-        IntStream.range(0, 6).mapToObj(i -> clients.putNow(record("c" + i, Verdict.LEFT))).toList();
-    assertThat(writes.subList(0, 5)).noneMatch(Future::isComplete);
-    assertThat(writes.get(5).cause()).hasMessage("the disk is behind");
-    assertThat(database.problems()).singleElement().asString().contains("cannot write its clients");
-    hang.countDown();
-    await(Future.all(writes.subList(0, 5)));
+  void shouldMergeStatesAsRowsDo() throws Exception {
+    Random random = new Random(1);
+    List<Row> rows = new ArrayList<>();
+    Map<List<String>, Row> winners = new HashMap<>();
+    for (int i = 0; i < 2_000; i++) {
+      rows.add(
+          state(
+              "c" + random.nextInt(400),
+              random.nextInt(4) == 0 ? "" : "AAAA",
+              4 + random.nextInt(3)));
+      winners.merge(rows.get(i).serviceKey(), rows.get(i), Row::merge);
+    }
+    Collections.shuffle(rows, random);
+    await(write(List.of(), rows.toArray(Row[]::new)));
+    assertThat(states()).containsExactlyInAnyOrderElementsOf(winners.values());
+  }
+
+  @Test
+  void shouldGiveOtherNodesAStateWithItsVerdictAndAfterThatIsPruned() throws Exception {
+    var text = new Row.Text("client", "a", "ALIVE", "{}", "", "AAAA");
+    Row verdict = new Row(Lane.VERDICTS.stream(1), 1, 4, 1, 1, 1, "n1", text);
+    await(write(List.of(), verdict));
+    assertThat(await(facts.read(Span.of(verdict)))).containsExactly(verdict);
+    Disks.ask(database, "DELETE FROM history");
+    assertThat(await(facts.read(Span.of(verdict)))).containsExactly(state("a", "AAAA", 4));
+    await(
+        facts.write(
+            new DiskState(
+                1, 1, List.of(), List.of(), List.of(), List.of(), List.of(Span.of(verdict)))));
+    assertThat(states()).isEmpty();
+  }
+
+  @Test
+  void shouldMigrateTheDatabaseOfTheLastReleaseWhollyOrNotAtAll() throws Exception {
+    await(database.close());
+    Path file = directory.resolve("phial.db");
+    Files.write(
+        file, Files.readAllBytes(Path.of("src/test/resources/frozen/node-0.2.0/data/phial.db")));
+    int clients = Integer.parseInt(Disks.ask(directory, "SELECT count(*) FROM clients"));
+    Disks.ask(
+        directory,
+        "CREATE TRIGGER late BEFORE DELETE ON clients BEGIN SELECT raise(ABORT, 'no room'); END");
+    byte[] before = Files.readAllBytes(file);
+    assertThatThrownBy(this::open).hasMessageContainingAll("cannot migrate", "no room");
+    assertThat(file).hasBinaryContent(before);
+
+    Disks.ask(directory, "DROP TRIGGER late");
+    Disks.ask(directory, "INSERT INTO clients VALUES ('bad', 'DEAD', x'63')");
+    open();
+    assertThat(states())
+        .isNotEmpty()
+        .hasSize(clients)
+        .allMatch(SpanSet.of(await(facts.load()).held())::contains);
+    assertThat(database.problems()).singleElement().asString().contains("1 of its clients");
   }
 
   @Test
   void shouldNotLetOneBadRowBlockAnother() throws Exception {
-    ClientRecord tooLong = record("bad", Verdict.DEAD).withLog(new byte[100_000]);
-    assertThat(clients.putNow(tooLong).failed()).isTrue();
-    clients.put(tooLong);
-    await(clients.putNow(record("good", Verdict.DEAD)));
-    assertThat(database.problems()).singleElement().asString().contains("some clients");
-
-    Disks.ask(database, "INSERT INTO clients VALUES ('bad', 'DEAD', x'63')");
     Disks.ask(database, "INSERT INTO nodes VALUES ('bad', 'ALIVE', 1, x'63')");
     await(write(List.of(), fact("x", "1"), fact("y", "no JSON")));
     reopen();
-    assertThat(saved()).containsExactly("good DEAD");
     assertThat(savedFacts()).containsExactlyInAnyOrder("1", "no JSON");
     assertThat(await(SavedNodeState.read(database))).isEqualTo(SavedNodeState.NONE);
-    assertThat(database.problems()).hasSize(2).allMatch(it -> it.contains("(rows lost: 1)"));
-    assertThat(meters.counter("phial.disk.rows.lost").count()).isEqualTo(2);
+    assertThat(database.problems()).hasSize(1).allMatch(it -> it.contains("(rows lost: 1)"));
+    assertThat(meters.counter("phial.disk.rows.lost").count()).isOne();
   }
 
   @Test
   void shouldKeepADamagedDatabaseAsideAndSaveWhatIsReadable() throws Exception {
     await(writeFact("1"));
-    IntStream.range(1_000, 4_000).forEach(i -> clients.put(record("c" + i, Verdict.ALIVE)));
-    await(clients.flush());
+    writeServices(3_000);
     await(database.close());
     byte[] bytes = Files.readAllBytes(directory.resolve("phial.db"));
-    int middle = bytes.length / PAGE_BYTES / 2 * PAGE_BYTES;
+    int middle =
+        new String(bytes, ISO_8859_1).indexOf("needle", bytes.length / 2) / PAGE_BYTES * PAGE_BYTES;
     Arrays.fill(bytes, middle, middle + PAGE_BYTES, (byte) 0);
     Files.write(directory.resolve("phial.db"), bytes);
 
@@ -214,7 +246,9 @@ class DatabaseTest {
     assertThat(database.problems()).singleElement().asString().contains("phial.db was damaged");
     assertThat(directory.resolve("phial.db.damaged-1")).hasBinaryContent(bytes);
     assertThat(savedFacts()).containsExactly("1");
-    assertThat(saved()).hasSizeBetween(2_900, 2_999).contains("c1000 ALIVE", "c3999 ALIVE");
+    assertThat(states())
+        .hasSizeBetween(2_900, 2_999)
+        .allMatch(SpanSet.of(await(facts.load()).held())::contains);
   }
 
   @Test
@@ -270,14 +304,13 @@ class DatabaseTest {
   @Test
   void shouldSaveWhatIsReadableOfAFileThatIsTooShort() throws Exception {
     await(writeFact("1"));
-    IntStream.range(1_000, 2_000).forEach(i -> clients.put(record("c" + i, Verdict.ALIVE)));
-    await(clients.flush());
+    writeServices(1_000);
     await(database.close());
     byte[] bytes = Files.readAllBytes(directory.resolve("phial.db"));
     Files.write(directory.resolve("phial.db"), Arrays.copyOf(bytes, bytes.length - PAGE_BYTES));
     open();
     assertThat(savedFacts()).containsExactly("1");
-    assertThat(saved()).hasSizeBetween(900, 999);
+    assertThat(states()).hasSizeBetween(900, 999);
   }
 
   @Test
@@ -330,5 +363,19 @@ class DatabaseTest {
     assertThat(directory.toFile().list()).hasSize(4);
     assertThat(directory.resolve("phial.db.damaged-1")).content().startsWith("garbage 4");
     assertThat(directory.resolve("phial.db.damaged-3")).content().startsWith("garbage 2");
+  }
+
+  @Test
+  void shouldOfferAStateToOtherNodesThatChangedDuringItsBackup() throws Exception {
+    await(database.close());
+    directory = directory.resolveSibling("restored");
+    Row late = state("a", "AAAA", 4);
+    RestoredDatabase.create(
+        directory,
+        new RestoredDatabase.Origin("n1", 1, 0, DiskState.EMPTY),
+        new ArrayDeque<>(List.of(late))::poll);
+    open();
+
+    assertThat(await(facts.load()).held()).containsExactly(Span.of(late));
   }
 }

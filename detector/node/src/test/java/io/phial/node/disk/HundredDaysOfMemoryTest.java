@@ -23,6 +23,7 @@ import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Peers;
+import io.phial.node.memory.StatePage;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.testkit.TableSizes;
 import io.vertx.core.Future;
@@ -126,6 +127,21 @@ class HundredDaysOfMemoryTest {
     }
 
     @Override
+    public Future<StatePage> states(int[] slots) {
+      return atOnce(saved.states(slots));
+    }
+
+    @Override
+    public Future<StatePage> states(String peer, int[] slots) {
+      throw new AssertionError("there is no peer");
+    }
+
+    @Override
+    public Future<List<Span>> removedServices(long bornBeforeMillis) {
+      return atOnce(saved.removedServices(bornBeforeMillis));
+    }
+
+    @Override
     public List<String> ids() {
       return List.of();
     }
@@ -192,6 +208,11 @@ class HundredDaysOfMemoryTest {
       run("regular/" + i, i == batch % 10 ? Verdict.DEAD : Verdict.ALIVE);
       verdict("pods/" + batch + "-" + i, Verdict.ALIVE);
       verdict("pods/" + batch + "-" + i, Verdict.DEAD);
+      node.memory.append(
+          Lane.VERDICTS,
+          6,
+          new Row.Text(Row.SERVICE, "pods/" + batch + "-" + i, Row.REMOVED, "{}"),
+          1);
     }
     run("once/" + batch, Verdict.DEAD);
     node.jobs.save(job("once/" + batch, Verdict.LEFT), List.of());
@@ -248,5 +269,11 @@ class HundredDaysOfMemoryTest {
     long pagesBefore = pagesByDay.get(90) - pagesByDay.get(70);
     // The indexes still need a few pages to settle.
     assertThat(pagesByDay.get(DAYS) - pagesByDay.get(100)).isLessThan(pagesBefore / 10);
+  }
+
+  @Test
+  void shouldDropTheRemovalsOfServicesAfterAWeek() throws Exception {
+    assertThat(node.memory.runningMillis() - number("SELECT min(born_ms) FROM services"))
+        .isBetween(6 * DAY_MILLIS, 11 * DAY_MILLIS);
   }
 }

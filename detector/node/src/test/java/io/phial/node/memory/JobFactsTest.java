@@ -10,6 +10,7 @@ import io.phial.core.saved.ClientRecord;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -38,6 +39,48 @@ final class JobFactsTest {
     memories.pass(5_000);
     nodes.get(0).isCutOff = false;
     memories.pass(30_000);
+
+    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
+  }
+
+  private List<JobFacts> twoNodesWithAJob() {
+    var nodes = List.of(memories.node("n1"), memories.node("n2"));
+    var facts = nodes.stream().map(it -> new JobFacts(it.memory, 60 * SECOND, ids -> {})).toList();
+    nodes.forEach(MemoriesFixture.Node::start);
+    facts.get(0).save(job(Verdict.ALIVE), run(Step.SUCCESS));
+    memories.pass(5_000);
+    facts.forEach(it -> it.take("backup"));
+    return facts;
+  }
+
+  private static List<JobReport> run(Step step) {
+    return List.of(new JobReport(step, SECOND, 0, "", "", new byte[0]));
+  }
+
+  @Test
+  void shouldNotReviveAJobWhoseOwnerHasYetToTakeItsRetirement() {
+    List<JobFacts> facts = twoNodesWithAJob();
+    facts.get(0).save(job(Verdict.LEFT), List.of());
+    memories.pass(1_000);
+
+    facts.get(1).save(job(Verdict.DEAD), List.of());
+    memories.pass(1_000);
+
+    assertThat(facts).noneMatch(it -> it.contains("backup"));
+  }
+
+  @Test
+  void shouldNotLetASuccessThatHasWaitedEndALaterFailure() {
+    List<JobFacts> facts = twoNodesWithAJob();
+    facts.get(0).save(job(Verdict.DEAD), run(Step.FAILURE));
+    memories.pass(1_000);
+
+    ClientRecord late = job(Verdict.ALIVE);
+    facts
+        .get(1)
+        .save(
+            late.with(Verdict.ALIVE, null, late.lastSeenEpochMillis() + 2_000), run(Step.SUCCESS));
+    memories.pass(1_000);
 
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
   }

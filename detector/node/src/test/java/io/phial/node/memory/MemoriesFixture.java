@@ -7,9 +7,12 @@ import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
+import io.phial.core.memory.SpanSet;
+import io.phial.core.placement.Slots;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +21,7 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The memories of a few nodes, without threads, sockets or files. The test moves the time. */
 public final class MemoriesFixture {
@@ -63,6 +67,11 @@ public final class MemoriesFixture {
     }
     tasks.addAll(held);
     nowMillis = endMillis;
+  }
+
+  /** Moves the time in one step, as if all nodes stood still. */
+  public synchronized void skip(long millis) {
+    nowMillis += millis;
   }
 
   /** Moves the time until a result is there. Throws its failure. */
@@ -186,6 +195,11 @@ public final class MemoriesFixture {
       return request(node, other -> other.onFetch(span));
     }
 
+    @Override
+    public Future<StatePage> states(String node, int[] slots) {
+      return request(node, other -> other.onStates(slots));
+    }
+
     private <T> Future<T> request(String node, Function<Memory, Future<T>> handler) {
       Promise<T> reply = Promise.promise();
       if (reaches(node)) {
@@ -201,7 +215,7 @@ public final class MemoriesFixture {
 
   /** A disk that writes at once. */
   public static final class MapDisk implements Disk {
-    /** While true, a write never ends. */
+    /** While true, a write or a read of states never ends. */
     public boolean hangs;
 
     /** Verdicts are read at once, but are returned only when this is complete. */
@@ -209,6 +223,7 @@ public final class MemoriesFixture {
 
     private final Map<List<String>, Row> facts = new HashMap<>();
     private final Map<Span, Row> history = new HashMap<>();
+    private final Map<List<String>, Row> services = new HashMap<>();
     private final List<Span> held = new ArrayList<>();
     private final List<Span> expired = new ArrayList<>();
     private DiskState last = DiskState.EMPTY;
@@ -230,18 +245,45 @@ public final class MemoriesFixture {
       if (hangs) {
         return Promise.<Void>promise().future();
       }
+      services.values().removeIf(SpanSet.of(changes.discarded())::contains);
+      changes.discarded().forEach(span -> held.removeIf(old -> old.stream() == span.stream()));
       changes.deleted().forEach(fact -> facts.remove(name(fact)));
       for (Row row : changes.rows()) {
         if (row.lane() == Lane.FACTS) {
           facts.put(name(row), row);
+        } else if (row.hasServiceState()) {
+          services.merge(row.serviceKey(), row, Row::merge);
         } else {
           history.put(Span.of(row), row);
         }
       }
+      services
+          .values()
+          .removeIf(row -> row.isRemoval() && SpanSet.of(changes.expired()).contains(row));
       replace(held, changes.held());
       replace(expired, changes.expired());
       last = changes;
       return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<StatePage> states(int[] slots) {
+      List<Row> rows =
+          services.values().stream()
+              .filter(row -> Arrays.binarySearch(slots, Slots.slotOf(row.text().subject())) >= 0)
+              .toList();
+      return hangs
+          ? Promise.<StatePage>promise().future()
+          : Future.succeededFuture(new StatePage(rows, slots.length, true));
+    }
+
+    @Override
+    public Future<List<Span>> removedServices(long bornBeforeMillis) {
+      return Future.succeededFuture(
+          services.values().stream()
+              .filter(row -> row.isRemoval() && row.bornMillis() < bornBeforeMillis)
+              .map(row -> new Span(row.stream(), 1, row.number()))
+              .toList());
     }
 
     private static List<String> name(Row fact) {
@@ -256,7 +298,7 @@ public final class MemoriesFixture {
     @Override
     public Future<List<Row>> read(Span span) {
       return Future.succeededFuture(
-          history.values().stream()
+          Stream.concat(history.values().stream(), services.values().stream())
               .filter(row -> row.stream() == span.stream())
               .filter(row -> row.number() >= span.first() && row.number() <= span.last())
               .sorted(Comparator.comparingLong(Row::number))

@@ -10,10 +10,10 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.ClientSpec;
-import io.phial.core.spec.Schedule;
 import io.phial.node.store.RecordingStore;
 import java.time.Duration;
 import java.util.List;
@@ -169,22 +169,14 @@ class IdQuotasTest {
   }
 
   @Test
-  void shouldShowThatATakeoverHadNoRoomForADeadJob() {
+  void shouldShowThatATakeoverHadNoRoomForAService() {
     RecordingStore store = new RecordingStore();
     var small = new ShardsFixture("n1", store, Map.of("clients.max", "1", "node.event-loops", "1"));
     for (int i = 0; i < 100; i++) {
-      store.putRecords(
-          List.of(new ClientRecord(udp("a" + i), "n2", Verdict.ALIVE, 1, new byte[0])));
+      var record = new ClientRecord(udp("a" + i), "n2", Verdict.ALIVE, 1, new byte[0]);
+      store.states.put("a" + i, new ServiceState("a" + i, record, 4, 0));
     }
-    store.putRecords(
-        List.of(
-            new ClientRecord(
-                udp("job").withSchedule(new Schedule("@daily", "", 0, 0, 0)),
-                "n2",
-                Verdict.DEAD,
-                1,
-                new byte[0])));
     small.adopt(ShardsFixture.view("n1"));
-    assertThat(small.shards.hasEvictedJob()).isTrue();
+    assertThat(small.shards.hasLackedRoom()).isTrue();
   }
 }

@@ -78,8 +78,7 @@ class LastVerdictsTest {
       first.datagramBeat(session, beat);
       first.turn();
     }
-    new RecordCheckpointer(first.shards, store).writeAll();
-    first.turn();
+
     takeOver();
     second.datagramBeat(session, 3);
     second.turn();

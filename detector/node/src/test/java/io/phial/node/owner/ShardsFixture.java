@@ -5,7 +5,7 @@ import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.owner.JobReport;
+import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Placement;
@@ -19,7 +19,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.Router;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.ClientSpec;
@@ -33,7 +33,6 @@ import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.store.RecordingBus;
 import io.phial.node.store.RecordingStore;
@@ -70,7 +69,14 @@ public final class ShardsFixture {
   long publishNanos;
 
   private final RecordingStore store;
-  private final JobFacts jobs = jobFacts();
+  private final MemoriesFixture memories = new MemoriesFixture();
+  private final ClientStore clients =
+      new ClientStore(
+          memories.node("n1").start().memory,
+          Nanos.SECOND,
+          new RecordingStore(),
+          new RecordingStore(),
+          task -> {});
   private final Takeover takeover;
   private final ArrayDeque<Runnable> reads = new ArrayDeque<>();
   private final SessionMasterSecret secret = SessionMasterSecret.of(new byte[16]);
@@ -124,20 +130,17 @@ public final class ShardsFixture {
     }
 
     @Override
-    public Future<Void> save(ClientRecord record, boolean isStatement) {
-      store.putRecords(List.of(record));
-      return Future.succeededFuture();
+    public List<Row> save(ServiceState state, @Nullable VerdictEvent event, boolean isPartial) {
+      if (event != null) {
+        publish(event, isPartial);
+      }
+      store.states.put(state.id(), state);
+      return List.of();
     }
 
     @Override
-    public Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited) {
-      jobs.save(record, reports);
-      return Future.succeededFuture();
-    }
-
-    @Override
-    public JobFacts jobs() {
-      return jobs;
+    public ClientStore store() {
+      return clients;
     }
 
     @Override
@@ -154,13 +157,20 @@ public final class ShardsFixture {
     }
 
     @Override
-    public void read(long load, BitSet slots) {
-      reads.add(() -> takeover.onJobs(load, jobs::idsIn));
+    public void read(long load, BitSet slots, boolean isFirst) {
+      reads.add(() -> takeover.onJobs(load, clients.jobs()::idsIn));
       reads.add(
           () ->
               store
-                  .readRecords(slots)
-                  .onSuccess(all -> takeover.onRecords(load, takeover.byShard(all), Map.of())));
+                  .readTimings(slots)
+                  .onSuccess(
+                      any -> {
+                        takeover.onServices(
+                            load,
+                            new Takeover.Page(
+                                slots, List.copyOf(store.states.values()), Map.of(), true));
+                        takeover.onReadEnded(load, nowNanos);
+                      }));
     }
 
     @Override
@@ -225,6 +235,10 @@ public final class ShardsFixture {
     Delivery delivery = new Delivery(id, 1, report, nowNanos, 0);
     shards.ofSlot(report.slot()).offer((loop, now) -> loop.owner().onDelivery(delivery, now));
     turn();
+    if (lastReply == null) {
+      memories.pass(20);
+      turn();
+    }
     return Objects.requireNonNull(lastReply);
   }
 
@@ -261,11 +275,6 @@ public final class ShardsFixture {
 
   double count(String counter) {
     return meters.get(counter).counter().count();
-  }
-
-  /** Returns the facts about jobs of a node that shares them with nobody. */
-  public static JobFacts jobFacts() {
-    return new JobFacts(new MemoriesFixture().node("n1").start().memory, Nanos.SECOND, ids -> {});
   }
 
   public static NodeConfig config(Map<String, String> options) {

@@ -6,6 +6,8 @@ import io.phial.Verdict;
 import io.phial.core.placement.ViewCodec;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.saved.MalformedRecordException;
+import io.phial.core.saved.Timing;
 import io.phial.node.ClientEndpoints;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
@@ -39,13 +41,15 @@ class StoredBytesFuzzTest {
           true,
           7,
           -1,
+          0,
           ClientRecord.NO_LOG);
 
   @Property(tries = 10_000)
   void shouldReadRecordsOfClientsOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid = List.of(ClientRecordCodec.encode(RECORD));
     Fuzz.check(
-        new Fuzz(seed).bytes(valid), SharedValueDecoder::decode, IllegalArgumentException.class);
+        new Fuzz(seed).bytes(valid), ClientRecordCodec::decode, MalformedRecordException.class);
+    Timing.decode(new Fuzz(seed).bytes(List.of(Timing.encode(List.of(Timing.of(RECORD, 4))))));
   }
 
   @Property(tries = 2_000)

@@ -64,7 +64,7 @@ class GroupsTest {
         parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(() -> new GossipLoop.Snapshot(members, false, true, 1)),
-        () -> new SavedNodeState(0, "", 0, List.of()),
+        () -> SavedNodeState.NONE,
         List::of);
   }
 

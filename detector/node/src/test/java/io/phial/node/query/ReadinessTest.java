@@ -11,6 +11,7 @@ import io.phial.node.store.RecordingStore;
 import io.vertx.core.Vertx;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A node that is not ready gets no new clients. If no node is ready, no beats arrive. */
@@ -27,8 +28,14 @@ class ReadinessTest {
           parts.shards,
           new ClusterBackend(store, parts.bus, null),
           ShardsFixture.members(() -> gossip),
-          () -> new SavedNodeState(0, "", 0, List.of()),
+          () -> SavedNodeState.NONE,
           () -> List.of("a problem"));
+
+  @BeforeEach
+  void start() {
+    assertThat(isReady()).isFalse();
+    queries.onStarted();
+  }
 
   @AfterEach
   void close() throws Exception {

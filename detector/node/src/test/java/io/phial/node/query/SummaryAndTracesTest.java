@@ -75,7 +75,7 @@ class SummaryAndTracesTest {
             node.shards,
             new ClusterBackend(store, node.bus, null),
             members(node),
-            () -> new SavedNodeState(0, "", 0, List.of()),
+            () -> SavedNodeState.NONE,
             () -> List.of("problem of " + node.id));
     started.serve();
     node.adopt(view);

@@ -56,7 +56,7 @@ class WholeAnswersTest {
         parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(this::gossip),
-        () -> new SavedNodeState(0, "", 0, List.of()),
+        () -> SavedNodeState.NONE,
         List::of);
   }
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Verdict;
-import io.phial.core.owner.JobReport;
+import io.phial.core.memory.Row;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
@@ -17,12 +17,13 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.Router;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ServiceState;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.MemoriesFixture;
+import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.sockets.AdmissionBacklog;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,6 +52,14 @@ class RoutingTest {
   private final List<Reply.Refused> refusals = new CopyOnWriteArrayList<>();
   private Routing routing;
   private Shards shards;
+  private final MemoriesFixture memories = new MemoriesFixture();
+  private final ClientStore clients =
+      new ClientStore(
+          memories.node("n1").start().memory,
+          SECOND,
+          new RecordingStore(),
+          new RecordingStore(),
+          task -> routing.withTakeover(task));
 
   private void start(int connectsPerSecond) throws Exception {
     NodeConfig usual = ShardsFixture.config(Map.of("node.id", "n1"));
@@ -66,13 +76,12 @@ class RoutingTest {
             config,
             shards,
             new ClusterBackend(new RecordingStore(), new RecordingBus(), null),
-            Map::of,
-            Future::succeededFuture,
-            slots -> List.of(),
+            clients,
             meters);
     await(Future.all(shards.all().stream().map(vertx::deployVerticle).toList()));
     routing.start();
-    routing.onView(null, ShardsFixture.view("n1"));
+    routing.onView(ShardsFixture.view("n1"));
+    memories.pass(10);
     until(
         "a beat counts",
         () ->
@@ -193,7 +202,6 @@ class RoutingTest {
   }
 
   private final class Outputs implements Shards.Outputs {
-    private final JobFacts jobs = ShardsFixture.jobFacts();
 
     @Override
     public void send(String node, Message message) {
@@ -213,18 +221,16 @@ class RoutingTest {
     }
 
     @Override
-    public Future<Void> save(ClientRecord record, boolean isStatement) {
-      return Future.succeededFuture();
+    public List<Row> save(ServiceState state, @Nullable VerdictEvent event, boolean isPartial) {
+      if (event != null) {
+        publish(event, isPartial);
+      }
+      return List.of();
     }
 
     @Override
-    public Future<Void> saveJob(ClientRecord record, List<JobReport> reports, boolean isAwaited) {
-      return Future.succeededFuture();
-    }
-
-    @Override
-    public JobFacts jobs() {
-      return jobs;
+    public ClientStore store() {
+      return clients;
     }
 
     @Override

@@ -61,7 +61,7 @@ final class ClusterChild {
         return "" + await(cluster.readView()).map(View::epoch).orElse(0L);
       }
       case "count" -> {
-        return "" + await(cluster.readRecords(ClusterFixture.allSlots())).size();
+        return "" + await(cluster.readTimings(ClusterFixture.allSlots())).size();
       }
       case "members" -> {
         var hazelcast = cluster.hazelcast();

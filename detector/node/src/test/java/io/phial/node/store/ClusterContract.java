@@ -1,15 +1,13 @@
 package io.phial.node.store;
 
 import static io.phial.node.store.ClusterFixture.await;
-import static io.phial.node.store.ClusterFixture.record;
-import static io.phial.node.store.ClusterFixture.slotOf;
+import static io.phial.node.store.ClusterFixture.fill;
 import static io.phial.node.store.ClusterFixture.until;
 import static io.phial.node.store.ClusterFixture.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
 import io.phial.node.store.ClusterException.Reason;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -20,11 +18,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -86,9 +82,6 @@ abstract class ClusterContract<C extends ClusterStore> {
     assertReason(Reason.AWAY, cluster.readView());
     assertReason(Reason.AWAY, cluster.writeView(0, view(1)));
 
-    assertReason(Reason.AWAY, cluster.readRecords(new BitSet()));
-    assertReason(Reason.AWAY, cluster.readMark("here"));
-    assertReason(Reason.AWAY, cluster.writeMark("here", 1, new byte[1]));
     assertReason(Reason.AWAY, cluster.rejoin());
   }
 
@@ -139,73 +132,6 @@ abstract class ClusterContract<C extends ClusterStore> {
   }
 
   @Test
-  void shouldReadItsOwnRecords() throws Exception {
-    cluster.putRecords(List.of(record("own", "n1", 1)));
-    assertThat(await(ClusterFixture.read(cluster, "own"))).map(ClientRecord::home).contains("n1");
-    cluster.putRecords(List.of(record("own", "n2", 2)));
-    assertThat(await(ClusterFixture.read(cluster, "own"))).map(ClientRecord::home).contains("n2");
-
-    assertThat(await(ClusterFixture.read(cluster, "nobody"))).isEmpty();
-  }
-
-  @Test
-  void shouldForgetTheRetiredButNotWhoCameBack() throws Exception {
-    cluster.retireRecords(List.of(record("back", "n1", 1)));
-    until("that is written", 20, () -> cluster.recordsWaiting() == 0);
-    cluster.putRecords(List.of(record("back", "n1", 2)));
-    cluster.retireRecords(List.of(record("over", "n1", 1)));
-    until("that is written", 20, () -> cluster.recordsWaiting() == 0);
-    until("it is forgotten", 20, () -> await(ClusterFixture.read(cluster, "over")).isEmpty());
-    assertThat(await(ClusterFixture.read(cluster, "back"))).isNotEmpty();
-  }
-
-  @Test
-  void shouldReadRecordsBySlot() throws Exception {
-    cluster.putRecords(IntStream.range(0, 300).mapToObj(i -> record("s" + i, "n1", i)).toList());
-    BitSet slots = new BitSet();
-    IntStream.range(0, 50).forEach(i -> slots.set(slotOf("s" + i)));
-    assertThat(await(cluster.readRecords(slots)))
-        .extracting(r -> r.spec().id())
-        .allMatch(id -> slots.get(slotOf(id)))
-        .contains(IntStream.range(0, 50).mapToObj(i -> "s" + i).toArray(String[]::new));
-    assertThat(await(cluster.readRecords(new BitSet()))).isEmpty();
-  }
-
-  @Test
-  void shouldSayWhenAChangeIsWritten() throws Exception {
-    await(cluster.whenWritten("nobody"));
-    await(cluster.whenWritten(ClusterFixture.allSlots()));
-    assertThat(cluster.recordsWaiting()).isZero();
-    cluster.putRecords(List.of(record("stated", "n1", 1)));
-    await(cluster.whenWritten("stated"));
-    assertThat(cluster.recordsWaiting()).isZero();
-    cluster.putRecords(IntStream.range(0, 300).mapToObj(i -> record("w" + i, "n1", i)).toList());
-    await(cluster.whenWritten(ClusterFixture.allSlots()));
-    assertThat(cluster.recordsWaiting()).isZero();
-  }
-
-  @Test
-  void shouldRemoveARecordButNotALaterOne() throws Exception {
-    cluster.putRecords(List.of(record("job", "n1", 1), record("again", "n1", 1)));
-    await(cluster.whenWritten(ClusterFixture.allSlots()));
-    cluster.removeRecord("job");
-    cluster.removeRecord("again");
-    cluster.putRecords(List.of(record("again", "n2", 2)));
-    await(cluster.whenWritten(ClusterFixture.allSlots()));
-    assertThat(await(ClusterFixture.read(cluster, "job"))).isEmpty();
-    assertThat(await(ClusterFixture.read(cluster, "again"))).map(ClientRecord::home).contains("n2");
-  }
-
-  @Test
-  void shouldKeepMarks() throws Exception {
-    assertThat(await(cluster.readMark("none"))).isEmpty();
-    await(cluster.writeMark("here", 1, new byte[] {1}));
-    await(cluster.writeMark("here", 2, new byte[] {2, 3}));
-    assertThat(await(cluster.readMark("here")))
-        .hasValueSatisfying(mark -> assertThat(mark).containsExactly(2, 3));
-  }
-
-  @Test
   void shouldAnswerARequest() throws Exception {
     assertThat(await(ask(SELF, "echo", Buffer.buffer("hello"))).toString()).isEqualTo("hello");
     assertThat(await(ask(SELF, "echo", Buffer.buffer())).length()).isZero();
@@ -250,7 +176,7 @@ abstract class ClusterContract<C extends ClusterStore> {
             cluster
                 .readView()
                 .compose(read -> ask(SELF, "echo", Buffer.buffer()))
-                .compose(answer -> cluster.readRecords(new BitSet()))
+                .compose(answer -> cluster.readTimings(new BitSet()))
                 .onComplete(done -> same.complete(Vertx.currentContext() == caller)));
     assertThat(await(same.future())).isTrue();
   }
@@ -260,8 +186,7 @@ abstract class ClusterContract<C extends ClusterStore> {
     // Hazelcast may time out in the first attempt. The store must then try again by itself.
     await(cluster.rejoin().otherwiseEmpty());
     until("usable", 60, cluster::isUsable);
-    cluster.putRecords(List.of(record("after", "n1", 1)));
-    assertThat(await(ClusterFixture.read(cluster, "after"))).isNotEqualTo(Optional.empty());
+    await(fill(cluster, 1, 1));
     assertThat(await(ask(SELF, "echo", Buffer.buffer("again"))).toString()).isEqualTo("again");
   }
 

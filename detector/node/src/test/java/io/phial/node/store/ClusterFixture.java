@@ -5,12 +5,7 @@ import ch.qos.logback.classic.Logger;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.Endpoint;
-import io.phial.Transport;
-import io.phial.Verdict;
-import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
-import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.membership.wire.KeyRing;
 import io.phial.membership.wire.NodeInfo;
@@ -22,11 +17,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -63,21 +59,25 @@ final class ClusterFixture {
     }
   }
 
-  static int slotOf(String id) {
-    return Slots.slotOf(id);
-  }
-
   static View view(long epoch) {
     Endpoint endpoint = new Endpoint("127.0.0.1", 7);
     NodeInfo node = new NodeInfo("n1", "", endpoint, endpoint, endpoint, endpoint, 100);
     return new View(epoch, List.of(node), new short[SLOTS]);
   }
 
-  /** Builds a record for a connected client, or for a UDP client if the id starts with "udp". */
-  static ClientRecord record(String id, String home, long lastSeen) {
-    Transport transport = id.startsWith("udp") ? Transport.UDP : Transport.TCP;
-    ClientSpec spec = new ClientSpec(id, slotOf(id), 1, transport, 1_000_000_000L, false);
-    return new ClientRecord(spec, home, Verdict.ALIVE, lastSeen, new byte[40]);
+  /** Writes one byte as the timings of the first slots. */
+  static Future<Void> fill(ClusterStore store, int slots, int value) {
+    return store.writeTimings(
+        IntStream.range(0, slots)
+            .boxed()
+            .collect(Collectors.toMap(slot -> slot, slot -> new byte[] {(byte) value})));
+  }
+
+  /** Counts the slots that have this byte. */
+  static long slotsWith(ClusterStore store, int value) throws Exception {
+    return await(store.readTimings(allSlots())).values().stream()
+        .filter(bytes -> bytes[0] == value)
+        .count();
   }
 
   static BitSet allSlots() {
@@ -167,16 +167,6 @@ final class ClusterFixture {
         0,
         members,
         Duration.ofSeconds(8),
-        Duration.ofSeconds(60),
-        Duration.ofSeconds(1));
-  }
-
-  /** Reads one client's record through its slot. */
-  static Future<Optional<ClientRecord>> read(ClusterStore store, String id) {
-    BitSet slot = new BitSet();
-    slot.set(slotOf(id));
-    return store
-        .readRecords(slot)
-        .map(all -> all.stream().filter(record -> record.spec().id().equals(id)).findAny());
+        Duration.ofSeconds(60));
   }
 }

@@ -76,33 +76,12 @@ final class ClusterValuesTest {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     ClusterSeal seal =
         new ClusterSeal("test", "127.0.0.1", ClusterFixture.KEYS, new ClusterMeters(meters));
-    RecordChunk chunk = new RecordChunk();
-    chunk.put(ClusterFixture.record("a", "n1", 5), 0);
-    byte[] valid = seal.pack("7", chunk);
+    byte[] valid = seal.pack("map", "7", 1, new byte[60]);
     byte[] bytes = new Fuzz(seed).bytes(List.of(valid));
     boolean same = Arrays.equals(bytes, valid);
-    assertThat(seal.records(seal.open("7", new RecordGroup(List.of(bytes)), any -> true)))
-        .hasSize(same ? 1 : 0);
+    assertThat(seal.open("map", "7", bytes).isPresent()).isEqualTo(same);
     assertThat(meters.get("phial_cluster_records_malformed").counter().count())
         .isEqualTo(same ? 0 : 1);
-  }
-
-  @Example
-  void shouldLetALaterChunkOverrideAnEarlierOne() throws Exception {
-    RecordChunk first = new RecordChunk();
-    List.of("stays", "changes", "removed")
-        .forEach(id -> first.put(ClusterFixture.record(id, "n1", 9), 0));
-    first.put(ClusterFixture.record("expires", "n1", 9), 1_000);
-    RecordChunk later = new RecordChunk();
-    later.put(ClusterFixture.record("changes", "n2", 5), 1_001);
-    later.remove("removed");
-
-    RecordChunk all = new RecordChunk();
-    all.add(first.encode(), any -> true);
-    all.add(later.encode(), any -> true);
-    assertThat(all.expire(1_000).records(() -> {}))
-        .extracting(record -> record.spec().id() + " " + record.home())
-        .containsExactly("stays n1", "changes n2");
   }
 
   @Property(tries = 20)

@@ -15,14 +15,13 @@ import io.phial.membership.wire.KeyRing;
 import io.phial.testkit.Frozen;
 import io.vertx.core.buffer.Buffer;
 import java.net.InetSocketAddress;
-import java.util.BitSet;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What a node must have in common with 0.2.0 to share its Hazelcast cluster. */
+/** What a node must have in common with 0.3.0 to share its Hazelcast cluster. */
 class FrozenStoreTest {
-  private static final Frozen FROZEN = Frozen.read("store-0.2.0.txt");
+  private static final Frozen FROZEN = Frozen.read("store-0.3.0.txt");
   private static final String KEYS =
       "cluster:00112233445566778899aabbccddeeff\n7:AAECAwQFBgcICQoLDA0ODw==";
 
@@ -64,13 +63,9 @@ class FrozenStoreTest {
     List<SerializableFactory.Identified> all =
         List.of(
             new ViewCompareAndSet(3, value),
-            new RecordFilter(BitSet.valueOf(value)),
             new HigherVersionMergePolicy(),
             new ResealEntryProcessor(value, new byte[] {4}),
-            new ViewEpochReader(),
-            new RecordGroup(List.of(value)),
-            new RecordAppend(value),
-            new RecordMergePolicy());
+            new ViewEpochReader());
     for (SerializableFactory.Identified object : all) {
       FROZEN.bytes("object-" + object.getClassId(), service.toData(object).toByteArray());
       Object read = service.toObject(service.toData(object));
@@ -78,7 +73,7 @@ class FrozenStoreTest {
     }
     assertThatIllegalArgumentException()
         .as("a type without an example")
-        .isThrownBy(() -> new SerializableFactory().create(all.size() + 1));
+        .isThrownBy(() -> new SerializableFactory().create(SerializableFactory.VIEW_EPOCH + 1));
   }
 
   @Test

@@ -2,21 +2,20 @@ package io.phial.node.store;
 
 import static io.phial.node.store.ClusterFixture.allSlots;
 import static io.phial.node.store.ClusterFixture.await;
+import static io.phial.node.store.ClusterFixture.fill;
 import static io.phial.node.store.ClusterFixture.freePorts;
-import static io.phial.node.store.ClusterFixture.record;
+import static io.phial.node.store.ClusterFixture.slotsWith;
 import static io.phial.node.store.ClusterFixture.until;
 import static io.phial.node.store.ClusterFixture.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.hazelcast.core.HazelcastInstance;
-import io.phial.core.saved.ClientRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
@@ -69,11 +68,11 @@ final class HazelcastClusterHangTest {
       }
       settled(3);
       assertThat(await(nodes.get(0).writeView(0, view(1)))).isTrue();
-      nodes.get(0).putRecords(records(0));
+      await(fill(nodes.get(0), RECORDS, 0));
       until("written", 30, () -> "2000".equals(child.ask("count")));
 
       child.signal("STOP");
-      nodes.get(0).putRecords(records(1));
+      fill(nodes.get(0), RECORDS, 1);
       long begun = System.nanoTime();
       nodes.get(0).memberDead("n3", ClusterFixture.INCARNATION);
       // The new master must wait for a survivor that learns of the death later.
@@ -85,7 +84,7 @@ final class HazelcastClusterHangTest {
       }
       assertThat(nodes.get(0).memberIds()).contains("n2");
       assertThat(await(nodes.get(1).writeView(1, view(2)))).isTrue();
-      until("writes without the hung member", 20, () -> newest(nodes.get(1)) == RECORDS);
+      until("writes without the hung member", 20, () -> slotsWith(nodes.get(1), 1) == RECORDS);
       long ms = (System.nanoTime() - begun) / 1_000_000;
       LOG.info("measured masterHangs={} memberDeadToUsableMs={}", masterHangs, ms);
       settled(2);
@@ -127,19 +126,7 @@ final class HazelcastClusterHangTest {
     }
   }
 
-  private static List<ClientRecord> records(long lastSeen) {
-    return IntStream.range(0, RECORDS)
-        .mapToObj(i -> record("c" + i, "n" + (1 + i % 3), lastSeen))
-        .toList();
-  }
-
   private static boolean readsAll(HazelcastCluster node) throws Exception {
-    return await(node.readRecords(allSlots())).size() == RECORDS;
-  }
-
-  private static long newest(HazelcastCluster node) throws Exception {
-    return await(node.readRecords(allSlots())).stream()
-        .filter(record -> record.lastSeenEpochMillis() == 1)
-        .count();
+    return await(node.readTimings(allSlots())).size() == RECORDS;
   }
 }

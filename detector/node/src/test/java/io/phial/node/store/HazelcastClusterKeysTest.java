@@ -4,8 +4,9 @@ import static io.phial.node.store.ClusterFixture.CLUSTER;
 import static io.phial.node.store.ClusterFixture.KEY;
 import static io.phial.node.store.ClusterFixture.allSlots;
 import static io.phial.node.store.ClusterFixture.await;
+import static io.phial.node.store.ClusterFixture.fill;
 import static io.phial.node.store.ClusterFixture.freePorts;
-import static io.phial.node.store.ClusterFixture.record;
+import static io.phial.node.store.ClusterFixture.slotsWith;
 import static io.phial.node.store.ClusterFixture.until;
 import static io.phial.node.store.ClusterFixture.view;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,7 +17,6 @@ import com.hazelcast.map.IMap;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
 import io.phial.membership.wire.CurrentKeyRing;
 import io.phial.membership.wire.KeyRing;
 import io.vertx.core.Future;
@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -109,14 +108,10 @@ final class HazelcastClusterKeysTest {
     keys.get(2).ring(KeyRing.parse(CLUSTER + OTHER));
     assertThat(ask(first, "n2")).hasToString("hello");
     assertThat(await(first.writeView(0, view(1)))).isTrue();
-    first.putRecords(List.of(record("ours", "n1", 1)));
-    await(first.writeMark("mark", 1, new byte[] {1}));
-    until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
+    await(fill(first, 1, 1));
+    assertThat(slotsWith(second, 1)).isOne();
 
-    // The member with the wrong key cannot read records or exchange messages.
-    assertThat(await(ClusterFixture.read(stranger, "ours"))).isEmpty();
-    assertThat(await(stranger.readRecords(allSlots()))).isEmpty();
-    assertThat(await(stranger.readMark("mark"))).isEmpty();
+    assertThat(await(stranger.readTimings(allSlots()))).isEmpty();
     assertThatThrownBy(() -> await(stranger.readView())).isInstanceOf(ClusterException.class);
     assertThat(count(2, "phial_cluster_records_malformed")).isPositive();
     assertThatThrownBy(() -> ask(stranger, "n1")).hasMessageContaining("no answer within");
@@ -126,19 +121,14 @@ final class HazelcastClusterKeysTest {
     assertThat(heard).containsExactly("n3 lies");
 
     // The other members ignore its writes and keep working.
-    stranger.putRecords(List.of(record("theirs", "n1", 9), record("ours", "n3", 9)));
-    until("written", 20, () -> stranger.recordsWaiting() == 0);
-    assertThat(await(ClusterFixture.read(first, "theirs"))).isEmpty();
-    assertThat(await(first.readRecords(allSlots())))
-        .extracting(ClientRecord::home)
-        .containsExactly("n1");
+    await(fill(stranger, 2, 9));
+    assertThat(slotsWith(first, 9)).isZero();
     assertThat(await(stranger.writeView(0, view(7)))).isFalse();
     assertThat(await(first.readView()).map(View::epoch)).contains(1L);
-    first.putRecords(List.of(record("ours", "n1", 10)));
-    until("healed", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
-    // A scan still finds records stored on the member with the wrong key.
-    first.putRecords(IntStream.range(0, 60).mapToObj(i -> record("c" + i, "n2", i)).toList());
-    until("all", 20, () -> await(first.readRecords(allSlots())).size() == 61);
+
+    // A read still finds what is stored on the member with the wrong key.
+    await(fill(first, 60, 2));
+    assertThat(slotsWith(second, 2)).isEqualTo(60);
   }
 
   private double dropped(int node) {
@@ -152,8 +142,8 @@ final class HazelcastClusterKeysTest {
     assertThat(ask(first, "n2")).hasToString("hello");
     assertThatThrownBy(() -> await(first.bus().request("n2", "none", Buffer.buffer(), LIMIT)))
         .hasMessageContaining("none is not served here");
-    first.putRecords(List.of(record("ours", "n1", 1)));
-    until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
+    await(fill(first, 1, 1));
+    assertThat(slotsWith(second, 1)).isOne();
     first.bus().publish("news", Buffer.buffer("hello"));
     until("heard", 20, () -> heard.size() == 2);
   }
@@ -176,25 +166,15 @@ final class HazelcastClusterKeysTest {
   @Test
   void shouldRefuseValuesThatWereChangedOrMoved() throws Exception {
     HazelcastCluster node = start(CLUSTER + KEY);
-    node.putRecords(List.of(record("a", "n1", 1), record("b", "n1", 2), record("c", "n1", 3)));
-    until("written", 20, () -> node.recordsWaiting() == 0);
-    IMap<String, RecordGroup> clients = node.hazelcast().getMap(HazelcastSettings.CLIENTS_MAP);
-    RecordGroup changed = clients.get(RecordGroup.keyOf("b"));
-    changed.chunks().get(0)[7] ^= 4; // the version
-    clients.set(RecordGroup.keyOf("b"), changed);
-    clients.set(RecordGroup.keyOf("c"), clients.get(RecordGroup.keyOf("a")));
-    clients.set(RecordGroup.keyOf("d"), new RecordGroup(List.of(new byte[3])));
-    assertThat(await(ClusterFixture.read(node, "b"))).isEmpty();
-    assertThat(await(ClusterFixture.read(node, "c"))).isEmpty();
-    assertThat(await(node.readRecords(allSlots())))
-        .singleElement()
-        .extracting(record -> record.spec().id())
-        .isEqualTo("a");
-    assertThat(count(0, "phial_cluster_records_malformed")).as("by store and reader").isEqualTo(10);
-    await(node.writeMark("one", 1, new byte[] {1}));
-    IMap<String, byte[]> marks = map(node, HazelcastSettings.MARKS_MAP);
-    marks.set("two", marks.get("one"));
-    assertThat(await(node.readMark("two"))).isEmpty();
+    await(fill(node, 3, 1));
+    IMap<String, byte[]> timings = map(node, HazelcastSettings.TIMINGS_MAP);
+    byte[] changed = timings.get("1");
+    changed[7] ^= 4; // the version
+    timings.set("1", changed);
+    timings.set("2", timings.get("0"));
+    timings.set("3", new byte[3]);
+    assertThat(await(node.readTimings(allSlots()))).containsOnlyKeys(0);
+    assertThat(count(0, "phial_cluster_records_malformed")).isEqualTo(3);
   }
 
   @Test
@@ -205,10 +185,7 @@ final class HazelcastClusterKeysTest {
     HazelcastCluster first = nodes.get(0);
     until("three members", 60, () -> first.members() == 3);
     assertThat(await(first.writeView(0, view(1)))).isTrue();
-    first.putRecords(IntStream.range(0, RECORDS).mapToObj(i -> record("c" + i, "n1", i)).toList());
-    await(first.writeMark("mark", 1, new byte[] {1, 2}));
-    until("written", 60, () -> first.recordsWaiting() == 0);
-
+    await(fill(first, RECORDS, 1));
     for (String ring : List.of(KEY + NEW, NEW + KEY)) {
       for (CurrentKeyRing own : keys) {
         own.ring(KeyRing.parse(CLUSTER + ring));
@@ -240,9 +217,7 @@ final class HazelcastClusterKeysTest {
   private void assertAllReadable() throws Exception {
     for (HazelcastCluster node : nodes) {
       assertThat(await(node.readView()).map(View::epoch)).contains(1L);
-      assertThat(await(node.readMark("mark")).orElseThrow()).containsExactly(1, 2);
-      assertThat(await(node.readRecords(allSlots()))).hasSize(RECORDS);
-      assertThat(await(ClusterFixture.read(node, "c1")).map(ClientRecord::home)).contains("n1");
+      assertThat(await(node.readTimings(allSlots()))).hasSize(RECORDS);
       assertThat(ask(node, "n2")).hasToString("hello");
     }
   }

@@ -2,8 +2,9 @@ package io.phial.node.store;
 
 import static io.phial.node.store.ClusterFixture.allSlots;
 import static io.phial.node.store.ClusterFixture.await;
+import static io.phial.node.store.ClusterFixture.fill;
 import static io.phial.node.store.ClusterFixture.freePorts;
-import static io.phial.node.store.ClusterFixture.record;
+import static io.phial.node.store.ClusterFixture.slotsWith;
 import static io.phial.node.store.ClusterFixture.until;
 import static io.phial.node.store.ClusterFixture.view;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,7 +15,6 @@ import com.hazelcast.map.IMap;
 import com.hazelcast.query.Predicates;
 import com.hazelcast.query.QueryException;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -26,6 +26,7 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -160,19 +161,10 @@ final class HazelcastClusterMembersTest {
 
   @Test
   @Order(5)
-  void shouldShareTenThousandRecords() throws Exception {
-    List<ClientRecord> records =
-        IntStream.range(0, 10_000).mapToObj(i -> record("c" + i, "n" + (1 + i % 3), i)).toList();
-    long begun = System.nanoTime();
-    nodes.get(0).putRecords(records);
-    until("written", 60, () -> nodes.get(0).recordsWaiting() == 0);
-    long written = System.nanoTime();
-    assertThat(await(nodes.get(1).readRecords(allSlots()))).hasSize(10_000);
-    long all = System.nanoTime();
-    LOG.info(
-        "measured records=10000 writeMs={} readAllMs={}",
-        (written - begun) / 1_000_000,
-        (all - written) / 1_000_000);
+  void shouldShareTheTimingsOfEachSlot() throws Exception {
+    await(fill(nodes.get(0), 4_000, 1));
+    assertThat(await(nodes.get(1).readTimings(BitSet.valueOf(new long[] {6}))))
+        .containsOnlyKeys(1, 2);
   }
 
   @Test
@@ -226,7 +218,7 @@ final class HazelcastClusterMembersTest {
   void shouldTakeOverWhenAMemberLeaves() throws Exception {
     await(nodes.remove(2).stop());
     settled(2);
-    assertThat(await(nodes.get(0).readRecords(allSlots()))).hasSize(10_000);
+    assertThat(await(nodes.get(0).readTimings(allSlots()))).hasSize(4_000);
     assertThatThrownBy(
             () -> await(nodes.get(0).bus().request("n3", "whoami", Buffer.buffer(), PATIENCE)))
         .hasMessageContaining("n3 is not known");
@@ -243,7 +235,7 @@ final class HazelcastClusterMembersTest {
     gone.getLifecycleService().terminate();
     until("joined again", 60, () -> nodes.get(1).isUsable() && nodes.get(1).hazelcast() != gone);
     settled(2);
-    assertThat(await(nodes.get(1).readRecords(allSlots()))).hasSize(10_000);
+    assertThat(await(nodes.get(1).readTimings(allSlots()))).hasSize(4_000);
     assertThat(
             await(nodes.get(0).bus().request("n2", "whoami", Buffer.buffer(), PATIENCE)).toString())
         .isEqualTo("n2");
@@ -291,7 +283,7 @@ final class HazelcastClusterMembersTest {
   /** The members evict each other. Hazelcast heals the split after a few seconds. */
   @Test
   @Order(11)
-  void shouldKeepTheHigherEpochAndTheLatestEvidenceAfterASplit() throws Exception {
+  void shouldKeepTheHigherEpochAndTheLaterTimingsAfterASplit() throws Exception {
     if (nodes.size() > 2) {
       // When this case runs alone, it starts with all three members.
       await(nodes.remove(2).stop());
@@ -307,18 +299,15 @@ final class HazelcastClusterMembersTest {
     assertThat(await(left.writeView(epoch, view(epoch + 1)))).isTrue();
     assertThat(await(right.writeView(epoch, view(epoch + 1)))).isTrue();
     assertThat(await(right.writeView(epoch + 1, view(epoch + 2)))).isTrue();
-    left.putRecords(List.of(record("both", "n1", 100), record("leftish", "n1", 300)));
-    right.putRecords(List.of(record("both", "n2", 200), record("leftish", "n2", 200)));
-    right.putRecords(List.of(record("new", "n2", 1)));
-
+    await(fill(left, 20, 2));
+    await(vertx.timer(100));
+    await(fill(right, 10, 3));
     until("healed", 90, () -> size(left) == 2 && size(right) == 2);
     LOG.info("measured splitHealedMs={}", (System.nanoTime() - begun) / 1_000_000);
     for (HazelcastCluster node : nodes) {
       until("usable", 30, node::isUsable);
       until("the higher epoch", 60, () -> epoch(node) == epoch + 2);
-      until("the latest evidence", 60, () -> "n2".equals(home(node, "both")));
-      until("the latest evidence", 60, () -> "n1".equals(home(node, "leftish")));
-      until("the other side's record", 60, () -> "n2".equals(home(node, "new")));
+      until("the later timings", 60, () -> slotsWith(node, 2) == 10 && slotsWith(node, 3) == 10);
     }
     until("bus", 60, () -> "n1".equals(whoami(right, "n1")) && "n2".equals(whoami(left, "n2")));
   }
@@ -326,10 +315,6 @@ final class HazelcastClusterMembersTest {
   private static int size(HazelcastCluster node) {
     HazelcastInstance hazelcast = node.hazelcast();
     return hazelcast == null ? 0 : hazelcast.getCluster().getMembers().size();
-  }
-
-  private static String home(HazelcastCluster node, String id) throws Exception {
-    return await(ClusterFixture.read(node, id)).map(ClientRecord::home).orElse("");
   }
 
   private static String whoami(HazelcastCluster asker, String nodeId) throws Exception {

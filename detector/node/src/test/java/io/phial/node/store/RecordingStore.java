@@ -1,14 +1,12 @@
 package io.phial.node.store;
 
-import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
-import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ServiceState;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,9 +20,11 @@ import org.jspecify.annotations.Nullable;
  * #answer}, or fail while the store is away. Results reflect the state at request time.
  */
 public final class RecordingStore implements ClusterStore {
-  public final Map<String, ClientRecord> records = new TreeMap<>();
+  /** Stands in for the disks. */
+  public final Map<String, ServiceState> states = new TreeMap<>();
+
   public final List<View> written = new ArrayList<>();
-  public final Map<String, byte[]> marks = new TreeMap<>();
+  public final Map<Integer, byte[]> timings = new TreeMap<>();
   public @Nullable View view;
   public boolean away;
 
@@ -35,7 +35,6 @@ public final class RecordingStore implements ClusterStore {
   public boolean beaten;
 
   public int viewReads;
-  public long lossEpochMillis;
 
   /** How many nodes share the store. */
   public int members = 1;
@@ -44,9 +43,6 @@ public final class RecordingStore implements ClusterStore {
 
   /** The nodes that gossip declared dead, each with its last incarnation. */
   public final List<String> dead = new ArrayList<>();
-
-  /** The number of unwritten records. Each query decrements it. */
-  public int waiting;
 
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
 
@@ -106,56 +102,17 @@ public final class RecordingStore implements ClusterStore {
   public void onViewHint(Runnable hint) {}
 
   @Override
-  public void putRecords(Collection<ClientRecord> changed) {
-    changed.forEach(record -> records.put(record.spec().id(), record));
-  }
-
-  @Override
-  public void retireRecords(Collection<ClientRecord> over) {
-    putRecords(over);
-  }
-
-  @Override
-  public int recordsWaiting() {
-    return waiting > 0 ? waiting-- : 0;
-  }
-
-  @Override
-  public Future<Void> whenWritten(String id) {
-    return operate(() -> null);
-  }
-
-  @Override
-  public Future<Void> whenWritten(BitSet slots) {
-    return operate(() -> null);
-  }
-
-  @Override
-  public Future<List<ClientRecord>> readRecords(BitSet slots) {
-    return operate(
-        () ->
-            records.values().stream()
-                .filter(record -> slots.get(Slots.slotOf(record.spec().id())))
-                .toList());
-  }
-
-  @Override
-  public void removeRecord(String id) {
-    records.remove(id);
-  }
-
-  @Override
-  public Future<Optional<byte[]>> readMark(String name) {
-    return operate(() -> Optional.ofNullable(marks.get(name)));
-  }
-
-  @Override
-  public Future<Void> writeMark(String name, long version, byte[] mark) {
+  public Future<Void> writeTimings(Map<Integer, byte[]> bySlot) {
     return operate(
         () -> {
-          marks.put(name, mark);
+          timings.putAll(bySlot);
           return null;
         });
+  }
+
+  @Override
+  public Future<Map<Integer, byte[]>> readTimings(BitSet slots) {
+    return operate(() -> Map.copyOf(timings));
   }
 
   @Override
@@ -186,10 +143,5 @@ public final class RecordingStore implements ClusterStore {
   @Override
   public boolean isUsable() {
     return !away;
-  }
-
-  @Override
-  public long lossEpochMillis() {
-    return lossEpochMillis;
   }
 }

@@ -12,7 +12,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,7 +32,7 @@ class StrangerTest {
     HazelcastCluster survivor =
         ClusterFixture.hazelcast("n1", "test", ports.get(0), ports.subList(0, 2), vertx);
     await(survivor.start());
-    await(survivor.writeMark("secret", 1, new byte[] {7}));
+    await(survivor.writeTimings(Map.of(0, new byte[] {7})));
     Config config = new Config().setClusterName(survivor.hazelcast().getConfig().getClusterName());
     config
         .setProperty("hazelcast.phone.home.enabled", "false")
@@ -52,7 +54,7 @@ class StrangerTest {
     join.getTcpIpConfig().setEnabled(true).addMember("127.0.0.1:" + ports.get(1));
     HazelcastInstance stranger = Hazelcast.newHazelcastInstance(config);
     try {
-      stranger.getMap(HazelcastSettings.MARKS_MAP).put("secret", new byte[64]);
+      stranger.getMap(HazelcastSettings.TIMINGS_MAP).put("0", new byte[64]);
       await(
           vertx
               .createNetServer()
@@ -64,7 +66,8 @@ class StrangerTest {
       assertThat(heard).allMatch(bytes -> bytes.length == PeerGate.PROOF_BYTES);
       assertThat(stranger.getCluster().getMembers()).hasSize(1);
       assertThat(survivor.members()).isOne();
-      assertThat(await(survivor.readMark("secret"))).contains(new byte[] {7});
+      assertThat(await(survivor.readTimings(BitSet.valueOf(new long[] {1}))).get(0))
+          .containsExactly(7);
     } finally {
       stranger.getLifecycleService().terminate();
       await(survivor.stop());

@@ -556,4 +556,22 @@ class ViewCoordinatorTest {
     }
     assertThat(adopted).containsExactly(store.view);
   }
+
+  @Test
+  void shouldRejoinAfterItsDeathThoughTheOthersHaveRestartedWithALowerEpoch() {
+    SlotOwners slots = new SlotOwners("n2");
+    ViewCoordinator viewCoordinator =
+        new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
+    store.view = ShardsFixture.view("n1", "n2").withEpoch(17);
+    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    pass(viewCoordinator);
+    slots.outdate();
+
+    store.view = store.view.withEpoch(1);
+    store.memberIds = Set.of("n1", "n2");
+    pass(viewCoordinator);
+
+    assertThat(slots.isConfirmed()).isTrue();
+    assertThat(store.view.epoch()).isEqualTo(18);
+  }
 }

@@ -1,0 +1,189 @@
+package io.phial.core.owner;
+
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+
+import io.phial.Transport;
+import io.phial.Verdict;
+import io.phial.core.owner.Precedence.Gravity;
+import io.phial.core.owner.Senders.Holder;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.routing.Router;
+import io.phial.core.routing.StallWatch;
+import io.phial.core.shard.Shard;
+import io.phial.core.spec.ClientSpec;
+import java.util.Set;
+
+/** Applies the openings and ends of connections. The youngest connection speaks for its client. */
+final class ConnectionReports {
+  /** How recent a connection's last beat must be to count, if the client declared no interval. */
+  private static final long UNDECLARED_NANOS = 30 * SECOND;
+
+  private final Shard shard;
+  private final Precedence precedence;
+  private final Set<String> changed;
+  private final Owner.Actions actions;
+  private final Senders senders;
+  private final RunReports runs;
+
+  ConnectionReports(
+      Shard shard,
+      Precedence precedence,
+      Set<String> changed,
+      Owner.Actions actions,
+      Senders senders,
+      RunReports runs) {
+    this.shard = shard;
+    this.precedence = precedence;
+    this.changed = changed;
+    this.actions = actions;
+    this.senders = senders;
+    this.runs = runs;
+  }
+
+  /** Handles a connection of a service, or one that is a run of a job. */
+  Reply onOpen(
+      Delivery delivery,
+      Report.Open open,
+      int row,
+      boolean isRun,
+      boolean mayBeKnown,
+      long nowNanos) {
+    if (isRun && (row == Shard.NONE || !shard.jobs().contains(row))) {
+      return Status.NOT_NOW;
+    }
+    ClientSpec spec = open.spec();
+    long openedNanos = delivery.earliestNanos() - open.openNanos();
+    Holder holder =
+        new Holder(delivery.origin(), open.from().number(), openedNanos, open.details(), isRun);
+    Holder rival = senders.isFromHolder(delivery, row) ? null : senders.holder(row);
+    // One node reads its connections in the order of their age, even after a stall.
+    boolean isNextAtSameNode =
+        rival != null
+            && !open.isRepeat()
+            && open.openNanos() < StallWatch.STALL_NANOS
+            && rival.node().equals(delivery.origin());
+    if (rival != null && !isNextAtSameNode && rival.openedNanos() - openedNanos > 0) {
+      if (!open.isRepeat() && delivery.waitedNanos() > StallWatch.STALL_NANOS) {
+        // It may be the younger one. If its client still waits, it connects again.
+        return Senders.STALE;
+      }
+      actions.onIgnoredSender(
+          spec,
+          holder.details().caller(),
+          rival.details().caller(),
+          shard.spec(row).incarnation(),
+          nowNanos);
+      return Status.REPLACED;
+    }
+    ClientSpec known = row == Shard.NONE ? null : shard.spec(row);
+    boolean wasConnected = known != null && known.transport() == Transport.TCP;
+    long intervalNanos = known != null ? known.intervalNanos() : spec.intervalNanos();
+    long recentNanos =
+        Math.min(
+            Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
+    // The last owner may have failed before it saved a new client or a restart. Nobody else would
+    // report that run.
+    boolean isNextRun = known != null && spec.incarnation() > known.incarnation();
+    boolean isUnsaved = known == null ? !mayBeKnown : isNextRun && known.incarnation() != 0;
+    boolean mustBeRecent = open.isRepeat() && !isUnsaved;
+    Gravity gravity = !wasConnected || isRun ? Gravity.CHANGE : Gravity.BEAT;
+    boolean isNews =
+        nowNanos - delivery.earliestNanos() <= (mustBeRecent ? recentNanos : Router.AGE_NANOS_MAX)
+            && !senders.isOutdated(delivery, gravity, row, nowNanos);
+    // A connection that the client has not left speaks for it, however long it has been silent.
+    boolean isKept =
+        open.isRepeat()
+            && wasConnected
+            && (senders.holder(row) != null
+                || !Precedence.mayPredateBeat(
+                    delivery, shard.silenceNanos(row, nowNanos), nowNanos));
+
+    if (open.isRepeat() && row != Shard.NONE) {
+      // A node that has stalled cannot date its connections, so this one may follow the last close.
+      shard.onStillConnected(row, nowNanos);
+    }
+    Reply reply = Reply.APPLIED;
+    if (!isNews && !isKept) {
+      return open.isRepeat() ? Status.OUTDATED : Senders.STALE;
+    } else if (isRun) {
+      boolean wasService = senders.isFromHolder(delivery, row) && !senders.isInRun(row);
+      if (wasService || spec.incarnation() != shard.spec(row).incarnation()) {
+        runs.startRun(delivery, shard.declareJob(spec, nowNanos), nowNanos);
+        changed.add(spec.id());
+      }
+    } else if (known != null && known.isJob()) {
+      // The job was retired, so its id is free.
+      reply = registerConnection(open, mayBeKnown, nowNanos);
+    } else if ((wasConnected || (known != null && shard.verdict(row) == Verdict.DEAD))
+        && isEndOfSameRun(row, spec, nowNanos)) {
+      // It may only be back to repeat its goodbye or failure. If it lives, its next beat says so.
+      reply = Reply.APPLIED;
+    } else if (!open.isRepeat() || !wasConnected || isUnsaved || (isNextRun && isNews)) {
+      reply = registerConnection(open, mayBeKnown, nowNanos);
+    } else if (isNews) {
+      shard.onLateBeat(row, -1, Math.max(0, nowNanos - delivery.readNanos()), nowNanos);
+    }
+    if (reply instanceof Reply.Applied) {
+      senders.replace(rival, known, holder.details().caller(), spec, nowNanos);
+      shard.attach(shard.rowOf(spec.id()), holder);
+    }
+    return reply;
+  }
+
+  /** Whether this incarnation has just said goodbye or reported its failure. */
+  private boolean isEndOfSameRun(int row, ClientSpec spec, long nowNanos) {
+    return shard.verdict(row).isOver()
+        && spec.incarnation() != 0
+        && spec.incarnation() == shard.spec(row).incarnation()
+        && precedence.statementAgeNanos(spec.id(), nowNanos) >= 0;
+  }
+
+  private Reply registerConnection(Report.Open open, boolean mayBeKnown, long nowNanos) {
+    ClientSpec spec = open.spec();
+    ClientSpec paced = shard.pacing().underLoad(spec);
+    Reply.Refused full = senders.register(paced, open.details().caller(), mayBeKnown, nowNanos);
+    // A client that was listed before may still follow an interval from that time.
+    boolean mayDiffer = open.isRepeat() && spec.terms().chosen() && spec.terms().follows();
+    boolean isChosen = mayDiffer || paced.intervalNanos() != spec.intervalNanos();
+    return full != null
+        ? full
+        : new Reply.Applied(0, isChosen ? (int) (paced.intervalNanos() / MILLI) : 0);
+  }
+
+  Reply onClosed(Delivery delivery, Report.Closed closed, int row, long nowNanos) {
+    // After a takeover or a stall the connection is unknown, but nothing newer has been heard.
+    boolean isUnheard =
+        senders.holder(row) == null
+            && (shard.silenceNanos(row, nowNanos) == Shard.SILENCE_UNKNOWN
+                || shard.isStillConnected(row))
+            && shard.spec(row).transport() == Transport.TCP;
+    if (!senders.isFromHolder(delivery, row) && !isUnheard) {
+      return Reply.APPLIED;
+    }
+    shard.attach(row, null);
+    if (closed.cause() == Report.Closed.Cause.LOST) {
+      shard.blind().onClose(delivery.waitedNanos(), nowNanos);
+      shard.onClosed(row, nowNanos);
+    } else if (shard.spec(row).anonymous()) {
+      shard.drop(row);
+    } else if (closed.cause() == Report.Closed.Cause.RELEASED) {
+      shard.onAccessNodeLost(row, delivery.origin(), nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+
+  void onAccessNodeLost(String node, long nowNanos) {
+    shard.forEachRow(
+        row -> {
+          Holder holder = senders.holder(row);
+          if (holder != null && holder.node().equals(node)) {
+            shard.attach(row, null);
+            shard.onAccessNodeLost(row, node, nowNanos);
+          }
+        });
+  }
+}

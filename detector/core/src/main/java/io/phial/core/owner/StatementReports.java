@@ -1,0 +1,119 @@
+package io.phial.core.owner;
+
+import static io.phial.common.Nanos.MILLI;
+
+import io.phial.Verdict;
+import io.phial.core.owner.Precedence.Gravity;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.report.Report.Run.Step;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.StallWatch;
+import io.phial.core.shard.Shard;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.Profiles;
+
+/** Applies goodbyes, failures and announced silences. Each holds until a later report. */
+final class StatementReports {
+
+  private final Shard shard;
+  private final Profiles profiles;
+  private final Precedence precedence;
+  private final Owner.Actions actions;
+  private final Senders senders;
+
+  StatementReports(
+      Shard shard,
+      Profiles profiles,
+      Precedence precedence,
+      Owner.Actions actions,
+      Senders senders) {
+    this.shard = shard;
+    this.profiles = profiles;
+    this.precedence = precedence;
+    this.actions = actions;
+    this.senders = senders;
+  }
+
+  /** Handles a goodbye, or the failure of a service. */
+  Reply onEnd(Delivery delivery, Report report, int row, long nowNanos) {
+    Verdict end = report instanceof Report.Goodbye ? Verdict.LEFT : Verdict.DEAD;
+    Gravity gravity = end == Verdict.DEAD ? Gravity.FAILURE : Gravity.CHANGE;
+    if (senders.isFromReplaced(delivery, row)) {
+      // After a stall, the other connection may be an earlier attempt of the same client.
+      return delivery.waitedNanos() > StallWatch.STALL_NANOS ? Status.OUTDATED : Status.REPLACED;
+    }
+    // No run refutes an operator who has retired the job.
+    boolean isOutdated =
+        !Owner.isRetirement(report) && senders.isOutdated(delivery, gravity, row, nowNanos);
+    if (senders.isFromHolder(delivery, row)) {
+      shard.attach(row, null);
+    }
+    if (isOutdated) {
+      return shard.verdict(row) == end ? Reply.APPLIED : Status.OUTDATED;
+    }
+    int sequence = Senders.sequence(delivery);
+    if (report instanceof Report.Failure failure) {
+      if (failure.from() instanceof Sender.Named
+          && (shard.verdict(row) == Verdict.LEFT || shard.hasNeverCome(row))) {
+        // A new run has failed before its first beat. Other protocols would have registered it.
+        shard.onBeat(row, -1, nowNanos);
+      }
+      shard.onGone(row, sequence, failure.reason(), nowNanos);
+    } else if (sequence >= 0) {
+      shard.onGoodbye(row, sequence, nowNanos);
+    } else {
+      shard.onGoodbye(row, ((Report.Goodbye) report).reason(), nowNanos);
+    }
+    if (!shard.verdict(row).isOver()) {
+      // A later datagram has refuted it.
+      return Status.OUTDATED;
+    }
+    precedence.onStatement(shard.id(row), delivery, gravity);
+    return Reply.APPLIED;
+  }
+
+  /** A service has no runs, but no failure may get lost. */
+  Reply onRunOfService(Delivery delivery, Report.Run run, int row, long nowNanos) {
+    if (run.step() != Step.FAILURE) {
+      return Reply.Refused.IS_SERVICE;
+    }
+    Reply reply =
+        onEnd(delivery, new Report.Failure(run.from(), RunReports.failureOf(run)), row, nowNanos);
+    if (reply instanceof Reply.Applied && run.payload().length > 0) {
+      actions.onPayload(shard.id(row), "", run.payload(), nowNanos);
+    }
+    return reply;
+  }
+
+  Reply onQuiet(Delivery delivery, Report.Quiet quiet, int row, long nowNanos) {
+    if (senders.isFromReplaced(delivery, row)) {
+      return Status.REPLACED;
+    }
+    if (senders.isOutdated(delivery, Gravity.CHANGE, row, nowNanos)
+        || senders.isSpentSilence(delivery, quiet.millis(), row, nowNanos)) {
+      return Status.OUTDATED;
+    }
+    int sequence = Senders.sequence(delivery);
+    if (sequence < 0 && shard.verdict(row) == Verdict.LEFT) {
+      shard.onBeat(row, -1, nowNanos);
+    }
+    boolean isNew = announce(delivery, row, quiet.millis(), nowNanos);
+    return !isNew && sequence >= 0 && shard.isLost(row, sequence) ? Status.UNKNOWN : Reply.APPLIED;
+  }
+
+  boolean announce(Delivery delivery, int row, int millis, long nowNanos) {
+    ClientSpec spec = shard.spec(row);
+    // A datagram cannot be refused with a reason, so its silence is shortened.
+    long nanos = Math.min(millis * MILLI, profiles.of(spec.profile()).silenceNanosMax());
+    boolean isNew =
+        shard.onQuiet(row, Senders.sequence(delivery), delivery.readNanos() + nanos, nowNanos);
+    if (isNew) {
+      precedence.onStatement(spec.id(), delivery, Gravity.CHANGE);
+      actions.onQuiet(spec.id());
+    }
+    return isNew;
+  }
+}

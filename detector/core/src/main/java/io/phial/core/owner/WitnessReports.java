@@ -1,0 +1,120 @@
+package io.phial.core.owner;
+
+import io.phial.Verdict;
+import io.phial.core.owner.Precedence.Gravity;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.shard.Shard;
+import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.FailedCheck;
+import java.util.Set;
+
+/**
+ * Applies what probes, agents and the MQTT broker have seen. The broker yields to any other sender.
+ */
+final class WitnessReports {
+
+  private final Shard shard;
+  private final Precedence precedence;
+  private final Set<String> changed;
+  private final Owner.Actions actions;
+  private final Senders senders;
+
+  WitnessReports(
+      Shard shard,
+      Precedence precedence,
+      Set<String> changed,
+      Owner.Actions actions,
+      Senders senders) {
+    this.shard = shard;
+    this.precedence = precedence;
+    this.changed = changed;
+    this.actions = actions;
+    this.senders = senders;
+  }
+
+  Reply onProbeFailed(Report.ProbeFailed probe, int row, boolean mayBeKnown, long nowNanos) {
+    ClientSpec spec = probe.spec();
+    Runnable list = () -> shard.onProbeFailed(spec, probe.check(), nowNanos);
+    if (senders.isViaBroker(row)) {
+      changed.add(spec.id());
+    }
+    if (probe.check().state() == FailedCheck.State.PROBED) {
+      if (row != Shard.NONE && probe.isPortClosed()) {
+        actions.onPortClosed(spec.id(), shard.snapshot(row, nowNanos).beats(), nowNanos);
+      }
+      // The operator chose the targets of probes, so no quota applies.
+      list.run();
+      actions.onPayload(spec.id(), Report.DeclaredBeat.PROBE, new byte[0], nowNanos);
+      return Reply.APPLIED;
+    }
+    if (precedence.statementAgeNanos(spec.id(), nowNanos) >= 0
+        && row != Shard.NONE
+        && spec.incarnation() < shard.spec(row).incarnation()) {
+      // The check is from before the run that has just ended.
+      return Reply.APPLIED;
+    }
+    Reply.Refused full = actions.withinQuotas(spec, probe.caller(), mayBeKnown, list, nowNanos);
+    if (full == null) {
+      actions.onFailedCheck(spec.id(), nowNanos);
+    }
+    if (full == null && row == Shard.NONE) {
+      // The next owner must judge the client even if its agent dies first.
+      changed.add(spec.id());
+    }
+    return full != null ? full : Reply.APPLIED;
+  }
+
+  /**
+   * Whether the broker may speak for a client: one that it has listed, or one that nothing watches.
+   * Phial cannot tell who published a message, so any other sender takes an id from the broker, and
+   * the broker takes none.
+   */
+  private boolean isOpenToBroker(int row) {
+    return row == Shard.NONE || senders.isViaBroker(row) || senders.isStandIn(row);
+  }
+
+  Reply onBrokerMessage(
+      Delivery delivery, Report.BrokerMessage message, int row, boolean mayBeKnown, long nowNanos) {
+    ClientSpec spec = message.spec();
+    if (!isOpenToBroker(row)) {
+      return Status.REPLACED;
+    } else if (row == Shard.NONE && mayBeKnown) {
+      // The unread record may be another sender's. It gives a device time for its next message,
+      // but a fixed timeout may not last that long.
+      return spec.hasTimeout() ? Status.NOT_NOW : Status.OUTDATED;
+    } else if (senders.isViaBroker(row)
+        && senders.isOutdated(delivery, Gravity.BEAT, row, nowNanos)) {
+      return Status.OUTDATED;
+    } else if (message.mayRegister()
+        && (!senders.isViaBroker(row) || needsRegistration(row, spec))) {
+      Reply.Refused full = senders.register(spec, Caller.BROKER, false, nowNanos);
+      return full != null ? full : Reply.APPLIED;
+    } else if (senders.isViaBroker(row)) {
+      shard.broker().onMessage(row, nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+
+  /** The longest interval of a client's patterns wins. Changed settings apply after a restart. */
+  private boolean needsRegistration(int row, ClientSpec spec) {
+    return spec.intervalNanos() > 0
+        && (shard.verdict(row) != Verdict.ALIVE
+            || !shard.broker().isDeclared(row)
+            || spec.intervalNanos() > shard.spec(row).intervalNanos());
+  }
+
+  Reply onWill(Report.Will will, int row, long nowNanos) {
+    if (!isOpenToBroker(row)) {
+      return Status.REPLACED;
+    } else if (senders.isViaBroker(row) && will.isRetained()) {
+      shard.broker().onRetainedWill(row);
+    } else if (senders.isViaBroker(row)) {
+      shard.broker().onWill(row, nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+}

@@ -1,0 +1,130 @@
+package io.phial.core.saved;
+
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.WirePrimitives.readNumber;
+import static io.phial.common.WirePrimitives.writeNumber;
+
+import io.phial.Verdict;
+import io.phial.common.MalformedFrameException;
+import io.phial.common.WirePrimitives;
+import io.phial.core.placement.Slots;
+import io.phial.core.spec.ClientSpec;
+import io.phial.phi.PhiModel;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * What the plain beats of a running service have added to its {@link ServiceState}. The timings of
+ * a slot are saved together, and may be lost. {@link ClientRecord} explains the other parts.
+ *
+ * @param idHash see {@link Slots#hash64}
+ * @param version that which a state would have had
+ * @param isUnheard whether its owner could not tell that it is alive
+ */
+@SuppressWarnings("ArrayRecordComponent") // Nobody changes or compares an estimator.
+public record Timing(
+    long idHash,
+    long version,
+    int session,
+    int sequence,
+    long lastSeenEpochMillis,
+    long quietUntilEpochMillis,
+    long silenceMillis,
+    long unwatchedEpochMillis,
+    boolean isExcused,
+    boolean isUnheard,
+    byte[] estimator) {
+  private static final int BYTES_MAX = 72 + PhiModel.EXPORT_BYTES_MAX;
+
+  /** Returns the timing that a record has. */
+  public static Timing of(ClientRecord record, long version) {
+    return new Timing(
+        Slots.hash64(record.spec().id()),
+        version,
+        record.spec().session(),
+        record.sequence(),
+        record.lastSeenEpochMillis(),
+        record.quietUntilEpochMillis(),
+        record.silenceMillis(),
+        record.unwatchedEpochMillis(),
+        record.isExcused(),
+        record.verdict() == Verdict.UNKNOWN,
+        record.estimator());
+  }
+
+  /**
+   * Returns the one with the later beat, then with the longer silence, and otherwise the second.
+   */
+  public static Timing merge(Timing one, Timing other) {
+    long lead = ServiceState.clockOf(one.version) - ServiceState.clockOf(other.version);
+    return lead > 0 || (lead == 0 && one.silenceMillis > other.silenceMillis) ? one : other;
+  }
+
+  /** Returns the record of a running service with this timing. */
+  public ClientRecord applyTo(ClientRecord state) {
+    ClientSpec spec = state.spec();
+    // A client moves on to its next session with a plain beat.
+    boolean hasSession = session == spec.session() || session == Slots.sessionAfter(spec.session());
+    Verdict ifAlive = isUnheard ? Verdict.UNKNOWN : Verdict.ALIVE;
+    return new ClientRecord(
+        hasSession ? spec.withSession(session, spec.intervalNanos()) : spec,
+        state.home(),
+        state.isPublishedAlive() ? ifAlive : state.verdict(),
+        lastSeenEpochMillis,
+        estimator,
+        quietUntilEpochMillis,
+        hasSession ? sequence : state.sequence(),
+        state.last(),
+        state.statedEpochMillis(),
+        silenceMillis,
+        isExcused,
+        state.neverAnswered(),
+        0,
+        -1,
+        unwatchedEpochMillis,
+        ClientRecord.NO_LOG);
+  }
+
+  /** Encodes the timings of a slot, each with its parts in their order. */
+  public static byte[] encode(List<Timing> timings) {
+    ByteBuffer out = ByteBuffer.allocate(timings.size() * BYTES_MAX);
+    for (Timing one : timings) {
+      out.putLong(one.idHash).putLong(one.version).putInt(one.session).putChar((char) one.sequence);
+      writeNumber(Math.max(0, one.lastSeenEpochMillis), out);
+      writeNumber(one.quietUntilEpochMillis, out);
+      writeNumber(one.silenceMillis, out);
+      writeNumber(one.unwatchedEpochMillis, out);
+      out.put((byte) (one.isExcused ? 1 : 0)).put((byte) (one.isUnheard ? 1 : 0));
+      WirePrimitives.writeBytes(one.estimator, out);
+    }
+    return Arrays.copyOf(out.array(), out.position());
+  }
+
+  /** Decodes the timings of a slot. If they are malformed, they count as lost. */
+  public static List<Timing> decode(byte[] bytes) {
+    List<Timing> timings = new ArrayList<>();
+    try {
+      for (ByteBuffer in = ByteBuffer.wrap(bytes); in.hasRemaining(); ) {
+        timings.add(
+            new Timing(
+                in.getLong(),
+                in.getLong(),
+                in.getInt(),
+                in.getChar(),
+                readNumber(in, Long.MAX_VALUE),
+                readNumber(in, Long.MAX_VALUE),
+                readNumber(in, Long.MAX_VALUE / 16 / MILLI),
+                readNumber(in, Long.MAX_VALUE),
+                in.get() != 0,
+                in.get() != 0,
+                WirePrimitives.readBytes(in)));
+      }
+      return timings;
+    } catch (BufferUnderflowException | MalformedFrameException e) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,16 @@
+package io.phial.node.memory;
+
+import io.vertx.core.Future;
+import java.util.BitSet;
+import java.util.Map;
+
+/**
+ * Keeps the last {@linkplain io.phial.core.saved.Timing timings} that were written for each slot.
+ */
+public interface TimingStore {
+  /** Replaces the timings of some slots. */
+  Future<Void> writeTimings(Map<Integer, byte[]> bySlot);
+
+  /** Reads the timings of those of some slots that have any. */
+  Future<Map<Integer, byte[]>> readTimings(BitSet slots);
+}

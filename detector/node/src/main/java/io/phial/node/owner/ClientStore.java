@@ -1,0 +1,366 @@
+package io.phial.node.owner;
+
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.phial.core.owner.Owner;
+import io.phial.core.owner.Takeover;
+import io.phial.core.placement.Slots;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.saved.MalformedRecordException;
+import io.phial.core.saved.ServiceState;
+import io.phial.core.saved.Timing;
+import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.Loop;
+import io.phial.node.memory.Memory;
+import io.phial.node.memory.TimingStore;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves and loads the clients of a node's owners. A job is a fact. A service has a state, which
+ * goes to every disk in the row of its verdict, and a timing, which goes to the shared store and to
+ * this node's disk. The simulator runs it too. Thread-safe.
+ */
+public final class ClientStore {
+  private static final Logger LOG = LoggerFactory.getLogger(ClientStore.class);
+
+  /** The kind of the fact that says when all nodes last restarted. */
+  private static final String RESTART = "restart";
+
+  /** A takeover or a handover then goes on without the timings. */
+  private static final long TIMINGS_MILLIS_MAX = 2_000;
+
+  private static final long RETRY_MILLIS = 90_000;
+  private static final int DROPPED_REMOVALS_MAX = 1 << 16;
+
+  /** Runs tasks for a node's takeover. */
+  public interface TakeoverAccess {
+    /** Runs a task at once, with the time and under the takeover's lock. */
+    void run(ObjLongConsumer<Takeover> task);
+  }
+
+  private final Memory memory;
+  private final Loop loop;
+  private final JobFacts jobs;
+  private final TakeoverAccess takeover;
+  private final TimingWriter disk;
+  private final TimingWriter shared;
+
+  /** The slots in which a state found no room. Its own lock guards it. */
+  private final BitSet dropped = new BitSet();
+
+  /** The removals among those states. No owner would repeat them. The same lock guards it. */
+  private final List<Row> droppedRemovals = new ArrayList<>();
+
+  /** The slots with services that a full shard has not listed. Only the loop uses it. */
+  private final BitSet unlisted = new BitSet();
+
+  private volatile boolean hasUnreadable;
+
+  /**
+   * Creates the store. Do so before the memory loads.
+   *
+   * @param retentionNanos for how long a retired job stays listed
+   */
+  public ClientStore(
+      Memory memory,
+      long retentionNanos,
+      TimingStore disk,
+      TimingStore shared,
+      TakeoverAccess takeover) {
+    this.memory = memory;
+    this.loop = memory.loop();
+    this.takeover = takeover;
+    this.disk = new TimingWriter(disk);
+    this.shared = new TimingWriter(shared);
+    jobs =
+        new JobFacts(
+            memory, retentionNanos, ids -> takeover.run((it, now) -> it.onJobsChanged(ids)));
+    memory.listen(this::onRows);
+    loop.every(RETRY_MILLIS, this::retry);
+    memory.whenStatesAreDiscarded(() -> takeover.run(Takeover::reloadAll));
+  }
+
+  private void onRows(List<Row> rows) {
+    BitSet slots = new BitSet();
+    for (Row row : rows) {
+      if (row.hasServiceState() && !memory.isOwn(row)) {
+        slots.set(Slots.slotOf(row.text().subject()));
+      } else if (row.text().kind().equals(RESTART) && memory.millisBeforeStart(row) <= 0) {
+        onRestart(row);
+      }
+    }
+    if (!slots.isEmpty()) {
+      takeover.run((it, now) -> it.onServicesChanged(slots));
+    }
+  }
+
+  /**
+   * Call it with each view. The first of a new store, on a used disk, means that all have
+   * restarted.
+   */
+  public void onView(boolean isFirst, boolean isStoreNew) {
+    if (isFirst && isStoreNew && memory.hasPast()) {
+      memory.declare(new Row.Text(RESTART, "", "", "{}"));
+    }
+  }
+
+  private void onRestart(Row fact) {
+    long agoNanos = 1_000 * (memory.clock() - fact.clock());
+    takeover.run((it, now) -> it.onClusterRestart(agoNanos));
+  }
+
+  /** Returns the facts about jobs. */
+  public JobFacts jobs() {
+    return jobs;
+  }
+
+  /** Returns the memory. */
+  public Memory memory() {
+    return memory;
+  }
+
+  /**
+   * Saves a state, in the row of its verdict if it has one. Returns the rows for {@link #confirm}.
+   */
+  public List<Row> save(ServiceState state, Row.@Nullable Text verdict, long atMillis) {
+    ClientRecord record = state.record();
+    String encoded =
+        record == null ? "" : Base64.getEncoder().encodeToString(ClientRecordCodec.encode(record));
+    List<Row> rows = new ArrayList<>(2);
+    if (state.failure() != 0) {
+      Row.Text failure =
+          text(Row.SERVICE_FAILURE, state.id(), state.failure() == state.version() ? encoded : "");
+      rows.add(memory.append(Lane.VERDICTS, state.failure(), failure, atMillis));
+    }
+    Row.Text text =
+        verdict == null ? text(Row.SERVICE, state.id(), encoded) : verdict.withRecord(encoded);
+    rows.add(memory.append(Lane.VERDICTS, state.version(), text, atMillis));
+    if (rows.stream().anyMatch(memory::isDropped)) {
+      synchronized (dropped) {
+        dropped.set(Slots.slotOf(state.id()));
+        rows.stream()
+            .filter(Row::isRemoval)
+            .limit(DROPPED_REMOVALS_MAX - droppedRemovals.size())
+            .forEach(droppedRemovals::add);
+      }
+    }
+    return rows;
+  }
+
+  private static Row.Text text(String kind, String id, String record) {
+    return new Row.Text(kind, id, record.isEmpty() ? Row.REMOVED : "", "{}", "", record);
+  }
+
+  /**
+   * Tells an owner whether the disks have the rows of a statement. Does nothing for the number 0.
+   */
+  public void confirm(List<Row> rows, long statement, Consumer<Consumer<Owner>> onOwnersThread) {
+    if (statement != 0) {
+      memory
+          .keep(rows, Memory.Quorum.TWO_OR_ONE)
+          .onComplete(
+              kept -> onOwnersThread.accept(owner -> owner.onSaved(statement, kept.succeeded())));
+    }
+  }
+
+  /** Implements {@link Owner.Actions#takeDropped}. */
+  public BitSet takeDropped(BitSet slots) {
+    BitSet taken = memory.hasRoom() ? (BitSet) slots.clone() : new BitSet();
+    synchronized (dropped) {
+      taken.and(dropped);
+      dropped.andNot(taken);
+    }
+    return taken;
+  }
+
+  /** Notes a service for which its shard had no room. */
+  public void readAgainLater(String id) {
+    loop.later(0, () -> unlisted.set(Slots.slotOf(id)));
+  }
+
+  private void retry() {
+    takeover.run((it, now) -> it.onServicesChanged(unlisted));
+    unlisted.clear();
+    synchronized (dropped) {
+      while (!droppedRemovals.isEmpty() && memory.hasRoom()) {
+        Row row = droppedRemovals.remove(droppedRemovals.size() - 1);
+        memory.append(Lane.VERDICTS, row.generation(), row.text(), row.atMillis());
+      }
+    }
+  }
+
+  /** Implements {@link Owner.Actions#saveTimings}. */
+  public void saveTimings(Map<Integer, byte[]> bySlot) {
+    if (!bySlot.isEmpty()) {
+      loop.later(0, () -> List.of(disk, shared).forEach(writer -> writer.write(bySlot)));
+    }
+  }
+
+  /** Completes when the shared store has all timings so far, or after two seconds. Never fails. */
+  public Future<?> whenTimingsShared() {
+    return loop.within(TIMINGS_MILLIS_MAX, loop.call(() -> shared.written)).otherwiseEmpty();
+  }
+
+  /** Completes when this node's disk has all states and timings so far. */
+  public Future<?> whenSaved() {
+    return Future.join(loop.call(() -> disk.written), memory.whenSaved());
+  }
+
+  /** Implements {@link Takeover.Actions#read}, for a takeover, a restart and a healed partition. */
+  public void read(long load, BitSet slots, boolean isFirst) {
+    loop.call(
+            () ->
+                isFirst
+                    ? readFirst(load, slots)
+                    : readPages(load, slots.stream().toArray(), List.of(), true))
+        .onFailure(cause -> LOG.warn("takeover is waiting for a disk: {}", cause.toString()))
+        .onComplete(done -> takeover.run((it, now) -> it.onReadEnded(load, now)));
+  }
+
+  private Future<Void> readFirst(long load, BitSet slots) {
+    var timings = List.of(disk.read(slots), shared.read(slots));
+    return memory
+        .refresh()
+        .compose(
+            answered -> {
+              // Only with the clocks of the other nodes is the age of an earlier restart known.
+              Stream.ofNullable(memory.present(RESTART, "")).forEach(this::onRestart);
+              takeover.run((it, now) -> it.onJobs(load, jobs::idsIn));
+              return readPages(load, slots.stream().toArray(), timings, memory.areEnough(answered));
+            })
+        .onSuccess(done -> LOG.info("takeover slots={}", slots.cardinality()));
+  }
+
+  private Future<Void> readPages(
+      long load, int[] slots, List<Future<Map<Integer, byte[]>>> timings, boolean hasCompared) {
+    return memory
+        .readStates(slots)
+        .compose(
+            page -> {
+              BitSet covered = new BitSet();
+              Arrays.stream(slots, 0, page.slots()).forEach(covered::set);
+              List<ServiceState> states = states(page.rows());
+              // The disk goes on reading while the store looks for the timings.
+              Future<Void> rest =
+                  page.slots() == slots.length
+                      ? Future.succeededFuture()
+                      : readPages(
+                          load,
+                          Arrays.copyOfRange(slots, page.slots(), slots.length),
+                          timings,
+                          hasCompared);
+              return Future.all(states.isEmpty() ? List.of() : timings)
+                  .map(
+                      read -> {
+                        var services =
+                            new Takeover.Page(
+                                covered,
+                                states,
+                                merge(covered, read.list()),
+                                hasCompared && page.isComplete());
+                        takeover.run((it, now) -> it.onServices(load, services));
+                        return true;
+                      })
+                  .compose(listed -> rest);
+            });
+  }
+
+  private static Map<Long, Timing> merge(BitSet slots, List<Map<Integer, byte[]>> copies) {
+    Map<Long, Timing> latest = new HashMap<>();
+    for (Map<Integer, byte[]> copy : copies) {
+      slots.stream()
+          .mapToObj(copy::get)
+          .filter(Objects::nonNull)
+          .flatMap(bytes -> Timing.decode(bytes).stream())
+          .forEach(one -> latest.merge(one.idHash(), one, Timing::merge));
+    }
+    return latest;
+  }
+
+  private List<ServiceState> states(List<Row> rows) {
+    Map<String, ServiceState> states = new LinkedHashMap<>();
+    List<Row> failures = new ArrayList<>();
+    for (Row row : rows) {
+      if (row.text().kind().equals(Row.SERVICE_FAILURE)) {
+        failures.add(row);
+      } else {
+        String id = row.text().subject();
+        states.put(id, new ServiceState(id, decode(row), row.generation(), 0));
+      }
+    }
+    for (Row row : failures) {
+      ClientRecord failed = decode(row);
+      if (failed != null) {
+        states.computeIfPresent(
+            row.text().subject(), (id, it) -> it.withFailure(failed, row.generation()));
+      }
+    }
+    return List.copyOf(states.values());
+  }
+
+  private @Nullable ClientRecord decode(Row row) {
+    try {
+      return row.isRemoval()
+          ? null
+          : ClientRecordCodec.decode(Base64.getDecoder().decode(row.text().record()));
+    } catch (MalformedRecordException e) {
+      hasUnreadable = true;
+      LOG.warn("cannot read the state of {}: {}", row.text().subject(), e.getMessage());
+      return null;
+    }
+  }
+
+  /** Returns what is wrong with the saved clients. */
+  public List<String> problems() {
+    return !hasUnreadable
+        ? List.of()
+        : List.of(
+            "some saved clients are unreadable, and are not watched until they beat; the log names them");
+  }
+
+  /** Has one write under way at a time, and keeps only the last timings of a slot. On the loop. */
+  private final class TimingWriter {
+    private final TimingStore store;
+    private final Map<Integer, byte[]> waiting = new TreeMap<>();
+    private Future<Void> written = Future.succeededFuture();
+
+    TimingWriter(TimingStore store) {
+      this.store = store;
+    }
+
+    void write(Map<Integer, byte[]> bySlot) {
+      boolean isPlanned = !waiting.isEmpty();
+      waiting.putAll(bySlot);
+      if (!isPlanned) {
+        written =
+            written.transform(
+                before -> {
+                  Map<Integer, byte[]> batch = new TreeMap<>(waiting);
+                  waiting.clear();
+                  return store.writeTimings(batch);
+                });
+      }
+    }
+
+    Future<Map<Integer, byte[]>> read(BitSet slots) {
+      return loop.within(TIMINGS_MILLIS_MAX, store.readTimings(slots)).otherwise(Map.of());
+    }
+  }
+}
