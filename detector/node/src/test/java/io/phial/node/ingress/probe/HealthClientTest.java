@@ -64,8 +64,11 @@ class HealthClientTest {
                 })
             .requestHandler(request -> gone.add(request.connection()));
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
-    Await.failure(client.isServing("127.0.0.1", port, "", 200));
-    Await.until(gone::size, 1);
+    // On a slow machine, a call can time out before it has reached the server.
+    for (int calls = 0; gone.isEmpty(); calls++) {
+      assertThat(calls).isLessThan(100);
+      Await.failure(client.isServing("127.0.0.1", port, "", 200));
+    }
     Await.until(open::size, 0);
   }
 }
