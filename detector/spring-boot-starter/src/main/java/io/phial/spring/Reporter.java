@@ -85,7 +85,7 @@ final class Reporter {
 
   void fail(Throwable failure) {
     stop(
-        2000,
+        client == null ? 10_000 : 2_000, // a cold JVM on a busy machine needs seconds to connect
         () -> {
           PhialProperties properties = client == null ? properties() : null;
           if (properties != null) {
