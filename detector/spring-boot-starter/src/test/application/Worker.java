@@ -16,12 +16,15 @@ public record Worker(ApplicationContext context) implements CommandLineRunner {
     var application = new SpringApplication(Worker.class, ApplicationAvailabilityBean.class);
     application.setWebApplicationType(WebApplicationType.NONE);
     application.run(args);
+    throw new IllegalStateException("after run");
   }
 
   @Override
   public void run(String... args) throws Exception {
     if (context.getEnvironment().containsProperty("exit")) {
       System.exit(SpringApplication.exit(context, () -> 3));
+    } else if (context.getEnvironment().containsProperty("plain-exit")) {
+      System.exit(1);
     }
     while (System.in.read() >= 0) {
       AvailabilityChangeEvent.publish(context, LivenessState.BROKEN);
@@ -30,6 +33,8 @@ public record Worker(ApplicationContext context) implements CommandLineRunner {
 
   @EventListener(ApplicationReadyEvent.class)
   void onReady() {
-    throw new IllegalStateException("boom");
+    if (!context.getEnvironment().containsProperty("returns")) {
+      throw new IllegalStateException("boom");
+    }
   }
 }

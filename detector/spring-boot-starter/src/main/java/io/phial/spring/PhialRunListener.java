@@ -1,6 +1,7 @@
 package io.phial.spring;
 
 import java.time.Duration;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ExitCodeEvent;
 import org.springframework.boot.SpringApplication;
@@ -20,6 +21,7 @@ final class PhialRunListener implements SpringApplicationRunListener {
   private final SpringApplication application;
   private final boolean isTest = isCalledFrom("org.springframework.boot.test.");
   private volatile @Nullable Reporter reporter;
+  private volatile @Nullable Throwable failureOfMain;
   private volatile @Nullable ConfigurableApplicationContext context;
 
   PhialRunListener(SpringApplication application) {
@@ -43,6 +45,13 @@ final class PhialRunListener implements SpringApplicationRunListener {
 
   @Override
   public void ready(ConfigurableApplicationContext ready, Duration timeTaken) {
+    var next = Thread.currentThread().getUncaughtExceptionHandler();
+    Thread.currentThread()
+        .setUncaughtExceptionHandler(
+            (thread, failure) -> {
+              failureOfMain = failure;
+              next.uncaughtException(thread, failure);
+            });
     if (reporter != null && isWeb()) {
       reporter.start(ready);
     }
@@ -57,6 +66,12 @@ final class PhialRunListener implements SpringApplicationRunListener {
 
   private boolean isWeb() {
     return application.getWebApplicationType() != WebApplicationType.NONE;
+  }
+
+  private static boolean isAnyThreadIn(String method) {
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(frame -> frame.toString().contains(method));
   }
 
   private static boolean isCalledFrom(String prefix) {
@@ -86,6 +101,11 @@ final class PhialRunListener implements SpringApplicationRunListener {
         // Boot tells no listener of this failure; it only closes the context.
         if (isCalledFrom(SpringApplication.class.getName() + ".handleRunFailure")) {
           reporter.fail(new IllegalStateException("a listener of ApplicationReadyEvent failed"));
+        } else if (isAnyThreadIn("java.lang.Runtime.exit(")) {
+          reporter.fail(
+              new IllegalStateException("System.exit, with a code that Java does not tell"));
+        } else if (failureOfMain != null && isAnyThreadIn("java.lang.Shutdown.shutdown(")) {
+          reporter.fail(failureOfMain);
         } else {
           reporter.leave();
         }

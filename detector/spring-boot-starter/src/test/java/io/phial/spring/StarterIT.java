@@ -183,6 +183,15 @@ class StarterIT {
     application(boot, "exits", "worker.Worker", List.of(nodes, "--exit=true"))
         .awaitVerdict("DEAD.*exit code 3");
 
+    application(boot, "plain", "worker.Worker", List.of(nodes, "--plain-exit=true"))
+        .awaitVerdict("DEAD.*System.exit");
+
+    Program throwing =
+        application(boot, "throws", "worker.Worker", List.of(nodes, "--returns=true"));
+    throwing.awaitVerdict("ALIVE");
+    throwing.process.getOutputStream().close();
+    throwing.awaitVerdict("DEAD.*after run");
+
     Program late = application(boot, "late", "worker.Worker", List.of(nodes));
     late.awaitVerdict("ALIVE");
     late.process.getOutputStream().close();
