@@ -287,12 +287,6 @@ public final class Expectations {
     return Notes.NONE;
   }
 
-  /** Returns whether a single client with this id must exist. */
-  public boolean isExpectedClient(String id) {
-    Expectation expectation = all.get(id);
-    return expectation != null && !expectation.isGroup();
-  }
-
   /** Returns a copy of the ids of all expected clients and groups. */
   public Expected expected() {
     Set<String> clients =
