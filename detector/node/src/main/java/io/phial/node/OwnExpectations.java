@@ -29,6 +29,7 @@ import java.util.function.Predicate;
  *
  * <p>A node that was away may probe what the others have already retired, and so list that client
  * again. So each node that has lately probed an id writes the fact anew when the expectation goes.
+ * It may crash before that, so it also does when it begins to probe, or is cut off.
  */
 final class OwnExpectations {
   private static final String KIND = Expectations.DECLARED;
@@ -48,6 +49,7 @@ final class OwnExpectations {
   private Map<String, ProbeTarget> probes = Map.of();
   private Future<?> probesFollow = Future.succeededFuture();
   private long version = -1;
+  private boolean hadMajority;
 
   /**
    * Creates it without acting.
@@ -75,11 +77,14 @@ final class OwnExpectations {
       version = table.version();
       watched = table.all().values().stream().filter(this::needsFact).toList();
     }
+    boolean isNewlyCutOff = hadMajority && !memory.hasMajority();
+    hadMajority = memory.hasMajority();
     Map<String, ProbeTarget> own = new HashMap<>();
     for (Expectation one : watched) {
       if (reports.isOwner(one.id())) {
         Row fact = memory.present(KIND, one.id());
-        if (fact == null || !fact.text().state().equals(one.kind().word())) {
+        boolean isNewHere = one.probe() != null && (isNewlyCutOff || !probes.containsKey(one.id()));
+        if (isNewHere || fact == null || !fact.text().state().equals(one.kind().word())) {
           declare(one.id(), one.kind());
         }
         if (one.probe() != null) {

@@ -74,6 +74,19 @@ class OwnExpectationsTest {
   }
 
   @Test
+  void retiresWhatANodeProbedBeforeItCrashed() {
+    c.host.isCutOff = true;
+    forget();
+    probeFromOldFacts();
+
+    c = new Node("c");
+    c.start();
+    cluster.pass(30_000);
+
+    assertThat(listed).isEmpty();
+  }
+
+  @Test
   void keepsAProbeThatOnlyMoves() {
     a.isOwner = false;
     b.isOwner = true;
