@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -339,7 +340,10 @@ public final class Replica {
       // All facts go together, or the disk could lack both a fact and the row that replaced it.
       boolean isFacts = waiting.lane() == Lane.FACTS;
       if (isFacts || room > 0) {
-        Span span = isFacts ? waiting : waiting.until(endOfFirst(room, waiting));
+        Span span =
+            isFacts || waiting.last() - waiting.first() < room
+                ? waiting
+                : waiting.until(endOfFirst(room, waiting));
         Collection<Row> own = in(rows, span).values();
         room -= isFacts ? 0 : own.size();
         spans.add(span);
@@ -409,6 +413,22 @@ public final class Replica {
   /** Returns whether this node may have missed a removal that another node has dropped. */
   public synchronized boolean mustSweep(List<Span> expiredElsewhere) {
     return !expired.lacking(held.lacking(expiredElsewhere)).isEmpty();
+  }
+
+  /**
+   * Returns what to fetch from a node with these {@link #held} and {@link #expired} spans. Expired
+   * spans come last, so that they show a complete disk. A node that must sweep gives no states.
+   */
+  public synchronized List<Span> toFetch(List<Span> itsHeld, List<Span> itsExpired) {
+    boolean mustSweep =
+        SpanSet.of(itsExpired).lacking(SpanSet.of(itsHeld).lacking(expired())).stream()
+            .anyMatch(span -> span.lane() == Lane.VERDICTS);
+    List<Span> wanted = held.lacking(itsHeld);
+    return Stream.concat(
+            expired.lacking(wanted).stream(),
+            wanted.stream().flatMap(it -> expired.within(it).stream()))
+        .filter(span -> !mustSweep || span.lane() != Lane.VERDICTS)
+        .toList();
   }
 
   /** Drops the removals that were written before a running time. */

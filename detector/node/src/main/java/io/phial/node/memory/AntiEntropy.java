@@ -101,6 +101,9 @@ final class AntiEntropy {
   private Future<Void> largeTransfer = Future.succeededFuture();
   private boolean isFetchingHistory;
 
+  /** The disk from which a peer was refilling may be lost, so the wait for that peer must end. */
+  private int refusalsLeft = 100;
+
   /** What this node had when it began to leave. Later verdicts are those of nodes that stay. */
   private SpanSet toHandOver = new SpanSet();
 
@@ -227,7 +230,12 @@ final class AntiEntropy {
     replica.observe(inventory.clock(), loop.nowNanos());
     List<Span> ofStates =
         inventory.expired().stream().filter(it -> it.lane() == Lane.VERDICTS).toList();
-    if (replica.mustSweep(ofStates) && replica.discardStates(inventory.held())) {
+    // A peer that is still refilling its disk cannot tell which of this node's states are gone.
+    if (replica.mustSweep(ofStates)
+        && !SpanSet.of(inventory.held()).lacking(ofStates).isEmpty()
+        && refusalsLeft-- > 0) {
+      return Future.failedFuture(new NotKeptException(id + " is refilling its disk"));
+    } else if (replica.mustSweep(ofStates) && replica.discardStates(inventory.held())) {
       host.onStatesDiscarded();
     }
     replica.adoptExpired(ofStates);
@@ -283,7 +291,10 @@ final class AntiEntropy {
   }
 
   private void onFacts(String id, Peer peer, Question question, Inventory inventory) {
-    peer.history = replica.lacking(inventory.held());
+    peer.history =
+        inventory.isComplete()
+            ? replica.toFetch(inventory.held(), inventory.expired())
+            : replica.lacking(inventory.held());
     peer.ahead = peer.history;
     peer.askedClock = question.clock();
     List<Span> own = inventory.isComplete() ? replica.held() : question.recent();

@@ -103,6 +103,27 @@ final class ServiceRowsTest {
   }
 
   @Test
+  void shouldNotReviveAPrunedServiceThroughANodeThatIsRefillingItsDisk() {
+    write(n2, "gone", "ALIVE", 4);
+    write(n2, "stays", "ALIVE", 4);
+    memories.pass(1_000);
+    n2.kill();
+    write(n1, "gone", Row.REMOVED, 11);
+    memories.skip(8 * 86_400_000L);
+    memories.pass(3_700_000);
+    Node refilling = memories.node("n3").start();
+    memories.pass(2);
+    n1.isOnBus = false;
+
+    Node old = memories.node("n2").start();
+    memories.pass(10_000);
+    n1.isOnBus = true;
+    memories.pass(30_000);
+
+    assertThat(read(old)).isEqualTo(read(refilling)).containsExactly("stays ALIVE");
+  }
+
+  @Test
   void shouldBeRejoiningUntilItHasTheRowsOfTheOtherSide() {
     memories.node("n3").start();
     memories.pass(5_000);
