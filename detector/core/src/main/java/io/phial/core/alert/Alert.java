@@ -173,6 +173,11 @@ public record Alert(
 
   /** Returns a copy that names only the members with these ids. */
   public Alert withMembers(Predicate<String> mayRead) {
+    return with(
+        closedAtMillis, members.stream().filter(member -> mayRead.test(member.id)).toList());
+  }
+
+  Alert with(long closed, List<Member> named) {
     return new Alert(
         key,
         kind,
@@ -185,8 +190,8 @@ public record Alert(
         zone,
         machine,
         openedAtMillis,
-        closedAtMillis,
-        members.stream().filter(member -> mayRead.test(member.id)).toList(),
+        closed,
+        named,
         isWarning,
         basis,
         ending);

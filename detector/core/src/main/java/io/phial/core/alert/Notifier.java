@@ -157,7 +157,13 @@ public final class Notifier {
     boolean hasPolled = isAtWork;
     isAtWork = true;
     List<Notice> all = pending(alerts, isMuted, nowMillis);
-    // The others may have told the receiver that the subject has failed again since.
+    // The others may have told the receiver that the subject has failed again since. So a
+    // cut-off node tells of a failure, but not of its end.
+    all.replaceAll(
+        it ->
+            isCutOff && it.news == News.MISSED && it.alert.kind().isAboutClients()
+                ? new Notice(News.OPENED, it.alert.with(0, it.alert.members()))
+                : it);
     all.removeIf(notice -> isCutOff && !notice.alert().isOpen() && !notice.alert().isSelfReport());
     List<Notice> pending = withoutStale(all, nowMillis);
     boolean isProbe = hasFailed && pending.size() < all.size() && !pending.isEmpty();

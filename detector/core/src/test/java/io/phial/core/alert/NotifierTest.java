@@ -50,6 +50,17 @@ class NotifierTest {
   }
 
   @Test
+  void shouldTellOfAFailureThatEndedJustBeforeItWasCutOff() {
+    open("a");
+    close("a");
+    notifier.cutOff(true);
+    assertThat(pass(100)).containsExactly("OPENED a");
+
+    notifier.cutOff(false);
+    assertThat(pass(10)).containsExactly("CLOSED a");
+  }
+
+  @Test
   void shouldAnnounceNoEndWhileItIsCutOff() {
     open("a");
     assertThat(pass(10)).containsExactly("OPENED a");
