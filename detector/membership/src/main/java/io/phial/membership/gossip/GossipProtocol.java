@@ -94,7 +94,7 @@ public final class GossipProtocol {
     seeds(seeds);
     running = true;
     lastInputNanos = nowNanos;
-    health.start(!joining.hasSeeds() && !more, nowNanos);
+    health.start(joining.seeds().isEmpty() && !more, nowNanos);
     gossipSender.health(health.ill().code);
     heartbeats.start(nowNanos + random.nextLong(options.intervalNanos()));
     antiEntropy.start(nowNanos);
@@ -296,6 +296,7 @@ public final class GossipProtocol {
     } else if (frame instanceof Frame.Gossip gossip) {
       peer.health = (byte) gossip.health();
     } else if (frame instanceof Frame.Ping ping && ping.answer()) {
+      news.takeAddress(peer, nowNanos);
       pinger.onRoundTrip(peer, nowNanos, nowNanos);
     } else if (frame instanceof Frame.PingRequest request) {
       pinger.onRequest(peer, request, nowNanos);
@@ -524,6 +525,12 @@ public final class GossipProtocol {
       if (!peer.isGone()) {
         gossipSender.send(peer.node.gossip(), new Frame.Leave(gossipSender.speaker()));
       }
+    }
+    if (roster.peers().isEmpty()) {
+      // The seeds may list this node, although none of their answers has reached it.
+      joining
+          .seeds()
+          .forEach(seed -> gossipSender.send(seed, new Frame.Leave(gossipSender.speaker())));
     }
     running = false;
     left = true;

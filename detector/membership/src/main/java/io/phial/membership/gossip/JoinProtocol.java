@@ -35,8 +35,8 @@ final class JoinProtocol {
     return seeds.stream().filter(seed -> !before.contains(seed)).toList();
   }
 
-  boolean hasSeeds() {
-    return !seeds.isEmpty();
+  List<Endpoint> seeds() {
+    return seeds;
   }
 
   void start(long nowNanos) {

@@ -248,6 +248,11 @@ final class Roster {
     return same || !before.node.gossip().equals(peer.node.gossip()) ? null : before;
   }
 
+  /** Records the peer as the holder of its gossip address, unless a running node has that. */
+  void claim(RosterEntry peer) {
+    byAddress.merge(peer.node.gossip(), peer, (holder, next) -> holder.isGone() ? next : holder);
+  }
+
   /** Updates a peer's addresses. */
   void moveTo(RosterEntry peer, NodeInfo node) {
     if (byAddress.get(peer.node.gossip()) == peer) {

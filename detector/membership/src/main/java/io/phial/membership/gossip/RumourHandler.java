@@ -226,7 +226,7 @@ final class RumourHandler {
     RosterEntry peer = roster.add(node, birth, incarnation, nowNanos);
     if (peer != null) {
       roster.doubt(peer, nowNanos);
-      evict(peer, nowNanos);
+      roster.claim(peer);
       if (news) {
         gossipSender.passOn(new Rumour.Alive(node, birth, incarnation));
       }
@@ -274,7 +274,7 @@ final class RumourHandler {
     if (peer.state != MemberState.ALIVE) {
       roster.relent(peer, 0, NodeReasonText.returned(incarnation), nowNanos);
     }
-    evict(peer, nowNanos);
+    roster.claim(peer);
     Rumour alive = new Rumour.Alive(node, birth, incarnation);
     if (wasHeldSilent || reborn) {
       gossipSender.hurryOn(alive);
@@ -297,8 +297,11 @@ final class RumourHandler {
     }
   }
 
-  /** Declares the previous holder of a reused address DEAD. */
-  private void evict(RosterEntry owner, long nowNanos) {
+  /**
+   * Declares the previous holder of a reused address DEAD. Call it once the new one has answered
+   * there, because a node can also advertise another's address by mistake.
+   */
+  void takeAddress(RosterEntry owner, long nowNanos) {
     RosterEntry before = roster.settle(owner);
     if (before == null || before.isGone()) {
       return;
