@@ -3,6 +3,7 @@ package io.phial.membership;
 import io.phial.Endpoint;
 import io.phial.common.DurationText;
 import io.phial.common.MalformedFrameException.Kind;
+import io.phial.common.Nanos;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.net.GossipSeal;
@@ -18,14 +19,17 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.internal.logging.Logger;
+import io.vertx.core.internal.logging.LoggerFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -35,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Takes a member from its options into the cluster. Blocks, so it needs a thread of its own. */
 final class Joiner {
+  private static final Logger LOG = LoggerFactory.getLogger(Joiner.class);
+
   /** Keeps members apart from Phial's own nodes, even with the same key. */
   private static final String CLUSTER = "phial-membership";
 
@@ -44,6 +50,7 @@ final class Joiner {
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration ROSTER_WAIT = Duration.ofSeconds(2);
   private static final long POLL_MILLIS = 20;
+  private static final long CLOSE_SECONDS = 10;
 
   /** No step waits this long for other members, so the event loop must be broken. */
   private static final Duration STEP_WAIT = Duration.ofMinutes(1);
@@ -89,34 +96,51 @@ final class Joiner {
     List<Endpoint> seeds = resolveSeeds();
     // An event loop of the application could be blocked, and the member would then look dead.
     Vertx vertx = smallVertx().exceptionHandler(e -> loopFailure = e);
-    boolean hasJoined = false;
     try {
       Joined joined = listen(vertx, seeds, options.getPort() == 0 ? FREE_PORT_TRIES : 1);
-      GossipLoop loop = joined.loop;
-      BooleanSupplier isChecked = watchHealth(vertx, loop);
-      UnaryOperator<List<Endpoint>> asKnown =
-          all -> all.stream().map(joined.address::asKnown).toList();
-      Future<Void> discovered = loop.discover(asKnown.apply(seeds), false);
-      names.follow(vertx, now -> loop.seeds(asKnown.apply(now)));
-      await(discovered);
-      findPeers(loop, seeds, joined.address.advertised());
-      await(isChecked, System.nanoTime() + ROSTER_WAIT.toNanos());
-      loop.join();
-      awaitStep(() -> !joined.list.members().isEmpty());
-      awaitPeer(loop, joined.list, joined.address.advertised());
-      new LonelinessCheck(joined.list.self().id(), problems, System.nanoTime())
-          .start(vertx, loop, names);
+      enter(joined, seeds);
       vertx.exceptionHandler(null);
-      hasJoined = true;
       return joined;
-    } finally {
-      if (!hasJoined) {
-        // The caller may try the same port again at once.
-        CountDownLatch closed = new CountDownLatch(1);
-        vertx.close().onComplete(done -> closed.countDown());
-        closed.await(STEP_WAIT.toSeconds(), TimeUnit.SECONDS);
-      }
+    } catch (Throwable e) {
+      // The caller may try the same port again at once.
+      tryStep(vertx::close);
+      throw e;
     }
+  }
+
+  /** Waits a few seconds for a step of closing. It never ends if the event loop has died. */
+  static void tryStep(Supplier<Future<?>> step) {
+    try {
+      step.get().toCompletionStage().toCompletableFuture().get(CLOSE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException | RuntimeException e) {
+      LOG.warn("a step of closing the member has failed; going on: " + e);
+    }
+  }
+
+  private void enter(Joined joined, List<Endpoint> seeds) throws InterruptedException {
+    Vertx vertx = joined.vertx;
+    GossipLoop loop = joined.loop;
+    BooleanSupplier isChecked = watchHealth(vertx, loop);
+    UnaryOperator<List<Endpoint>> asKnown =
+        all -> all.stream().map(joined.address::asKnown).toList();
+    Future<Void> discovered = loop.discover(asKnown.apply(seeds), false);
+    names.follow(vertx, now -> loop.seeds(asKnown.apply(now)));
+    await(discovered);
+    findPeers(loop, seeds, joined.address);
+    await(isChecked, System.nanoTime() + ROSTER_WAIT.toNanos());
+    loop.join();
+    try {
+      awaitStep(() -> !joined.list.members().isEmpty());
+      awaitPeers(loop, joined.list, joined.address.advertised());
+    } catch (RuntimeException e) {
+      // The others would go on counting this member for their majority.
+      tryStep(loop::leave);
+      throw e;
+    }
+    new LonelinessCheck(joined.list.self().id(), problems, System.nanoTime())
+        .start(vertx, loop, names);
   }
 
   /** A new headless Service may need a moment until its name has an address. */
@@ -198,8 +222,9 @@ final class Joiner {
   }
 
   /** Only a seed may found the cluster. Otherwise a wrong address would make a second one. */
-  private void findPeers(GossipLoop loop, List<Endpoint> seeds, Endpoint own)
+  private void findPeers(GossipLoop loop, List<Endpoint> seeds, LocalAddress address)
       throws InterruptedException {
+    Endpoint own = address.advertised();
     BooleanSupplier mayFound = () -> seeds.isEmpty() || loop.isSeed(own);
     // An old address of a seed may belong to another cluster by now. That alone ends no join.
     BooleanSupplier hasWrongKey = () -> loop.refusals().containsValue(Kind.WRONG_KEY);
@@ -215,33 +240,38 @@ final class Joiner {
         && (mayFound.getAsBoolean() ? hasWrongKey.getAsBoolean() : !loop.refusals().isEmpty())) {
       throw new JoinException(String.join("; ", problems.present(System.nanoTime())));
     } else if (!loop.hasFound() && !mayFound.getAsBoolean()) {
+      String obstacles = address.obstacles(names, options.seedEndpoints());
       throw new JoinException(
           "no seed of "
               + loop.otherSeeds()
               + " has answered within "
               + DurationText.exact(options.getJoinTimeout().toNanos())
-              + ": check that one runs, and that its port is open for UDP and TCP. To let this"
-              + " member found the cluster, add "
-              + own
-              + " to its seeds");
+              + (obstacles.isEmpty()
+                  ? ": check that one runs, and that its port is open for UDP and TCP. To let this"
+                      + " member found the cluster, add "
+                      + own
+                      + " to its seeds"
+                  : obstacles));
     }
     await(loop.confirmId());
   }
 
   /** A seed answers an inquiry at its source, but all else goes to the advertised address. */
-  private void awaitPeer(GossipLoop loop, MemberList list, Endpoint own)
+  private void awaitPeers(GossipLoop loop, MemberList list, Endpoint own)
       throws InterruptedException {
-    BooleanSupplier hasPeer = () -> !loop.hasFound() || list.hasMetPeer();
-    await(hasPeer, System.nanoTime() + ROSTER_WAIT.toNanos());
-    if (!loop.isSeed(own) && !loop.otherSeeds().isEmpty()) {
-      await(hasPeer, deadlineNanos);
-      if (!hasPeer.getAsBoolean()) {
-        throw new JoinException(
-            "a seed has answered, but no member reaches this one at "
-                + own
-                + ": check that address, and that its port is open for UDP and TCP");
-      }
+    // A seed founds the cluster after all if those that it had found stop answering.
+    boolean mayFound = loop.isSeed(own) || loop.otherSeeds().isEmpty() || !loop.hasFound();
+    BooleanSupplier isSettled =
+        () -> list.hasMetPeer() || (mayFound && (!loop.hasFound() || list.members().size() > 1));
+    await(isSettled, Nanos.later(deadlineNanos, System.nanoTime() + ROSTER_WAIT.toNanos()));
+    if (!isSettled.getAsBoolean()) {
+      throw new JoinException(
+          "a seed has answered, but no member reaches this one at "
+              + own
+              + ": check that address, and that its port is open for UDP and TCP");
     }
+    // With a part of the list, this member would own too many keys.
+    await(loop::hasListedAll, System.nanoTime() + ROSTER_WAIT.toNanos());
   }
 
   private void await(Future<?> step) throws InterruptedException {

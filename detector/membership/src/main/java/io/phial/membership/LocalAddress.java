@@ -2,6 +2,7 @@ package io.phial.membership;
 
 import io.netty.util.NetUtil;
 import io.phial.Endpoint;
+import io.phial.membership.net.SeedResolver;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -76,6 +77,34 @@ record LocalAddress(
     return seed.port() == bind.port() && inner.contains(host)
         ? advertised
         : new Endpoint(NetUtil.toAddressString(host), seed.port());
+  }
+
+  /** Says why some seeds cannot answer, each cause after a semicolon. Empty if none is known. */
+  String obstacles(SeedResolver names, List<Endpoint> seeds) {
+    InetAddress own = MemberList.addressOf(bind).getAddress();
+    StringBuilder text = new StringBuilder();
+    for (Endpoint seed : seeds) {
+      List<InetAddress> hosts =
+          names.addressesOf(seed).stream()
+              .map(it -> MemberList.addressOf(asKnown(it)).getAddress())
+              .toList();
+      if (hosts.isEmpty()) {
+        text.append("; the name " + seed.host() + " has no address");
+      } else if (!own.isAnyLocalAddress() && hosts.stream().allMatch(it -> isApart(own, it))) {
+        text.append(
+            "; this member listens at "
+                + bind.host()
+                + ", which cannot reach "
+                + seed
+                + ", so set its host");
+      }
+    }
+    return text.toString();
+  }
+
+  private static boolean isApart(InetAddress own, InetAddress other) {
+    return own.getClass() != other.getClass()
+        || (own.isLoopbackAddress() && !other.isLoopbackAddress());
   }
 
   private static boolean isOwnName(Endpoint seed) {

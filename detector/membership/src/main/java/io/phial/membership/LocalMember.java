@@ -1,7 +1,6 @@
 package io.phial.membership;
 
 import io.phial.Endpoint;
-import io.phial.membership.net.GossipLoop;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,8 +13,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -24,7 +25,9 @@ import java.util.stream.Collectors;
 /** A member that has joined: its gossip, its list, and the thread of its handlers. */
 final class LocalMember implements Membership {
   private static final long POLL_MILLIS = 50;
+  private static final long WATCH_MILLIS = 500;
   private static final int NAMED_MAX = 10;
+  private static final String CLOSED = "this member is closed";
 
   /** For rare results. A handler may wait for one, and the common pool may be busy. */
   private static final Executor NEW_THREAD =
@@ -33,12 +36,13 @@ final class LocalMember implements Membership {
   private final MembershipOptions options;
   private final Joiner.Joined gossip;
   private final MemberList list;
-  private final ExecutorService ownThread =
-      Executors.newSingleThreadExecutor(task -> new Thread(task, "phial-membership-handlers"));
+  private final ScheduledExecutorService ownThread =
+      Executors.newSingleThreadScheduledExecutor(
+          task -> new Thread(task, "phial-membership-handlers"));
   private final Executor handlers;
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private final Set<Runnable> unanswered = ConcurrentHashMap.newKeySet();
+  private final Set<CompletableFuture<?>> unanswered = ConcurrentHashMap.newKeySet();
 
   private LocalMember(MembershipOptions options, Joiner.Joined gossip) {
     this.options = options;
@@ -56,12 +60,33 @@ final class LocalMember implements Membership {
   private static void start(MembershipOptions options, CompletableFuture<Membership> result) {
     try {
       LocalMember member = new LocalMember(options, new Joiner(options, result::isDone).join());
+      member.startWatch();
       if (!result.complete(member)) {
         var unused = member.close();
       }
     } catch (Throwable e) {
       result.completeExceptionally(explain(e));
     }
+  }
+
+  private void startWatch() {
+    var unused =
+        ownThread.scheduleWithFixedDelay(this::watch, 0, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void watch() {
+    try {
+      if (list.hasStopped(System.nanoTime())) {
+        unanswered.forEach(it -> fail(it, MemberList.STOPPED));
+        list.tellIfStopped(System.nanoTime());
+      }
+    } catch (OutOfMemoryError e) {
+      // It would cancel this task, which is needed most when memory is back.
+    }
+  }
+
+  private static void fail(CompletableFuture<?> result, String why) {
+    result.completeExceptionally(new IllegalStateException(why));
   }
 
   private static Throwable explain(Throwable failure) {
@@ -151,7 +176,11 @@ final class LocalMember implements Membership {
       String known =
           problems().stream().map(problem -> "; " + problem).collect(Collectors.joining());
       result.completeExceptionally(
-          new JoinException("no live member has answered at " + seed + known));
+          new JoinException(
+              "no live member advertises "
+                  + seed
+                  + gossip.address().obstacles(gossip.seeds(), List.of(seed))
+                  + known));
     } else if (!result.isDone()) {
       gossip.vertx().setTimer(POLL_MILLIS, timer -> awaitSeed(seed, endNanos, result));
     }
@@ -162,21 +191,27 @@ final class LocalMember implements Membership {
    */
   private <T> CompletableFuture<T> ask(Consumer<CompletableFuture<T>> request) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Runnable fail =
-        () -> result.completeExceptionally(new IllegalStateException("this member is closed"));
-    unanswered.add(fail);
-    if (isClosing.get()) {
-      fail.run();
-    } else {
-      request.accept(result);
+    unanswered.add(result);
+    try {
+      if (isClosing.get()) {
+        fail(result, CLOSED);
+      } else {
+        request.accept(result);
+      }
+    } catch (RejectedExecutionException e) {
+      fail(result, MemberList.STOPPED);
     }
-    return result.whenCompleteAsync((value, failure) -> unanswered.remove(fail), NEW_THREAD).copy();
+    return result
+        .whenCompleteAsync((value, failure) -> unanswered.remove(result), NEW_THREAD)
+        .copy();
   }
 
   @Override
   public List<String> problems() {
     if (isClosing.get()) {
       return List.of();
+    } else if (list.hasStopped(System.nanoTime())) {
+      return List.of(MemberList.STOPPED + "; if that lasts, close it and join again");
     }
     List<String> problems = new ArrayList<>(gossip.problems().present(System.nanoTime()));
     List<String> withoutTcp = gossip.loop().withoutTcp();
@@ -221,16 +256,15 @@ final class LocalMember implements Membership {
   public CompletableFuture<Void> close() {
     if (isClosing.compareAndSet(false, true)) {
       list.onClosed();
-      unanswered.forEach(Runnable::run);
-      GossipLoop loop = gossip.loop();
-      loop.leave()
-          .andThen(
-              left -> {
-                list.cancelHandlers();
-                ownThread.shutdown();
-              })
-          .eventually(gossip.vertx()::close)
-          .onComplete(done -> closed.completeAsync(() -> null, NEW_THREAD));
+      unanswered.forEach(it -> fail(it, CLOSED));
+      NEW_THREAD.execute(
+          () -> {
+            Joiner.tryStep(gossip.loop()::leave);
+            list.cancelHandlers();
+            ownThread.shutdown();
+            Joiner.tryStep(gossip.vertx()::close);
+            closed.complete(null);
+          });
     }
     return closed.copy();
   }

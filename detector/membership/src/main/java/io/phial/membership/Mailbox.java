@@ -6,7 +6,6 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Queue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -66,8 +65,8 @@ final class Mailbox<T> implements Subscription {
       isScheduled = true;
       try {
         executor.execute(this::deliver);
-      } catch (RejectedExecutionException e) {
-        // It may only be full, so the next change or snapshot tries again.
+      } catch (RuntimeException | Error e) {
+        // It may only be full or short of threads, so the next change or snapshot tries again.
         isScheduled = false;
       }
     }
@@ -79,7 +78,7 @@ final class Mailbox<T> implements Subscription {
       if (value != null) {
         handler.accept(value);
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       LOG.error("a membership handler failed; it gets the next event", e);
     } finally {
       onDelivered();

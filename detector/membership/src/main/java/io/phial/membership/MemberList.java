@@ -2,6 +2,7 @@ package io.phial.membership;
 
 import io.netty.util.NetUtil;
 import io.phial.Endpoint;
+import io.phial.common.Nanos;
 import io.phial.common.Xxh64;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.gossip.PeerStatus;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -31,6 +31,16 @@ import org.jspecify.annotations.Nullable;
 /** Turns what gossip knows into members, and tells the handlers of each change. Thread-safe. */
 final class MemberList implements GossipLoop.Listener {
 
+  static final String STOPPED = "this member's gossip has stopped, as it does when memory runs out";
+
+  /** Gossip gives a snapshot every second. */
+  private static final long LATE_NANOS = 2 * Nanos.SECOND;
+
+  private static final long PATIENCE_NANOS = 3 * Nanos.SECOND;
+
+  /** When somebody first saw that no snapshot had followed this one. */
+  private record Gap(long snapshotNanos, long noticedNanos) {}
+
   private final String selfId;
   private final NavigableMap<String, Member> byId = new TreeMap<>();
   private final List<Mailbox<Member>> listeners = new ArrayList<>();
@@ -39,6 +49,8 @@ final class MemberList implements GossipLoop.Listener {
   private volatile LocalStatus status = LocalStatus.MAJORITY;
   private volatile boolean isClosed;
   private volatile boolean hasMetPeer;
+  private volatile long snapshotNanos = System.nanoTime();
+  private volatile Gap gap = new Gap(snapshotNanos - 1, 0);
   private final Map<MemberState, Long> verdicts = new EnumMap<>(MemberState.class);
 
   MemberList(String selfId) {
@@ -46,11 +58,44 @@ final class MemberList implements GossipLoop.Listener {
   }
 
   List<Member> members() {
-    return members;
+    return hasStopped(System.nanoTime())
+        ? members.stream().map(MemberList::unconfirmed).toList()
+        : members;
   }
 
-  synchronized Member self() {
-    return Objects.requireNonNull(byId.get(selfId), "the member must have joined");
+  /**
+   * Whether the list is out of date. The wait begins when somebody notices, so that a pause of the
+   * whole process does not count. Takes no lock, because gossip may hang while it holds one.
+   */
+  boolean hasStopped(long nowNanos) {
+    long lastNanos = snapshotNanos;
+    if (isClosed || nowNanos - lastNanos < LATE_NANOS) {
+      return false;
+    }
+    Gap seen = gap;
+    if (seen.snapshotNanos != lastNanos) {
+      gap = new Gap(lastNanos, nowNanos);
+      return false;
+    }
+    return nowNanos - seen.noticedNanos >= PATIENCE_NANOS;
+  }
+
+  /** Tells the handlers if gossip has stopped. Its next snapshot undoes that. */
+  synchronized void tellIfStopped(long nowNanos) {
+    if (hasStopped(nowNanos)) {
+      members.stream().map(MemberList::unconfirmed).forEach(this::put);
+      setStatus(LocalStatus.MINORITY);
+    }
+  }
+
+  private static Member unconfirmed(Member it) {
+    return it.isLive()
+        ? new Member(it.id(), it.address(), MemberState.UNREACHABLE, 0, STOPPED, it.metadata())
+        : it;
+  }
+
+  Member self() {
+    return members().stream().filter(it -> it.id().equals(selfId)).findAny().orElseThrow();
   }
 
   /** Whether another member has answered, even one whose health check fails. */
@@ -59,13 +104,13 @@ final class MemberList implements GossipLoop.Listener {
   }
 
   LocalStatus status() {
-    return status;
+    return isClosed || hasStopped(System.nanoTime()) ? LocalStatus.MINORITY : status;
   }
 
   Optional<Member> ownerOf(String key, Predicate<Member> isCandidate) {
     return isClosed
         ? Optional.empty()
-        : members.stream()
+        : members().stream()
             .filter(Member::isLive)
             .filter(isCandidate)
             .max(Comparator.comparingLong(it -> Xxh64.hash(key, Xxh64.hash(it.id(), 0))));
@@ -118,6 +163,7 @@ final class MemberList implements GossipLoop.Listener {
     if (isClosed) {
       return;
     }
+    snapshotNanos = System.nanoTime();
     listeners.forEach(Mailbox::schedule);
     statusListeners.forEach(Mailbox::schedule);
     Set<String> listed = new HashSet<>();
@@ -127,13 +173,16 @@ final class MemberList implements GossipLoop.Listener {
     }
     byId.keySet().retainAll(listed);
     members = List.copyOf(byId.values());
-    LocalStatus next = now.majority() ? LocalStatus.MAJORITY : LocalStatus.MINORITY;
+    setStatus(now.majority() ? LocalStatus.MAJORITY : LocalStatus.MINORITY);
+    if (!hasMetPeer && now.ids(MemberState.ALIVE).size() > 1) {
+      hasMetPeer = true;
+    }
+  }
+
+  private void setStatus(LocalStatus next) {
     if (next != status) {
       status = next;
       statusListeners.removeIf(it -> !it.offer(next));
-    }
-    if (!hasMetPeer && now.ids(MemberState.ALIVE).size() > 1) {
-      hasMetPeer = true;
     }
   }
 

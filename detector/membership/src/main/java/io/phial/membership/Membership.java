@@ -53,7 +53,7 @@ public interface Membership {
    * after each change, after a pause, and for as long as a partition lasts. Use it for work that
    * may safely be done twice.
    *
-   * @return empty if no member is live, or this one is closed
+   * @return empty if no member is live, this one is closed, or its gossip has stopped
    */
   default Optional<Member> ownerOf(String key) {
     return ownerOf(key, member -> true);
@@ -74,7 +74,8 @@ public interface Membership {
   /**
    * Returns whether this member is with the majority. <b>Without a {@linkplain
    * MembershipOptions#setQuorum quorum}, this is a best guess</b>: both sides of a partition can
-   * say MAJORITY if the cut moves, or if a seed restarts while it is cut off.
+   * say MAJORITY if the cut moves, or if a seed restarts while it is cut off. It is MINORITY if
+   * this member is closed, or its gossip has stopped.
    */
   LocalStatus status();
 
@@ -102,7 +103,7 @@ public interface Membership {
    * it runs after all, it joins again when the network lets it.
    *
    * @return false if the id is unknown, or if that member still answers. It fails with an {@link
-   *     IllegalStateException} if this member is closed.
+   *     IllegalStateException} if this member is closed, or its gossip has stopped.
    */
   CompletableFuture<Boolean> remove(String id);
 

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
@@ -427,9 +428,80 @@ class MembershipTest {
 
   @Test
   void shouldSayWhatToDoAboutAnAdvertisedAddressThatNobodyReaches() throws Exception {
-    join(options("a"));
+    Membership a = join(options("a"));
     MembershipOptions wrong = options("b").setAdvertisedAddress("127.0.0.1:" + Ports.freePort());
     assertRefused(wrong.setJoinTimeout(Duration.ofSeconds(5)), "no member reaches this one");
+    until("its goodbye", () -> sees(a, "b", LEFT) && a.status() == LocalStatus.MAJORITY);
+  }
+
+  @Test
+  void shouldRefuseASeedWithTheAddressOfAnotherMemberAndSpareThatOne() throws Exception {
+    Membership a = join(options("a"));
+    String taken = "127.0.0.1:" + join(options("b")).self().address().getPort();
+    MembershipOptions wrong = options("c").setAdvertisedAddress(taken).addSeed(taken);
+    assertRefused(wrong.setJoinTimeout(Duration.ofSeconds(5)), "no member reaches this one");
+    assertThat(a.counters()).containsEntry("verdicts.dead", 0L);
+  }
+
+  @Test
+  void shouldSayWhyASeedCannotAnswer() throws Exception {
+    var options =
+        new MembershipOptions().setKey(KEY).setPort(0).setJoinTimeout(Duration.ofSeconds(1));
+    assertThatThrownBy(plain(options).addSeed("[::1]:9")::join)
+        .hasMessageContaining("listens at 127.0.0.1, which cannot reach");
+    assertRefused(
+        options.addSeed("127.0.0.1:9").addSeed("none.invalid"), "none.invalid has no address");
+  }
+
+  @Test
+  void shouldListNobodyAsLiveWhileItsGossipHangs() throws Exception {
+    AtomicBoolean hangs = new AtomicBoolean();
+    Executor hanging =
+        task -> {
+          if (hangs.getAndSet(false)) {
+            blocker.acquireUninterruptibly();
+          }
+          task.run();
+        };
+    Membership a = plain(options("a").setExecutor(hanging));
+    a.listen(event -> {});
+    hangs.set(true);
+    a.updateMetadata(Map.of("role", "db"));
+
+    until("the problem", () -> a.problems().toString().contains("gossip has stopped"));
+    assertThat(a.ownerOf("key")).isEmpty();
+    assertThat(a.status()).isEqualTo(LocalStatus.MINORITY);
+    blocker.release();
+    until("the recovery", () -> a.self().isLive() && a.status() == LocalStatus.MAJORITY);
+  }
+
+  @Test
+  void shouldTellItsHandlersWhenItsGossipHasStopped() {
+    MemberList list = new MemberList("a");
+    List<LocalStatus> told = new ArrayList<>();
+    list.listenToStatus(Runnable::run, told::add);
+    long afterPauseNanos = System.nanoTime() + Duration.ofHours(1).toNanos();
+    list.tellIfStopped(afterPauseNanos);
+    assertThat(told).containsExactly(LocalStatus.MAJORITY);
+    list.tellIfStopped(afterPauseNanos + Duration.ofSeconds(3).toNanos());
+    assertThat(told).containsExactly(LocalStatus.MAJORITY, LocalStatus.MINORITY);
+  }
+
+  @Test
+  void shouldGoOnAfterItsExecutorHasThrownAnError() throws Exception {
+    AtomicBoolean fails = new AtomicBoolean();
+    Executor failing =
+        task -> {
+          if (fails.getAndSet(false)) {
+            throw new OutOfMemoryError("unable to create native thread");
+          }
+          task.run();
+        };
+    List<String> told = new CopyOnWriteArrayList<>();
+    plain(options("a").setExecutor(failing)).listen(event -> told.add(event.member().id()));
+    fails.set(true);
+    join(options("b"));
+    until("the event", () -> told.contains("b"));
   }
 
   @Test

@@ -45,7 +45,7 @@ public final class GossipLoop extends VerticleBase {
   /** Maximum number of connections from other nodes. */
   public static final int CONNECTIONS_MAX = 1_024;
 
-  /** Maximum age of a snapshot's statistics. State changes are published immediately. */
+  /** Maximum age of a snapshot's statistics. Verdicts are published immediately. */
   private static final long SNAPSHOT_NANOS = 1_000_000_000L;
 
   /**
@@ -151,6 +151,7 @@ public final class GossipLoop extends VerticleBase {
   private long snapshotNanos;
   private long pausingVersion;
   private volatile long turnedAway;
+  private volatile boolean hasListedAll;
   private volatile List<String> withoutTcp = List.of();
   private boolean joined;
 
@@ -249,7 +250,7 @@ public final class GossipLoop extends VerticleBase {
     context.runOnContext(
         v -> {
           boolean result = membership.declareGone(id, reason, System.nanoTime());
-          publish();
+          publishNow(System.nanoTime());
           isGone.complete(result);
         });
     return isGone.future();
@@ -288,7 +289,12 @@ public final class GossipLoop extends VerticleBase {
     return start.seeds().contains(address);
   }
 
-  /** True if another node has answered before the join. Thread-safe. */
+  /** True if each node that this one has heard of has answered it, or failed to. Thread-safe. */
+  public boolean hasListedAll() {
+    return hasListedAll;
+  }
+
+  /** True if another node has answered an inquiry. Thread-safe. */
   public boolean hasFound() {
     return !start.found().isEmpty();
   }
@@ -341,19 +347,34 @@ public final class GossipLoop extends VerticleBase {
     vertx.setTimer(
         Math.max(1, TimeUnit.NANOSECONDS.toMillis(options.tickNanos())),
         id -> {
-          seal.followKeys();
-          if (joined) {
-            guarded(() -> membership.onTick(System.nanoTime()));
-            // This looks at every peer, which is too much for each frame.
-            if (membership.hasMajority() != snapshot.majority()) {
-              guarded(() -> publishNow(System.nanoTime()));
-            }
-
-          } else {
-            start.onTick(System.nanoTime());
+          try {
+            tick();
+          } finally {
+            armTick();
           }
-          armTick();
         });
+  }
+
+  private void tick() {
+    seal.followKeys();
+    if (isSeeking()) {
+      start.onTick(System.nanoTime());
+    }
+    if (joined) {
+      guarded(() -> membership.onTick(System.nanoTime()));
+      // This looks at every peer, which is too much for each frame.
+      if (membership.hasMajority() != snapshot.majority()) {
+        guarded(() -> publishNow(System.nanoTime()));
+      }
+    }
+  }
+
+  /**
+   * Inquiries go on after the join, for as long as the nodes that answer them do not reach this
+   * one.
+   */
+  private boolean isSeeking() {
+    return !joined || (snapshot.members().size() == 1 && hasFound());
   }
 
   private void guarded(Runnable step) {
@@ -372,10 +393,12 @@ public final class GossipLoop extends VerticleBase {
         || membership.isImpaired() != last.impaired();
   }
 
-  // Frames can be frequent, so publish only on a change or once a second.
+  // A snapshot costs a pass over all members, and a join lists them one by one. So the members that
+  // are new in one tick share a snapshot.
   private void publish() {
     long now = System.nanoTime();
-    if (isChanged() || now - snapshotNanos >= SNAPSHOT_NANOS) {
+    boolean isJoin = !events.isEmpty() && events.getLast().from() == null;
+    if (now - snapshotNanos >= (isJoin ? options.tickNanos() : isChanged() ? 0 : SNAPSHOT_NANOS)) {
       publishNow(now);
     }
   }
@@ -385,6 +408,7 @@ public final class GossipLoop extends VerticleBase {
     pausingVersion = membership.pausingVersion();
     turnedAway = membership.turnedAway();
     List<PeerStatus> members = membership.members(now);
+    hasListedAll = members.size() > membership.tables().rows();
 
     snapshot =
         new Snapshot(
@@ -405,7 +429,7 @@ public final class GossipLoop extends VerticleBase {
     @Override
     public void onFrame(Endpoint from, Frame frame) {
       if (frame instanceof Frame.Spoken || frame instanceof Frame.ShortBeat) {
-        if (joined) {
+        if (joined && !(frame instanceof Frame.InquiryReply && isSeeking())) {
           guarded(() -> membership.onFrame(from, frame, System.nanoTime()));
         } else {
           start.onFrame(from, frame, System.nanoTime());
