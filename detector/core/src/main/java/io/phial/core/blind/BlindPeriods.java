@@ -65,6 +65,7 @@ public final class BlindPeriods {
   private long lagNanos;
   private long lateUntilNanos;
   private long nodeAwayNanos;
+  private long minorityNanos;
   private long nodeLeftNanos;
   private long tickNanos;
   private long stalledCloseNanos;
@@ -84,6 +85,7 @@ public final class BlindPeriods {
     this.lastEndNanos = nowNanos - Long.MAX_VALUE / 4;
     this.lateUntilNanos = lastEndNanos;
     this.nodeAwayNanos = lastEndNanos;
+    this.minorityNanos = lastEndNanos;
     this.stalledCloseNanos = lastEndNanos;
   }
 
@@ -214,8 +216,13 @@ public final class BlindPeriods {
     return isNodeAway && nodeLeftNanos - nanos >= 0;
   }
 
+  /** A node that starts behind a partition lists no other node, but knows that it lacks some. */
   public boolean wasNodeAwayAfter(long nanos) {
-    return isNodeAway || nodeAwayNanos - nanos > 0;
+    return isNodeAway || nodeAwayNanos - nanos > 0 || wasInMinorityAfter(nanos);
+  }
+
+  public boolean wasInMinorityAfter(long nanos) {
+    return isInMinority || minorityNanos - nanos > 0;
   }
 
   /**
@@ -297,6 +304,7 @@ public final class BlindPeriods {
       extend(BlindCause.IMPAIRED, Scope.ALL, tickNanos, nowNanos, 0);
     }
     if (isInMinority) {
+      minorityNanos = nowNanos;
       goOn(BlindCause.PARTITION, Scope.SILENT_SINCE_START, tickNanos, nowNanos, REJOIN_NANOS);
     }
     if (isNodeAway) {

@@ -31,6 +31,9 @@ final class Deadlines {
   /** The failover rules let a client wait 1.5 intervals for an answer, up to this time. */
   private static final long ANSWER_NANOS_MAX = 5 * SECOND;
 
+  /** A minority may not know how many nodes it lacks. This allows for a cluster of five. */
+  private static final int SILENT_NODES_OF_A_MINORITY = 4;
+
   /** How long a restored client may stay unheard before that is worth an alert. */
   private static final long FIRST_REPORTS_NANOS = 10 * SECOND;
 
@@ -156,9 +159,10 @@ final class Deadlines {
     return found;
   }
 
-  /** A client that connects again may first wait for a node that does not answer. */
-  private static BlindPeriod detour(long closedNanos, long intervalNanos) {
-    long untilNanos = closedNanos + Math.min(intervalNanos * 3 / 2, ANSWER_NANOS_MAX);
+  /** A client that connects again may first wait for each node that does not answer. */
+  private BlindPeriod detour(long closedNanos, long intervalNanos) {
+    int nodes = periods.wasInMinorityAfter(closedNanos) ? SILENT_NODES_OF_A_MINORITY : 1;
+    long untilNanos = closedNanos + nodes * Math.min(intervalNanos * 3 / 2, ANSWER_NANOS_MAX);
     return new BlindPeriod(
         BlindCause.NODE_LOST, Scope.RECONNECTING, closedNanos, untilNanos, untilNanos);
   }

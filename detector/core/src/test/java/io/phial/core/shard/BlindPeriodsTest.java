@@ -368,6 +368,15 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldLetAClientOfAMinorityTryAllSilentNodes() {
+    f.shard.blind().minority(true, f.now);
+    f.pass(SECOND);
+    int row = f.register(ShardFixture.tcp("a", false, 10 * SECOND));
+    f.shard.onClosed(row, f.now);
+    assertDeadIn(row, 3 + 4 * 5);
+  }
+
+  @Test
   void shouldNotProlongTheWaitForAnExpectedClientForACrowd() {
     long fromNanos = f.now;
     fleet(40);
