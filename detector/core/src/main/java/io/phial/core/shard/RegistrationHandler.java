@@ -6,6 +6,7 @@ import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod;
+import io.phial.core.memory.MajorityClock;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
@@ -328,6 +329,10 @@ final class RegistrationHandler {
       int row, ClientRecord record, long returnNanos, long nowEpochMillis) {
     Job job = Objects.requireNonNull(clients.jobs().of(row));
     job.restore(record, clock.nowNanos(), nowEpochMillis);
+    if (record.lastSeenEpochMillis() - nowEpochMillis > MajorityClock.APART_MILLIS_MAX) {
+      // A wrong clock has written it. Unless it is corrected, each takeover begins the wait anew.
+      clients.jobs().onClockStep(row);
+    }
     clients.absence(row).period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, job.lastNanos, clock.nowNanos(), returnNanos);
   }

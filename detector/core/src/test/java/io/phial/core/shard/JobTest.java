@@ -9,6 +9,8 @@ import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.ClientRecordCodec;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The deadlines of jobs. */
@@ -96,6 +98,15 @@ class JobTest {
     assertThat(f.shard.isOutOfSight(row)).isFalse();
     f.pass(700 * SECOND);
     assertThat(f.shard.size()).isOne();
+  }
+
+  @Test
+  void shouldSaveAgainARunThatAWrongClockHasDatedInTheFuture() throws Exception {
+    restore(job("past"), SECOND);
+    restore(job("future"), -DAY);
+    List<String> unsaved = new ArrayList<>();
+    f.shard.takeUnsaved(unsaved);
+    assertThat(unsaved).containsExactly("future");
   }
 
   @Test
