@@ -177,6 +177,12 @@ public final class AlertTable {
       return entry.row(alert.closedAtMillis());
     }
 
+    /** Returns a copy that is closed, and news only to a receiver that takes it for open. */
+    public Row ended() {
+      return new Entry(outdated())
+          .row(alert.isOpen() ? alert.openedAtMillis() : alert.closedAtMillis());
+    }
+
     /**
      * Returns whether it is open, unless only a node that was cut off has seen its clients fail.
      */
@@ -601,7 +607,10 @@ public final class AlertTable {
     } else if (entry.isExplained && !entry.isHidden()) {
       entry.basis = Basis.UNCONFIRMED;
     } else if (present.coverage == Coverage.MINORITY) {
-      boolean isDoubtful = entry.isHidden() || entry.basis != Basis.CONFIRMED;
+      // A client that a majority has found failing has failed, whatever happens before its alert
+      // opens.
+      boolean wasFound = entry.kind == Kind.CLIENT && entry.beganAtMillis != 0;
+      boolean isDoubtful = (entry.isHidden() && !wasFound) || entry.basis != Basis.CONFIRMED;
       entry.basis = isDoubtful && entry.isFound ? Basis.CUT_OFF : entry.basis;
     } else if (entry.basis != Basis.CONFIRMED) {
       entry.doubtedAtMillis = orNow(entry.doubtedAtMillis, nowMillis);

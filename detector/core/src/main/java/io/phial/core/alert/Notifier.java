@@ -78,6 +78,11 @@ public final class Notifier {
     public boolean isOpen() {
       return news == News.OPENED || news == News.REPEATED;
     }
+
+    /** Returns whether the receiver has heard of the alert, but not of its end. */
+    public boolean awaitsEnd() {
+      return isOpen() || news == News.MUTED;
+    }
   }
 
   /**
@@ -312,8 +317,12 @@ public final class Notifier {
     Alert earlier = isOneLater ? other : one;
     Alert later = isOneLater ? one : other;
     if (!isSettled(earlier)) {
+      Told before = told.get(episode(earlier));
       if (!later.isOpen()) {
-        told.computeIfAbsent(episode(later), none -> told.get(episode(earlier)));
+        told.computeIfAbsent(episode(later), none -> before);
+      } else if (before != null && before.awaitsEnd()) {
+        // Even if the later episode is never told, the receiver must hear of the end.
+        told.putIfAbsent(episode(later), new Told(News.MUTED, 0, 0));
       }
       remember(News.CLOSED, earlier, nowMillis);
     }

@@ -337,6 +337,17 @@ class AlertTableTest {
   }
 
   @Test
+  void shouldNotDoubtWhatAMajorityFoundJustBeforeTheCut() {
+    listed.put("pump", Health.DEAD);
+    pass(1);
+    isCutOff = true;
+    fail("valve");
+    assertThat(open())
+        .extracting(Alert::basis)
+        .containsExactly(Alert.Basis.CONFIRMED, Alert.Basis.CUT_OFF);
+  }
+
+  @Test
   void shouldWaitForALostNodeUntilItIsBackOrRetired() {
     conditions.add(Condition.lostNode("n1", "DEAD", 0));
     conditions.add(Condition.lostNode("n2", "DEAD", 0));

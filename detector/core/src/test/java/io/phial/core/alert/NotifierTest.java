@@ -61,6 +61,17 @@ class NotifierTest {
   }
 
   @Test
+  void shouldTellOfTheEndAlthoughALaterEpisodeWasNeverTold() {
+    open("a");
+    assertThat(pass(100)).containsExactly("OPENED a");
+    close("a");
+    open("a");
+    pass(1);
+    close("a");
+    assertThat(pass(100)).containsExactly("CLOSED a");
+  }
+
+  @Test
   void shouldAnnounceNoEndWhileItIsCutOff() {
     open("a");
     assertThat(pass(10)).containsExactly("OPENED a");

@@ -17,7 +17,6 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -134,12 +133,38 @@ final class AlertFacts {
       unread.remove(name);
       Row fact = memory.present(name.get(0), name.get(1));
       switch (name.get(0)) {
-        case ALERT -> alerts.compute(name.get(1), (key, before) -> decode(fact, Episodes.class));
-        case TOLD -> heard.compute(name.get(1), (key, before) -> decode(fact, Heard.class));
+        case ALERT ->
+            alerts.compute(
+                name.get(1),
+                (key, before) -> fact == null ? unended(key) : decode(fact, Episodes.class));
+        case TOLD -> {
+          heard.compute(name.get(1), (key, before) -> decode(fact, Heard.class));
+          String key = name.get(1).substring(name.get(1).indexOf(' ') + 1);
+          if (memory.present(ALERT, key) == null) {
+            unread.add(List.of(ALERT, key));
+          }
+        }
         case CLOCK -> follow(fact, decode(fact, Time.class));
         default -> Stream.ofNullable(fact).forEach(this::migrate);
       }
     }
+  }
+
+  /**
+   * Returns an alert that was dropped, if a node that did not know of that has told a receiver of
+   * it since. It must end again.
+   */
+  private @Nullable Episodes unended(String key) {
+    boolean isAwaited =
+        pauses.keySet().stream()
+            .flatMap(
+                name ->
+                    Stream.ofNullable(decode(memory.present(TOLD, name + " " + key), Heard.class)))
+            .anyMatch(own -> own.told.values().stream().anyMatch(Notifier.Told::awaitsEnd));
+    Row removal = isAwaited ? memory.fact(ALERT, key) : null;
+    return removal == null || removal.text().details().equals("{}")
+        ? null
+        : decode(removal, Episodes.class);
   }
 
   private static <T> @Nullable T decode(@Nullable Row fact, Class<T> type) {
@@ -303,30 +328,33 @@ final class AlertFacts {
               next.forEach((key, own) -> nextHeard.put(name + " " + key, heardOf(own, state)));
             });
     nextHeard.values().removeIf(own -> own.told.isEmpty());
-    Set<String> news = new HashSet<>();
-    Set<String> spoken = new HashSet<>();
+    Map<String, Long> news = new HashMap<>();
+    Map<String, Long> spoken = new HashMap<>();
+    long now = memory.clock();
+    long nowMillis = clock.millis(memory.loop().nowNanos());
     next.forEach(
         (key, own) -> {
           if (isCertain(own) && !isCertain(alerts.get(key))) {
-            news.add(key);
+            news.put(key, now);
           }
         });
-    for (List<String> notice : progress.mentioned()) {
-      String name = String.join(" ", notice);
+    for (var notice : progress.mentioned().entrySet()) {
+      String name = String.join(" ", notice.getKey());
       if (!Objects.equals(nextHeard.get(name), heard.get(name))) {
-        spoken.add(name);
-        news.add(notice.get(1));
+        // This node may have stood still since it spoke, while another one spoke again.
+        long sent = now - 1_000 * Math.max(0, nowMillis - notice.getValue());
+        spoken.put(name, sent);
+        news.merge(notice.getKey().get(1), sent, Math::max);
       }
     }
+    // In this order, no other node finds an alert gone while a receiver seems to await its end.
     boolean hasChanged =
-        write(ALERT, alerts, next, news) + write(TOLD, heard, nextHeard, spoken) > 0;
+        write(TOLD, heard, nextHeard, spoken) + write(ALERT, alerts, next, news) > 0;
     if (hasChanged || !nextPauses.equals(pauses)) {
       pauses = nextPauses;
       write(
-          CLOCK,
-          "",
-          new Time(clock.millis(memory.loop().nowNanos()), memory.epochMillis(), pauses),
-          isWhole);
+          text(CLOCK, "", new Time(nowMillis, memory.epochMillis(), pauses)),
+          isWhole ? memory.clock() : null);
     }
     seenTwice.stream()
         .filter(run -> !hasUnread())
@@ -345,27 +373,54 @@ final class AlertFacts {
         && own.rows.stream().anyMatch(row -> row.alert().isOpen() && row.isCertain());
   }
 
-  private <T> int write(String kind, Map<String, T> saved, Map<String, T> next, Set<String> news) {
+  private <T> int write(
+      String kind, Map<String, T> saved, Map<String, T> next, Map<String, Long> news) {
     List<String> changed =
         Stream.concat(
                 next.keySet().stream(), saved.keySet().stream().filter(it -> !next.containsKey(it)))
             .filter(
                 it ->
-                    news.contains(it)
+                    news.containsKey(it)
                         || (!Objects.equals(saved.get(it), next.get(it))
                             && !unread.contains(List.of(kind, it))))
             .toList();
-    changed.forEach(
-        it ->
-            write(kind, it, saved.compute(it, (same, before) -> next.get(it)), news.contains(it)));
+    for (String subject : changed) {
+      T value = next.get(subject);
+      T before = value == null ? saved.remove(subject) : saved.put(subject, value);
+      write(
+          value == null ? removal(kind, subject, before) : text(kind, subject, value),
+          news.get(subject));
+    }
     return changed.size();
   }
 
-  private void write(String kind, String subject, @Nullable Object value, boolean isNews) {
-    Row before = memory.fact(kind, subject);
+  /** News gets its logical clock as the generation, and beats what this node had read by then. */
+  private void write(Row.Text text, @Nullable Long news) {
+    Row before = memory.fact(text.kind(), text.subject());
     long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
-    long now = memory.clock();
-    memory.write(text(kind, subject, value), isNews ? now : generation, now);
+    if (news != null) {
+      generation =
+          unread.contains(List.of(text.kind(), text.subject())) ? news : Math.max(news, generation);
+    }
+    memory.write(text, generation, memory.clock());
+  }
+
+  /** The removal of an alert keeps its last closed episode, for {@link #unended}. */
+  private static Row.Text removal(String kind, String subject, @Nullable Object last) {
+    List<AlertTable.Row> closed =
+        last instanceof Episodes own
+            ? own.rows.stream()
+                .filter(row -> row.alert().openedAtMillis() != 0)
+                .reduce((a, b) -> b)
+                .map(AlertTable.Row::ended)
+                .stream()
+                .toList()
+            : List.of();
+    return new Row.Text(
+        kind,
+        subject,
+        Row.REMOVED,
+        closed.isEmpty() ? "{}" : text(kind, subject, new Episodes(closed)).details());
   }
 
   private static Row.Text text(String kind, String subject, @Nullable Object value) {

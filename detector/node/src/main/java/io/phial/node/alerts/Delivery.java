@@ -20,11 +20,9 @@ import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -69,7 +67,7 @@ public final class Delivery {
   private final Map<String, String> errors = new HashMap<>();
   private final Map<String, Future<?>> lastRequests = new HashMap<>();
   private final Map<String, Long> failedAtMillis = new HashMap<>();
-  private Set<List<String>> mentioned = new HashSet<>();
+  private Map<List<String>, Long> mentioned = new HashMap<>();
   private long isolatedUntilMillis;
   private boolean isSending;
   private long nowMillis;
@@ -123,13 +121,14 @@ public final class Delivery {
   /**
    * What the receivers have heard.
    *
-   * @param mentioned the receiver and the key of each notice that was accepted since the last time
+   * @param mentioned the notices that were accepted since the last time, by receiver and key, with
+   *     the time of the alerts at which each was sent
    */
-  record Progress(Map<String, Notifier.State> state, Set<List<String>> mentioned) {}
+  record Progress(Map<String, Notifier.State> state, Map<List<String>, Long> mentioned) {}
 
   synchronized Progress takeProgress() {
     var progress = new Progress(state(), mentioned);
-    mentioned = new HashSet<>();
+    mentioned = new HashMap<>();
     return progress;
   }
 
@@ -254,7 +253,9 @@ public final class Delivery {
         lastRequests.put(
             receiver.name(),
             send(receiver, messages.of(receiver.format(), notices, nowMillis))
-                .andThen(answer -> onAnswer(receiver.name(), notifier, notices, answer.result())));
+                .andThen(
+                    answer ->
+                        onAnswer(receiver.name(), notifier, notices, nowMillis, answer.result())));
       }
     }
     Receiver watchdog = settings.watchdog();
@@ -325,14 +326,18 @@ public final class Delivery {
   }
 
   private synchronized void onAnswer(
-      String name, Notifier notifier, List<Notifier.Notice> notices, Answer answer) {
+      String name,
+      Notifier notifier,
+      List<Notifier.Notice> notices,
+      long sentMillis,
+      Answer answer) {
     failedAtMillis.compute(name, (same, before) -> answer.isOk() ? null : (Long) nowMillis);
     if (answer.isOk()) {
       notices.stream()
           .filter(one -> one.news() == Notifier.News.OPENED || one.news() == Notifier.News.MISSED)
           .forEach(one -> onTold.accept(name, one.alert()));
       notifier.onAccepted(nowMillis);
-      notices.forEach(one -> mentioned.add(List.of(name, one.alert().key())));
+      notices.forEach(one -> mentioned.put(List.of(name, one.alert().key()), sentMillis));
       if (errors.remove(name) != null) {
         LOG.info("alert receiver recovered name={}", name);
       }

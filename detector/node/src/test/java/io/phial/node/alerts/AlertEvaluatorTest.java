@@ -25,6 +25,7 @@ import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.memory.Memory;
 import io.phial.node.outbound.HttpReceiver;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,6 +57,10 @@ class AlertEvaluatorTest {
     final AlertEvaluator evaluator;
     final MemoriesFixture.Node process;
     List<Blindness> blindness = List.of();
+
+    /** If set, the receivers answer when it completes. */
+    Promise<Void> answer;
+
     Map<String, Health> clients = AlertEvaluatorTest.this.clients;
 
     Node(String id, long aheadMillis) throws ConfigException {
@@ -73,7 +78,8 @@ class AlertEvaluatorTest {
                 body.lines()
                     .filter(line -> !line.startsWith("http"))
                     .forEach((receiver.name().equals("chat") ? chat : pager)::add);
-                return Future.succeededFuture(new HttpReceiver.Answer(200, "", 0));
+                return (answer == null ? Future.succeededFuture() : answer.future())
+                    .map(new HttpReceiver.Answer(200, "", 0));
               },
               () -> "http://page",
               new SimpleMeterRegistry());
@@ -268,6 +274,28 @@ class AlertEvaluatorTest {
   }
 
   @Test
+  void shouldResolveAgainWhatItsStandInReopenedWhileItsOwnMessageWasUnsaved() throws Exception {
+    Node first = new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    set("pump", Health.DEAD);
+    pass(15);
+    set("pump", Health.WELL);
+    first.answer = Promise.promise();
+    while (pass(1).isEmpty()) {
+      assertThat(second.evaluator.isEvaluating()).isFalse();
+    }
+    assertThat(chat.get(0)).startsWith("RESOLVED");
+
+    first.process.isFrozen = true;
+    set("pump", Health.DEAD);
+    assertThat(pass(60)).containsExactly("ALERT: pump");
+    first.answer.complete();
+    first.process.isFrozen = false;
+    set("pump", Health.WELL);
+    assertThat(pass(400)).singleElement().asString().startsWith("RESOLVED");
+  }
+
+  @Test
   void shouldSendAlthoughALiveNodeNeverAnswers() throws Exception {
     new Node("n1", 0).process.isOnBus = false;
     new Node("n2", 0);
@@ -376,6 +404,36 @@ class AlertEvaluatorTest {
     nodes.get(id).process.isCutOff = false;
     assertThat(pass(30)).isEmpty();
     assertThat(pager).last().asString().contains("had already closed");
+  }
+
+  @Test
+  void shouldCloseAgainAtThePagerAlthoughTheChatHeardLastFromTheMajority() throws Exception {
+    new Node("n1", 0);
+    MemoriesFixture.Node apart = new Node("n2", 0).process;
+    set("pump", Health.DEAD);
+    pass(15);
+    apart.isCutOff = true;
+    apart.isFrozen = true;
+    set("pump", Health.WELL);
+    pass(285);
+    set("valve", Health.DEAD);
+    assertThat(pass(25)).as("the chat's next message must wait").containsExactly("ALERT: valve");
+    assertThat(pager).last().asString().contains("pump", "\"closed\"");
+
+    apart.isFrozen = false;
+    pass(8);
+    assertThat(pager).last().asString().contains("pump").doesNotContain("\"closed\"");
+    apart.isFrozen = true;
+    assertThat(pass(20)).singleElement().asString().startsWith("RESOLVED");
+
+    apart.isFrozen = false;
+    apart.isCutOff = false;
+    pass(30);
+    assertThat(pager)
+        .filteredOn(it -> it.contains("pump"))
+        .last()
+        .asString()
+        .contains("\"closed\"");
   }
 
   @ParameterizedTest
