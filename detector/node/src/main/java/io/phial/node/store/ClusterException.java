@@ -1,7 +1,10 @@
 package io.phial.node.store;
 
+import com.hazelcast.core.OperationTimeoutException;
 import io.phial.common.DurationText;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * A failed cluster operation. Such failures are routine, so there is no stack trace. The message is
@@ -64,7 +67,16 @@ public final class ClusterException extends RuntimeException {
   }
 
   static ClusterException failed(String what, Throwable cause) {
-    return new ClusterException(Reason.FAILED, what + ": " + brief(cause));
+    return new ClusterException(
+        isTimeout(cause) ? Reason.TIMEOUT : Reason.FAILED, what + ": " + brief(cause));
+  }
+
+  static boolean isTimeout(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .anyMatch(
+            it ->
+                it instanceof OperationTimeoutException
+                    || (it instanceof ClusterException own && own.reason == Reason.TIMEOUT));
   }
 
   /** Returns the kind of failure. */

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -122,7 +123,7 @@ public final class HazelcastCluster implements ClusterStore {
         threads
             .timer()
             .scheduleWithFixedDelay(probe::turn, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
-    return FutureAdapters.toCaller(inLife("start", options.startTimeout(), this::open));
+    return FutureAdapters.toCaller(inLife("start", options.startTimeout(), this::openUntilJoined));
   }
 
   /** Queues a step on the lifecycle thread. The future completes with it or times out. */
@@ -280,40 +281,32 @@ public final class HazelcastCluster implements ClusterStore {
     HazelcastSession old = link;
     link = null;
     state = State.AWAY;
-    rejoining = inLife("rejoin", options.startTimeout(), () -> reopen(old));
-    return rejoining;
-  }
-
-  /** Runs on the lifecycle thread. Schedules a retry on failure. */
-  private void reopen(@Nullable HazelcastSession old) {
-    if (old != null) {
-      old.abandon();
-    }
-    try {
-      open();
-    } catch (RuntimeException e) {
-      if (state == State.AWAY) {
-        LOG.warn(
-            "cluster rejoin failed node={}, retrying in {} s: {}",
-            options.nodeId(),
-            REOPEN_SECONDS,
-            ClusterException.brief(e));
-        var unused = threads.timer().schedule(this::reopenLater, REOPEN_SECONDS, TimeUnit.SECONDS);
-      }
-      throw e;
-    }
-  }
-
-  private void reopenLater() {
-    var unused =
+    rejoining =
         inLife(
             "rejoin",
             options.startTimeout(),
             () -> {
-              if (state == State.AWAY && link == null) {
-                reopen(null);
-              }
+              Optional.ofNullable(old).ifPresent(HazelcastSession::abandon);
+              openUntilJoined();
             });
+    return rejoining;
+  }
+
+  /**
+   * Runs on the lifecycle thread. A start fails only for a cause that no new attempt would mend.
+   */
+  private void openUntilJoined() {
+    while (link == null) {
+      try {
+        open();
+      } catch (RuntimeException e) {
+        if (state == State.STOPPED || (state == State.STARTING && !ClusterException.isTimeout(e))) {
+          throw e;
+        }
+        LOG.warn("cannot join the shared store, retrying: {}", ClusterException.brief(e));
+        LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(REOPEN_SECONDS));
+      }
+    }
   }
 
   private void onLost(HazelcastSession lost) {
