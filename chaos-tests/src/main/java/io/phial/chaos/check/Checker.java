@@ -130,14 +130,14 @@ public final class Checker {
 
   private static Map<String, Event> lastEvents(Snapshot snapshot) {
     Map<String, Event> last = new HashMap<>();
-    snapshot.log().stream().sorted(Event.AS_DECIDED).forEach(event -> last.put(event.id(), event));
+    snapshot.log().forEach(event -> last.put(event.id(), event));
     return last;
   }
 
   private void checkEvents() {
     for (Event event : events) {
       if ((event.is(DEAD) || event.is(LEFT)) && !isTrue(event.verdict(), event.atMillis())) {
-        partitionThatHid(event)
+        faultThatHid(event)
             .ifPresentOrElse(it -> checkTakenBack(event, it), () -> checkFalseVerdict(event));
       }
     }
@@ -233,7 +233,7 @@ public final class Checker {
       return limitOfCronMillis(act);
     } else if (timing.isJob() || (act.action() == Action.FAILURE && act.isAcknowledged())) {
       long limit = delays.limitMillis(deadlineMillis(act) + underWayMillis(act));
-      return FinePrint.restartsByWrongClock(history, act)
+      return FinePrint.restartsByWrongClock(history, act, -1)
           .filter(it -> it.beginMillis() <= limit)
           .mapToLong(it -> delays.limitMillis(it.endMillis() + act.step().silenceMillis()))
           .reduce(limit, Math::max);
@@ -328,7 +328,7 @@ public final class Checker {
 
   /** True unless the nodes have acknowledged a later act that ends the verdict of this one. */
   private boolean stillHolds(int index, long fromMillis, long atMillis) {
-    int first = acts.get(index).action() == Action.MOVE ? index : index + 1;
+    int first = acts.get(index).action().isBeating() ? index : index + 1;
     for (Act next : acts.subList(first, acts.size())) {
       // A further start does not extend the time that a run has, and does not undo a failure.
       Action action = acts.get(index).action();
@@ -354,12 +354,17 @@ public final class Checker {
 
   private long deadFrom(Act act) {
     long silenceEndMillis =
-        FinePrint.restartsByWrongClock(history, act)
+        FinePrint.restartsByWrongClock(history, act, 1)
             .mapToLong(Outage::beginMillis)
             .map(at -> Math.max(at, act.beginMillis()))
             .reduce(act.beginMillis() + act.step().silenceMillis(), Math::min);
     return switch (act.action()) {
-      case START, RESUME, ROAM, GROUP -> NEVER;
+      case START, RESUME, GROUP -> NEVER;
+      // It sends nothing else while it waits for a node that does not answer.
+      case ROAM ->
+          isNearFault(act) && act.endMillis() > deadlines.earliestMillis(act)
+              ? deadlines.earliestMillis(act)
+              : NEVER;
       case MOVE -> isLostOnTheWay(act) ? act.beginMillis() + RECONNECT_MILLIS : NEVER;
       case CRASH, HANG -> isCalm(act) ? deadlines.earliestMillis(act) : act.beginMillis();
       case FAILURE -> act.beginMillis();
@@ -432,8 +437,8 @@ public final class Checker {
   }
 
   /**
-   * A node without a view acknowledges a beat on a connection, and then refuses the client. The
-   * goodbye of such a client is acknowledged too, because there is nobody to report.
+   * A node that reaches no owner acknowledges a beat on a connection, and then refuses the client.
+   * The goodbye of such a client is acknowledged too, because there is nobody to report.
    */
   private boolean wasTurnedAway(int index) {
     Act act = acts.get(index);
@@ -444,11 +449,41 @@ public final class Checker {
         && act.step().protocol().isConnected()
         && between(act.beginMillis(), NEVER, e -> true).isEmpty()
         && history.outages(untilMillis - act.step().timing().intervalMillis(), untilMillis).stream()
-            .anyMatch(it -> it.isRestartOfAll() && it.beginMillis() <= act.endMillis());
+            .filter(it -> it.beginMillis() <= act.endMillis())
+            .anyMatch(it -> it.isRestartOfAll() || wasSentAwayAtLast(nextMillis));
+  }
+
+  /** True if a node has ended the connection of the client's last acknowledged beat. */
+  private boolean wasSentAwayAtLast(long untilMillis) {
+    long lastMillis =
+        history.beats(id).stream()
+            .mapToLong(History.Beat::answeredMillis)
+            .filter(at -> at <= untilMillis)
+            .max()
+            .orElse(0);
+    return history.sentAwayMillis(id).stream()
+        .anyMatch(at -> at >= lastMillis && at <= untilMillis);
   }
 
   private Act actAt(long atMillis) {
     return acts.stream().filter(a -> a.beginMillis() <= atMillis).reduce(acts.get(0), (a, b) -> b);
+  }
+
+  /** Returns the fault that kept the client's reports from the judge of a DEAD. */
+  private Optional<Outage> faultThatHid(Event event) {
+    Act act = actAt(event.atMillis());
+    return partitionThatHid(event)
+        .or(
+            () ->
+                FinePrint.hidesOnlyCopy(history, act.endMillis(), event.atMillis())
+                    .filter(it -> event.is(DEAD) && event.isPartial() && mustHold(act)));
+  }
+
+  /** True if the fine print allows a DEAD of the live client to stand at some time in a period. */
+  boolean wasHidden(long fromMillis, long untilMillis) {
+    return between(Long.MIN_VALUE, untilMillis, e -> true).stream()
+        .flatMap(e -> faultThatHid(e).stream())
+        .anyMatch(it -> it.endMillis() + BOUND_MILLIS >= fromMillis);
   }
 
   /**
@@ -505,7 +540,8 @@ public final class Checker {
     long limitMillis = delays.limitMillis(partition.endMillis() + BOUND_MILLIS);
     Act act = actAt(limitMillis);
     if (limitMillis < endMillis
-        && act.action().isBeating()
+        && (act.action().isBeating()
+            || (mustHold(act) && act.action() == Action.QUIET && deadFrom(act) > limitMillis))
         && act.beginMillis() < partition.endMillis()
         && between(death.atMillis(), limitMillis, e -> e.is(ALIVE)).isEmpty()) {
       find(Rule.ACCURACY, "still DEAD at " + seconds(limitMillis) + ", after: " + partition);
@@ -589,7 +625,7 @@ public final class Checker {
       // The closed connection alone would also lead to DEAD, but with another reason.
       since.stream()
           .filter(e -> e.is(DEAD) && !e.reason().contains(Link.FAILURE_REASON))
-          .filter(e -> !isAboutPreviousRun(e, act) && partitionThatHid(e).isEmpty())
+          .filter(e -> !isAboutPreviousRun(e, act) && faultThatHid(e).isEmpty())
           .forEach(e -> find(Rule.STATEMENTS, "DEAD without the client's reason after: " + act));
       if (since.stream().noneMatch(e -> e.is(DEAD)) && !isNearFault(act) && !history.isLossy()) {
         find(Rule.STATEMENTS, "not DEAD before its restart, after: " + act);
@@ -611,6 +647,8 @@ public final class Checker {
                   // The disk that has the DEAD may not be back yet.
                   || history.outages(act.endMillis(), act.endMillis()).stream()
                       .anyMatch(it -> it.is(NodeFault.Kind.ONE_BY_ONE))
+                  || FinePrint.hidesOnlyCopy(history, before.atMillis(), act.endMillis())
+                      .isPresent()
                   || FinePrint.isLostInCrash(history, before)
                   || isConcurrentWithFailure(act)
                   || since.stream().anyMatch(e -> e.is(ALIVE));

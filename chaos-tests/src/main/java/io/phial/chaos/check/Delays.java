@@ -73,6 +73,13 @@ final class Delays {
         .forEach(outage -> periods.add(periodOf(outage)));
     periods.sort(Comparator.comparingLong(Period::beginMillis));
     addCrowds(history);
+    for (Outage outage : history.outages(0, Long.MAX_VALUE)) {
+      if (outage.disruptsNodes() && isCrowdUnheard(outage.healedMillis())) {
+        crowds.add(
+            new Period(
+                outage.healedMillis(), outage.endMillis() + CROWD_MILLIS, CROWD_MILLIS, false));
+      }
+    }
   }
 
   private static Period periodOf(Outage outage) {
@@ -117,6 +124,32 @@ final class Delays {
         first = last - 1;
       }
     }
+  }
+
+  /**
+   * Services also form a crowd if a fault has turned them away, or has held back their verdicts.
+   */
+  private boolean isCrowdUnheard(long atMillis) {
+    List<String> listed =
+        history.ids().stream()
+            .filter(id -> !history.acts(id).get(0).step().timing().isJob())
+            .filter(
+                id ->
+                    history.events(id).stream()
+                        .filter(it -> it.atMillis() < atMillis)
+                        .reduce((a, b) -> b)
+                        .filter(it -> !it.is("DEAD") && !it.is("LEFT"))
+                        .isPresent())
+            .toList();
+    long unheard =
+        listed.stream()
+            .filter(
+                id ->
+                    history.beats(id).stream()
+                        .map(it -> atMillis - it.answeredMillis())
+                        .noneMatch(age -> age > 0 && age <= TOGETHER_MILLIS))
+            .count();
+    return unheard >= CROWD_MIN && 2 * unheard > listed.size();
   }
 
   private static long beating(List<List<Act>> clients, long atMillis) {

@@ -24,6 +24,8 @@ final class Fate {
   private static final Set<Action> ENDS_OF_RUNS =
       Set.of(Action.CRASH, Action.FAILURE, Action.HANG, Action.MOVE);
 
+  private static final String CORRECTION = "the previous verdict came from a node that knew less";
+  private static final long CORRECTION_MILLIS = 10_000;
   private static final long SAMPLE_MILLIS = 1_000;
   private static final String DEAD = "DEAD";
   private static final String LEFT = "LEFT";
@@ -75,12 +77,24 @@ final class Fate {
             events.stream()
                 .skip(i)
                 .filter(event -> !event.is(DEAD))
-                .mapToLong(Event::atMillis)
+                .mapToLong(event -> listedMillis(event, fromMillis))
                 .reduce(nextActMillis(fromMillis), Math::min);
         deaths.add(new Period(knownMillis(events.get(i)), untilMillis));
       }
     }
     return deaths;
+  }
+
+  /**
+   * Returns when a DEAD may have left the list. An owner lists a later state of another node at
+   * once, and corrects the events when the cluster is whole. The client may be SUSPECT again before
+   * that.
+   */
+  private static long listedMillis(Event event, long deadMillis) {
+    if (event.is("SUSPECT")) {
+      return deadMillis;
+    }
+    return event.atMillis() - (event.reason().endsWith(CORRECTION) ? CORRECTION_MILLIS : 0);
   }
 
   /** Returns from when a node that reaches the receivers can know of an event. */
@@ -125,7 +139,8 @@ final class Fate {
   boolean mayHaveFailed(long fromMillis, long untilMillis) {
     long crashes =
         acts.stream()
-            .filter(act -> act.beginMillis() <= untilMillis && ENDS_OF_RUNS.contains(act.action()))
+            .filter(act -> act.beginMillis() <= untilMillis)
+            .filter(act -> ENDS_OF_RUNS.contains(act.action()) || isSlowRoam(act))
             .count();
     // A client also ends its connection when it gives up on a slow node, and in a partition.
     crashes += failovers(untilMillis);
@@ -133,9 +148,16 @@ final class Fate {
     boolean isExpected = acts.get(0).action() == Action.EXPECT;
     return (crashes >= CRASHES_OF_A_LOOP && !isJob())
         || isCutOff(fromMillis, untilMillis)
+        || truth.wasHidden(fromMillis, untilMillis)
         || hasNotSucceededSinceDeath(fromMillis, untilMillis)
         || LongStream.iterate(untilMillis, at -> at >= fromMillis, at -> at - SAMPLE_MILLIS)
             .anyMatch(at -> truth.isTrue(DEAD, at) || (isExpected && truth.isTrue(LEFT, at)));
+  }
+
+  /** The keep-alive of its old connection runs out while the client looks for a node. */
+  private static boolean isSlowRoam(Act act) {
+    return act.action() == Action.ROAM
+        && act.endMillis() - act.beginMillis() > act.step().timing().intervalMillis();
   }
 
   /** Counts how often a client without an incarnation has gone on at another node. */

@@ -2,6 +2,8 @@ package io.phial.chaos.check;
 
 import io.phial.chaos.check.History.Act;
 import io.phial.chaos.check.History.Event;
+import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -39,19 +41,66 @@ final class FinePrint {
   }
 
   /**
-   * Returns the restarts of all nodes, after an act, across which a wall clock has stepped. Only
+   * Returns the restarts of all nodes, after an act, across which the wall clock has stepped. Only
    * that clock measures the time in which no node runs, so the step looks like a longer or shorter
    * outage.
+   *
+   * @param direction 1 for a step forward, over the end of the act's silence; -1 for a step back
    */
-  static Stream<History.Outage> restartsByWrongClock(History history, Act act) {
+  static Stream<History.Outage> restartsByWrongClock(History history, Act act, int direction) {
     return history.outages(act.beginMillis(), Long.MAX_VALUE).stream()
         .filter(History.Outage::isRestartOfAll)
         .filter(
-            restart ->
-                history
-                    .outages(restart.beginMillis() - UNSAVED_MILLIS, restart.endMillis())
-                    .stream()
-                    .anyMatch(it -> it.fault().kind().isOfClock()));
+            restart -> {
+              long fromMillis = restart.beginMillis() - UNSAVED_MILLIS;
+              // The errors of several restarts add up.
+              long stepsMillis =
+                  clockFaults(history, act.beginMillis(), restart)
+                      .mapToLong(it -> Math.abs(it.fault().stepMillis()))
+                      .sum();
+              return clockFaults(history, fromMillis, restart)
+                      .anyMatch(it -> mayStep(it, direction, fromMillis, restart.endMillis()))
+                  && (direction < 0
+                      || history.overMillis() + stepsMillis >= act.step().silenceMillis());
+            });
+  }
+
+  private static Stream<History.Outage> clockFaults(
+      History history, long fromMillis, History.Outage restart) {
+    return history.outages(fromMillis, restart.endMillis()).stream()
+        .filter(it -> it.fault().kind().isOfClock());
+  }
+
+  /** If the clocks of the nodes differ, a node can read another's times with either error. */
+  private static boolean mayStep(
+      History.Outage clock, int direction, long fromMillis, long untilMillis) {
+    boolean isFirstStep = Long.signum(clock.fault().stepMillis()) == direction;
+    return !clock.fault().isOfAllNodes()
+        || (isFirstStep
+            ? clock.beginMillis() >= fromMillis
+            : clock.healedMillis() - UNSAVED_MILLIS <= untilMillis);
+  }
+
+  /**
+   * Returns the fault that has taken a node away while only that node may have had something. While
+   * the store is away, one disk confirms. The others cannot know what is on it until it is back.
+   */
+  static Optional<History.Outage> hidesOnlyCopy(
+      History history, long writtenMillis, long neededMillis) {
+    List<History.Outage> faults = history.outages(writtenMillis, neededMillis);
+    long copiedMillis =
+        faults.stream()
+            .filter(
+                it ->
+                    it.is(NodeFault.Kind.STORE_AWAY)
+                        && it.beginMillis() <= writtenMillis + UNSAVED_MILLIS)
+            .mapToLong(it -> it.healedMillis() + Delays.RETURN_MILLIS)
+            .max()
+            .orElse(Long.MIN_VALUE);
+    return faults.stream()
+        .filter(it -> it.fault().kind().isRestart() && it.endMillis() >= neededMillis)
+        .filter(it -> it.beginMillis() >= writtenMillis && it.beginMillis() <= copiedMillis)
+        .findFirst();
   }
 
   /** Beats get lost during a takeover. Those that a node answers for longer must count. */

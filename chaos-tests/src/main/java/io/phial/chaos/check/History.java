@@ -23,7 +23,6 @@ import java.util.stream.IntStream;
 /** What the clients really did, what happened to the nodes, and what those said. Thread-safe. */
 public final class History {
   private static final long CLOCK_ERROR_MILLIS = 100;
-  private static final long CLOCKS_COMPARED_MILLIS = 3_000;
 
   /**
    * A step that a client has played.
@@ -253,6 +252,7 @@ public final class History {
   private final boolean isLossy;
   private final Map<String, List<Act>> acts = new LinkedHashMap<>();
   private final Map<String, List<Beat>> beats = new HashMap<>();
+  private final Map<String, List<Long>> sentAwayMillis = new HashMap<>();
   private final Map<String, List<Event>> events = new HashMap<>();
   private final Set<String> eventKeys = new HashSet<>();
   private final List<Outage> outages = new ArrayList<>();
@@ -418,6 +418,15 @@ public final class History {
     }
   }
 
+  /** Records that a node has ended a client's connection. */
+  synchronized void sentAway(String id, long atMillis) {
+    sentAwayMillis.computeIfAbsent(id, unused -> new ArrayList<>()).add(atMillis);
+  }
+
+  synchronized List<Long> sentAwayMillis(String id) {
+    return List.copyOf(sentAwayMillis.getOrDefault(id, List.of()));
+  }
+
   synchronized void add(String id, Beat beat) {
     beats.computeIfAbsent(id, unused -> new ArrayList<>()).add(beat);
   }
@@ -470,11 +479,12 @@ public final class History {
         .toList();
   }
 
-  /** A node whose clock is wrong reads the others' over the network, so its time may be early. */
+  /**
+   * A node whose clock was wrong has read the others' over the network, so its time may be early.
+   */
   private Event dated(Event e) {
     boolean isInexact =
-        outages(e.atMillis - CLOCKS_COMPARED_MILLIS, e.atMillis).stream()
-            .anyMatch(outage -> outage.fault().kind().isOfClock());
+        outages(0, e.atMillis).stream().anyMatch(outage -> outage.fault().kind().isOfClock());
     long atMillis = Math.max(e.atMillis, Math.min(e.seenMillis, e.atMillis + CLOCK_ERROR_MILLIS));
     return isInexact
         ? new Event(e.key, e.id, e.verdict, e.isPartial, e.reason, atMillis, e.seenMillis)

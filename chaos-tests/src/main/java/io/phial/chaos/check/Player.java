@@ -153,6 +153,7 @@ final class Player {
 
   private void onSentAway(long linkNumber, int from) {
     if (linkNumber == links && from == node) {
+      history.sentAway(id, backend.nowMillis());
       node = after(from);
       // A node that acknowledges a beat and then refuses the client must not make it spin.
       if (isBeating && awaited == 0 && ++hurried < addresses) {

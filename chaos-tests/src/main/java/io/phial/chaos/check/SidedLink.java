@@ -46,7 +46,14 @@ final class SidedLink implements Link {
       link = backend.link(protocol, sender, this::onSentAway);
     }
     node = target;
-    link.send(target, message, onOutcome);
+    link.send(
+        target,
+        message,
+        outcome -> {
+          if (!isCutOff(target)) {
+            onOutcome.accept(outcome);
+          }
+        });
   }
 
   private void onSentAway(int from) {

@@ -109,10 +109,14 @@ final class SimDatagramLink implements Link {
     }
   }
 
+  /** A registration ends a silence, so that must be announced, and confirmed, after it. */
+  private boolean awaitsRegistration() {
+    return isRegistering && message != null && message.kind() == Kind.QUIET;
+  }
+
   private void transmit() {
     Message sent = message;
-    // A registration would end the silence, so it goes first.
-    if (session != 0 && sent != null && !(isRegistering && sent.kind() == Kind.QUIET)) {
+    if (session != 0 && sent != null && !awaitsRegistration()) {
       Datagram from = new Datagram(session, Tickets.NONE, counter);
       toNode(node, process -> read(process, from, sent));
     }
@@ -161,6 +165,8 @@ final class SimDatagramLink implements Link {
     }
     if (reply == Reply.Status.UNKNOWN) {
       register();
+      return;
+    } else if (awaitsRegistration()) {
       return;
     }
     unanswered = 0;

@@ -95,12 +95,14 @@ final class DatagramLink implements Link {
     }
   }
 
+  /** A registration ends a silence, so that must be announced, and confirmed, after it. */
+  private boolean awaitsRegistration() {
+    return hello != null && message != null && message.kind() == Kind.QUIET;
+  }
+
   private void transmit() {
-    if (session == null || message == null || waiter == null) {
+    if (session == null || message == null || waiter == null || awaitsRegistration()) {
       return;
-    }
-    if (hello != null && message.kind() == Kind.QUIET) {
-      return; // the registration would end the silence, so it goes first
     }
     int number = session.session();
     byte[] datagram =
@@ -148,6 +150,8 @@ final class DatagramLink implements Link {
     }
     if (ack.registerAgain()) {
       register(); // a node that does not know the session has not accepted the message
+      return;
+    } else if (awaitsRegistration()) {
       return;
     }
     unanswered = 0;
