@@ -443,8 +443,14 @@ final class ClientJudge {
       return;
     }
     boolean isQuiet = verdict == Verdict.ALIVE && clients.lastArrivalNanos(row) - nowNanos > 0;
-    if (isQuiet || isJob(row) || clients.timeoutGraceNanos(row) > 0) {
+    if (isQuiet || isJob(row)) {
       // These clients have said when they will be back.
+      return;
+    } else if (clients.timeoutGraceNanos(row) > 0) {
+      // So has this one, but not how long it needs to find the only node that still answers.
+      if (blind.isInMinority() && clients.absence(row).period == null) {
+        clients.absence(row).period = deadlines.detour(nowNanos, clients.intervalNanos(row));
+      }
       return;
     }
     markClosed(row, nowNanos);

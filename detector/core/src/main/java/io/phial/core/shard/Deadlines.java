@@ -160,7 +160,7 @@ final class Deadlines {
   }
 
   /** A client that connects again may first wait for each node that does not answer. */
-  private BlindPeriod detour(long closedNanos, long intervalNanos) {
+  BlindPeriod detour(long closedNanos, long intervalNanos) {
     int nodes = periods.wasInMinorityAfter(closedNanos) ? SILENT_NODES_OF_A_MINORITY : 1;
     long untilNanos = closedNanos + nodes * Math.min(intervalNanos * 3 / 2, ANSWER_NANOS_MAX);
     return new BlindPeriod(

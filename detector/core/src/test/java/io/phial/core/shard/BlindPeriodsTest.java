@@ -377,6 +377,18 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldLetAClientWithAFixedTimeoutTryThemToo() {
+    f.shard.blind().minority(true, f.now);
+    f.pass(SECOND);
+    int row = timeout(10);
+    f.shard.onClosed(row, f.now);
+    f.pass(20 * SECOND);
+    assertThat(f.shard.verdict(row)).isNotEqualTo(DEAD);
+    f.pass(11 * SECOND);
+    assertThat(f.shard.verdict(row)).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldNotProlongTheWaitForAnExpectedClientForACrowd() {
     long fromNanos = f.now;
     fleet(40);
