@@ -66,6 +66,7 @@ public final class BlindPeriods {
   private long lateUntilNanos;
   private long nodeAwayNanos;
   private long minorityNanos;
+  private long rejoinedNanos;
   private long nodeLeftNanos;
   private long tickNanos;
   private long stalledCloseNanos;
@@ -86,6 +87,7 @@ public final class BlindPeriods {
     this.lateUntilNanos = lastEndNanos;
     this.nodeAwayNanos = lastEndNanos;
     this.minorityNanos = lastEndNanos;
+    this.rejoinedNanos = lastEndNanos;
     this.stalledCloseNanos = lastEndNanos;
   }
 
@@ -250,7 +252,12 @@ public final class BlindPeriods {
    * What other nodes have confirmed in this one's place is still missing. Repeat it each second.
    */
   public void onRejoining(long nowNanos) {
-    extend(BlindCause.TAKEOVER, Scope.ALL, nowNanos, nowNanos, SECOND + LATE_NANOS);
+    rejoinedNanos = nowNanos + SECOND + LATE_NANOS;
+    extend(BlindCause.TAKEOVER, Scope.ALL, nowNanos, nowNanos, rejoinedNanos - nowNanos);
+  }
+
+  public boolean isRejoining(long nowNanos) {
+    return rejoinedNanos - nowNanos > 0;
   }
 
   /** Sets whether messages at the MQTT broker go unheard. */

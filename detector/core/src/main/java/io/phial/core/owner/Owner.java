@@ -360,6 +360,10 @@ public final class Owner {
       version(row, nowNanos);
     }
     Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
+    if (reply == Status.UNKNOWN && isStatement(report) && mayLackStates(nowNanos)) {
+      // "No such client" would confirm a goodbye that the state from another node then undoes.
+      reply = Status.NOT_NOW;
+    }
     if (needsDate) {
       date(delivery, reports.rowOf(report.from()), nowNanos);
     }
@@ -635,6 +639,13 @@ public final class Owner {
     if (waiting != null) {
       answer(waiting.delivery, instead == null ? waiting.reply : instead);
     }
+  }
+
+  /**
+   * Whether other nodes may have listed clients in this one's place, and their states are missing.
+   */
+  private boolean mayLackStates(long nowNanos) {
+    return isFenced(nowNanos) || shard.blind().isRejoining(nowNanos);
   }
 
   private boolean mayHaveLostSlots(long nowNanos) {
@@ -1016,7 +1027,11 @@ public final class Owner {
   private boolean replaces(ServiceState state, int row, long nowNanos) {
     ClientRecord stored = state.record();
     long lead = state.version() - version(row, nowNanos);
-    if (lead >= 0) {
+    if (lead > 0 && stored != null && isDeadEvenSo(row, stored, lead, nowNanos)) {
+      shard.versions().onReport(row, ServiceState.clockOf(state.version()));
+      changed.add(state.id());
+      return false;
+    } else if (lead >= 0) {
       return lead > 0 || stored == null;
     }
     ClientRecord own = record(row, nowNanos);
@@ -1029,6 +1044,16 @@ public final class Owner {
       changed.add(state.id());
     }
     return false;
+  }
+
+  /** A later beat refutes no death by silence if its own deadline has passed too. */
+  private boolean isDeadEvenSo(int row, ClientRecord stored, long lead, long nowNanos) {
+    return shard.verdict(row) == Verdict.DEAD
+        && !shard.hasReportedFailure(row)
+        && !stored.isOver()
+        && stored.quietUntilEpochMillis() == 0
+        && stored.spec().equals(shard.spec(row))
+        && shard.isPastDeadline(row, nowNanos - 1_000 * ServiceState.clockOf(lead));
   }
 
   /** Whether a record shows a goodbye or a failure that was sent after a datagram. */

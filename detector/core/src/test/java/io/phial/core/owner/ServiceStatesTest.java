@@ -53,6 +53,28 @@ class ServiceStatesTest {
     assertThat(f.verdict()).isEqualTo(LEFT);
   }
 
+  @ParameterizedTest
+  @CsvSource({"55000, DEAD", "1000, UNKNOWN"})
+  void shouldLetOnlyARecentBeatOfAnotherNodeUndoADeath(long agoMillis, Verdict expected) {
+    f.n3.request(http(udp(1)));
+    ClientRecord alive = f.records.get(ID);
+    f.pass(60_000);
+    f.receive(alive, agoMillis);
+    assertThat(f.verdict()).isEqualTo(expected);
+  }
+
+  @Test
+  void shouldHoldAGoodbyeBackWhileTheStatesOfItsStandInAreMissing() {
+    f.n1.isFrozen = true;
+    f.pass(3_000);
+    f.n1.isFrozen = false;
+    f.n3.request(goodbye());
+    f.pass(1_000);
+    f.receive(record(1, ALIVE), 3_000);
+    f.pass(5_000);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
   @Test
   void shouldNotLetALaterSuspicionUndoAGoodbye() {
     f.n3.request(http(udp(1)));
