@@ -45,7 +45,8 @@ final class FinePrint {
    * that clock measures the time in which no node runs, so the step looks like a longer or shorter
    * outage.
    *
-   * @param direction 1 for a step forward, over the end of the act's silence; -1 for a step back
+   * @param direction 1 for a step forward, over half of the act's silence, from which a job may be
+   *     SUSPECT; -1 for a step back
    */
   static Stream<History.Outage> restartsByWrongClock(History history, Act act, int direction) {
     return history.outages(act.beginMillis(), Long.MAX_VALUE).stream()
@@ -61,7 +62,7 @@ final class FinePrint {
               return clockFaults(history, fromMillis, restart)
                       .anyMatch(it -> mayStep(it, direction, fromMillis, restart.endMillis()))
                   && (direction < 0
-                      || history.overMillis() + stepsMillis >= act.step().silenceMillis());
+                      || history.overMillis() + stepsMillis >= act.step().silenceMillis() / 2);
             });
   }
 
