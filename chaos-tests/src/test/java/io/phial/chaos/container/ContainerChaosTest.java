@@ -88,9 +88,8 @@ class ContainerChaosTest {
     assertEquals("service", pods.client(0, PROGRAM_ID).path("profile").asText());
     docker.pauseContainerCmd(pods.program().getContainerId()).exec();
     try {
-      awaitProgram("SUSPECT");
-
       awaitProgramDead();
+      awaitLogged(PROGRAM_ID, "SUSPECT");
     } finally {
       docker.unpauseContainerCmd(pods.program().getContainerId()).exec();
     }
@@ -150,8 +149,8 @@ class ContainerChaosTest {
   void shouldNoticeAHungNode() throws Exception {
     docker.pauseContainerCmd(nodeId(2)).exec();
     try {
-      awaitNode(2, "UNREACHABLE");
       awaitNode(2, "DEAD");
+      awaitLogged("phial-2", "UNREACHABLE");
     } finally {
       docker.unpauseContainerCmd(nodeId(2)).exec();
     }
@@ -246,6 +245,12 @@ class ContainerChaosTest {
     }
   }
 
+  /** On a slow machine, polling could miss a state that lasts only seconds. */
+  private void awaitLogged(String id, String verdict) throws Exception {
+    await(
+        id + " " + verdict + " in a log", () -> verdicts(verdict).anyMatch(e -> e.id().equals(id)));
+  }
+
   private void awaitProgram(String pattern) throws Exception {
     await("the program " + pattern, () -> pods.programVerdict().matches(pattern));
   }
@@ -278,6 +283,6 @@ class ContainerChaosTest {
     } finally {
       canary.abandon();
     }
-    await("the canary DEAD", () -> verdicts("DEAD").anyMatch(e -> e.id().equals(id)));
+    awaitLogged(id, "DEAD");
   }
 }

@@ -85,8 +85,7 @@ class PublishedPortsTest {
     IntStream.range(0, 3).forEach(this::start);
     awaitJudges(0, 3);
     for (int job = 0; job < 20; job++) {
-      assertThat(ask(2, "PUT", "/v1/clients/job" + job + "/beat?interval=1h&exit=3").has("id"))
-          .isTrue();
+      put(2, "/v1/clients/job" + job + "/beat?interval=1h&exit=3");
     }
 
     Engine.client().killContainerCmd(nodes.get(2).getContainerId()).exec();
@@ -96,7 +95,12 @@ class PublishedPortsTest {
             Poll.until(
                 LIMIT, () -> ask(0, "GET", "/v1/clients?verdict=DEAD").path("total").asInt() == 20))
         .isTrue();
-    assertThat(ask(1, "PUT", "/v1/expectations/db").has("id")).isTrue();
+    put(1, "/v1/expectations/db");
+  }
+
+  /** A node answers 503 if the disks are too slow to confirm. */
+  private void put(int node, String path) throws InterruptedException {
+    assertThat(Poll.until(LIMIT, () -> ask(node, "PUT", path).has("id"))).as(path).isTrue();
   }
 
   private static int port(int node, String setting) {
