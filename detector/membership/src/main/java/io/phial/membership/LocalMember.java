@@ -42,7 +42,7 @@ final class LocalMember implements Membership {
   private final Executor handlers;
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private final Set<CompletableFuture<?>> unanswered = ConcurrentHashMap.newKeySet();
+  private final Set<Consumer<String>> unanswered = ConcurrentHashMap.newKeySet();
 
   private LocalMember(MembershipOptions options, Joiner.Joined gossip) {
     this.options = options;
@@ -77,16 +77,12 @@ final class LocalMember implements Membership {
   private void watch() {
     try {
       if (list.hasStopped(System.nanoTime())) {
-        unanswered.forEach(it -> fail(it, MemberList.STOPPED));
+        unanswered.forEach(fail -> fail.accept(MemberList.STOPPED));
         list.tellIfStopped(System.nanoTime());
       }
     } catch (OutOfMemoryError e) {
       // It would cancel this task, which is needed most when memory is back.
     }
-  }
-
-  private static void fail(CompletableFuture<?> result, String why) {
-    result.completeExceptionally(new IllegalStateException(why));
   }
 
   private static Throwable explain(Throwable failure) {
@@ -191,19 +187,18 @@ final class LocalMember implements Membership {
    */
   private <T> CompletableFuture<T> ask(Consumer<CompletableFuture<T>> request) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    unanswered.add(result);
+    Consumer<String> fail = why -> result.completeExceptionally(new IllegalStateException(why));
+    unanswered.add(fail);
     try {
       if (isClosing.get()) {
-        fail(result, CLOSED);
+        fail.accept(CLOSED);
       } else {
         request.accept(result);
       }
     } catch (RejectedExecutionException e) {
-      fail(result, MemberList.STOPPED);
+      fail.accept(MemberList.STOPPED);
     }
-    return result
-        .whenCompleteAsync((value, failure) -> unanswered.remove(result), NEW_THREAD)
-        .copy();
+    return result.whenCompleteAsync((value, failure) -> unanswered.remove(fail), NEW_THREAD).copy();
   }
 
   @Override
@@ -256,7 +251,7 @@ final class LocalMember implements Membership {
   public CompletableFuture<Void> close() {
     if (isClosing.compareAndSet(false, true)) {
       list.onClosed();
-      unanswered.forEach(it -> fail(it, CLOSED));
+      unanswered.forEach(fail -> fail.accept(CLOSED));
       NEW_THREAD.execute(
           () -> {
             Joiner.tryStep(gossip.loop()::leave);
