@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 
 /** Helpers to configure, query and wait for in-process nodes. */
 public final class NodeFixture {
-  static final int LIMIT_SECONDS = 30;
+  static final int LIMIT_SECONDS = 45;
 
   /** The cluster id entry that accompanies the keys of nodes that share Hazelcast. */
   static final String CLUSTER = "cluster:00112233445566778899aabbccddeeff";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * third-party programs: an HTTP client that follows each response, and an MQTT client whose
  * interval cannot change.
  */
-@Timeout(120)
+@Timeout(300)
 class PaceUnderLoadTest {
   private static final NodeConfig CONFIG =
       config(
@@ -89,7 +89,8 @@ class PaceUnderLoadTest {
       }
       follower.signal("KILL");
       keeper.signal("STOP");
-      untilLast(node, "follower", "DEAD");
+      // The crowd's end postpones this by 15 s, and the load decides how long the interval is.
+      until("a verdict", 180, () -> told(node, "follower").toString().endsWith(" DEAD]"));
       untilLast(node, "keeper", "DEAD");
     }
   }
