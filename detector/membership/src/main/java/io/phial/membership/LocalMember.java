@@ -10,12 +10,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -36,9 +36,10 @@ final class LocalMember implements Membership {
   private final MembershipOptions options;
   private final Joiner.Joined gossip;
   private final MemberList list;
-  private final ScheduledExecutorService ownThread =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> new Thread(task, "phial-membership-handlers"));
+
+  /** For the handlers' own thread. It holds at most one task for each handler. */
+  private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+
   private final Executor handlers;
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -48,7 +49,7 @@ final class LocalMember implements Membership {
     this.options = options;
     this.gossip = gossip;
     this.list = gossip.list();
-    this.handlers = Objects.requireNonNullElse(options.getExecutor(), ownThread);
+    this.handlers = Objects.requireNonNullElse(options.getExecutor(), tasks::add);
   }
 
   /** Always completes the result. Whoever completes it sooner ends the join. */
@@ -60,7 +61,7 @@ final class LocalMember implements Membership {
   private static void start(MembershipOptions options, CompletableFuture<Membership> result) {
     try {
       LocalMember member = new LocalMember(options, new Joiner(options, result::isDone).join());
-      member.startWatch();
+      new Thread(member::serve, "phial-membership-handlers").start();
       if (!result.complete(member)) {
         var unused = member.close();
       }
@@ -69,19 +70,21 @@ final class LocalMember implements Membership {
     }
   }
 
-  private void startWatch() {
-    var unused =
-        ownThread.scheduleWithFixedDelay(this::watch, 0, WATCH_MILLIS, TimeUnit.MILLISECONDS);
-  }
-
-  private void watch() {
-    try {
-      if (list.hasStopped(System.nanoTime())) {
-        unanswered.forEach(fail -> fail.accept(MemberList.STOPPED));
-        list.tellIfStopped(System.nanoTime());
+  /** Runs handlers and watches gossip. A full heap could end an executor's thread for good. */
+  private void serve() {
+    while (!closed.isDone()) {
+      try {
+        Runnable task = tasks.poll(WATCH_MILLIS, TimeUnit.MILLISECONDS);
+        if (task != null) {
+          task.run();
+        }
+        if (list.hasStopped(System.nanoTime())) {
+          unanswered.forEach(fail -> fail.accept(MemberList.STOPPED));
+          list.tellIfStopped(System.nanoTime());
+        }
+      } catch (Error | RuntimeException | InterruptedException e) {
+        // The watch is needed most when memory is back. Only closing ends it.
       }
-    } catch (OutOfMemoryError e) {
-      // It would cancel this task, which is needed most when memory is back.
     }
   }
 
@@ -256,9 +259,9 @@ final class LocalMember implements Membership {
           () -> {
             Joiner.tryStep(gossip.loop()::leave);
             list.cancelHandlers();
-            ownThread.shutdown();
             Joiner.tryStep(gossip.vertx()::close);
             closed.complete(null);
+            tasks.add(() -> {}); // wakes the handlers' thread, so that it ends
           });
     }
     return closed.copy();
