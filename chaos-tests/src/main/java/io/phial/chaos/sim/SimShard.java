@@ -233,6 +233,11 @@ final class SimShard implements Owner.Actions {
   }
 
   @Override
+  public boolean isRejoining() {
+    return process.memory.isRejoining();
+  }
+
+  @Override
   public long clockAt(long nowNanos) {
     return process.clients.memory().clockAt(nowNanos);
   }

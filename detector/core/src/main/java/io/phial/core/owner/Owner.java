@@ -107,6 +107,11 @@ public final class Owner {
       return new BitSet();
     }
 
+    /** Returns whether a node is back in reach, and its states may not have arrived yet. */
+    default boolean isRejoining() {
+      return false;
+    }
+
     /** Returns the logical clock, in microseconds, that belongs to an instant. */
     long clockAt(long nowNanos);
 
@@ -881,9 +886,12 @@ public final class Owner {
     return isLoading;
   }
 
-  /** Returns how many slots this node owns, in all its shards together, or 0 while it loads any. */
+  /**
+   * Returns how many slots this node owns, in all its shards together. Returns 0 while it loads
+   * any, or may lack states: the node that asks cannot know that.
+   */
   public int loadedSlots() {
-    return isLoading ? 0 : listedSlots.length;
+    return isLoading || actions.isRejoining() ? 0 : listedSlots.length;
   }
 
   /** Returns how many plain beats came for a foreign slot or found the queue full. */

@@ -171,6 +171,11 @@ final class ShardHost implements Owner.Actions {
   }
 
   @Override
+  public boolean isRejoining() {
+    return outputs.store().memory().isRejoining();
+  }
+
+  @Override
   public long clockAt(long nowNanos) {
     return outputs.store().memory().clockAt(nowNanos);
   }
