@@ -16,7 +16,7 @@ import java.util.List;
  * @param members {@code host:port} of the members to contact; may include this one
  * @param operationTimeout timeout per operation. To survive the loss of a member that owns the
  *     data, set it above the few seconds that gossip needs to declare a hung node DEAD
- * @param startTimeout timeout for {@code start} and {@code rejoin}
+ * @param startTimeout timeout for each step of a join, and for {@code rejoin}
  */
 public record ClusterOptions(
     String nodeId,

@@ -47,6 +47,7 @@ public final class HazelcastCluster implements ClusterStore {
   private static final long USABLE_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long REOPEN_SECONDS = 3;
   private static final int STOP_SECONDS_MAX = 40;
+  private static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
 
   private enum State {
     NEW,
@@ -123,7 +124,8 @@ public final class HazelcastCluster implements ClusterStore {
         threads
             .timer()
             .scheduleWithFixedDelay(probe::turn, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
-    return FutureAdapters.toCaller(inLife("start", options.startTimeout(), this::openUntilJoined));
+    // Each attempt has its timeouts. Over a slow network, a new process would do no better.
+    return FutureAdapters.toCaller(inLife("start", FOREVER, this::openUntilJoined));
   }
 
   /** Queues a step on the lifecycle thread. The future completes with it or times out. */

@@ -125,8 +125,10 @@ final class HazelcastSession {
             .setClusterPublicHost(options.advertisedAddress())
             .setPort(options.busPort())
             .setConnectTimeout(3_000)
-            .setClusterPingInterval(5_000)
-            .setClusterPingReplyInterval(4_000);
+            .setClusterPingInterval(2_000)
+            // After a missed ping, Vert.x closes only when all is written. TCP may by then wait a
+            // minute between its retries, while a new connection would work at once.
+            .setReadIdleTimeout(5);
     return new VertxOptions()
         .setEventLoopPoolSize(1)
         .setWorkerPoolSize(4)

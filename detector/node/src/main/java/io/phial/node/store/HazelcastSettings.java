@@ -159,7 +159,7 @@ final class HazelcastSettings {
     // Never change this: members with another count cannot join.
     set(config, "hazelcast.partition.count", 31);
     joining(config, options);
-    failures(config, options);
+    failures(config);
     threads(config);
   }
 
@@ -174,13 +174,15 @@ final class HazelcastSettings {
     set(config, "hazelcast.graceful.shutdown.max.wait", 5);
   }
 
-  private static void failures(Config config, ClusterOptions options) {
+  private static void failures(Config config) {
     set(config, "hazelcast.heartbeat.interval.seconds", 1);
     set(config, "hazelcast.max.no.heartbeat.seconds", 30);
     // Despite its name, this is also how often a new master asks each member before it drops that
     // member. With the pause below, members have about 11 s to learn that the old master died.
     set(config, "hazelcast.mastership.claim.timeout.seconds", 120);
-    set(config, "hazelcast.operation.call.timeout.millis", options.operationTimeout().toMillis());
+    // Our operations have their own timeout. A short one here would abort each join over a lossy
+    // network.
+    set(config, "hazelcast.operation.call.timeout.millis", 60_000);
     // How long a write waits for a backup that hangs; it then counts as done.
     set(config, "hazelcast.operation.backup.timeout.millis", 1_000);
     set(config, "hazelcast.invocation.retry.pause.millis", 100);
