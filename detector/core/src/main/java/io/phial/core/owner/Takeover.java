@@ -146,6 +146,7 @@ public final class Takeover {
   private BitSet owned = new BitSet();
   private @Nullable View view;
   private long lastLoad;
+  private long blindAtNanos;
   private long releasedEpoch = -1;
 
   /**
@@ -295,6 +296,13 @@ public final class Takeover {
 
   /** Starts the reads that are due. Call it after each {@link Router#flush}. */
   public void onTick(long nowNanos) {
+    if (!router.isViewOutdated(nowNanos)) {
+      blindAtNanos = nowNanos;
+    } else if (nowNanos - blindAtNanos >= 0) {
+      blindAtNanos = nowNanos + RETRY_NANOS;
+      // This node sends its clients away, and the others take their beats to another owner.
+      eachOwner((owner, now) -> owner.shard().blind().onRejoining(now));
+    }
     if (!outdated.isEmpty() && loads.values().stream().allMatch(load -> load.isFirst)) {
       Load again = new Load((BitSet) outdated.clone(), nowNanos);
       again.isFirst = false;

@@ -263,6 +263,11 @@ public final class Router {
         .orElse(0);
   }
 
+  /** Returns whether other nodes have had a newer view for so long that this one is of no use. */
+  public boolean isViewOutdated(long nowNanos) {
+    return streams.isViewOutdated(nowNanos);
+  }
+
   /** Returns whether {@link #refusal} refuses any slot. */
   public boolean isRefusing(long nowNanos) {
     return view == null

@@ -3,20 +3,25 @@ package io.phial.core.owner;
 import static io.phial.Verdict.ALIVE;
 import static io.phial.Verdict.DEAD;
 import static io.phial.Verdict.SUSPECT;
+import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static io.phial.core.owner.ClusterFixture.goodbye;
+import static io.phial.core.owner.ClusterFixture.http;
+import static io.phial.core.owner.ClusterFixture.id;
 import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.phial.Transport;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.report.Reply;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
+import io.phial.core.spec.ClientSpec;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -61,6 +66,23 @@ class HeldVerdictsTest {
     f.pass(10_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
     assertThat(f.lastEvent().isPartial()).isTrue();
+  }
+
+  @Test
+  void shouldJudgeNobodyWhileItSendsClientsAwayForAnOutdatedView() {
+    f.everySecond(30, () -> f.n1.request(http(udp(1))));
+    Connection other = f.n3.connect(new ClientSpec(id(1), 0, 1, Transport.TCP, SECOND, false));
+    f.adopt(f.view.withEpoch(f.view.epoch() + 1), f.n1);
+    f.everySecond(
+        60,
+        () -> {
+          other.beat();
+          f.n1.request(http(udp(1)));
+        });
+    assertThat(f.n1.router.isRefusing(f.now)).isTrue();
+    assertThat(f.verdicts()).doesNotContain(DEAD);
+    assertThat(f.n1.owner.shard().blindness(f.now))
+        .anyMatch(it -> it.cause() == BlindCause.TAKEOVER);
   }
 
   @Test
