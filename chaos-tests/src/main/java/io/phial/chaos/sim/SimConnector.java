@@ -66,7 +66,7 @@ final class SimConnector {
         loop,
         reply -> {
           // The owner may have missed a message.
-          generation += reply instanceof Reply.Refused ? 1 : 0;
+          generation += reply instanceof Reply.Refused ? Report.BrokerState.LOST_MESSAGE : 0;
         });
   }
 

@@ -266,9 +266,14 @@ public final class BlindPeriods {
     isBrokerAway = value;
   }
 
-  /** Messages at the MQTT broker may have been missed from this instant until now. */
-  public void onBrokerMissed(long fromNanos, long nowNanos) {
-    extend(BlindCause.BROKER_AWAY, Scope.BEHIND_BROKER, fromNanos, nowNanos, backOffNanos());
+  /**
+   * Messages at the MQTT broker may have been missed from this instant until now.
+   *
+   * @param wasAway whether the devices may have lost their connections too
+   */
+  public void onBrokerMissed(long fromNanos, boolean wasAway, long nowNanos) {
+    long returnNanos = wasAway ? backOffNanos() : reconnectNanos;
+    extend(BlindCause.BROKER_AWAY, Scope.BEHIND_BROKER, fromNanos, nowNanos, returnNanos);
   }
 
   /** Says for how long confirmations of the broker's connection have been missing, or 0. */
@@ -327,7 +332,7 @@ public final class BlindPeriods {
       extend(BlindCause.CATCHING_UP, Scope.JOBS, tickNanos, nowNanos, MOVE_NANOS);
     }
     if (isBrokerAway) {
-      onBrokerMissed(tickNanos, nowNanos);
+      onBrokerMissed(tickNanos, true, nowNanos);
     }
     tickNanos = nowNanos;
   }

@@ -245,9 +245,13 @@ public sealed interface Report {
   /**
    * The state of the connection to the MQTT broker.
    *
-   * @param generation changes whenever messages may have been missed
+   * @param generation changes whenever messages may have been missed. Its lower half changes only
+   *     with the connection.
    */
-  record BrokerState(boolean isConnected, long generation) implements ForNode {}
+  record BrokerState(boolean isConnected, long generation) implements ForNode {
+    /** What a message that was lost behind a working connection adds to the generation. */
+    public static final long LOST_MESSAGE = 1L << Integer.SIZE;
+  }
 
   /** A new owner asks a node to reply once it has saved the slots that it lost up to this view. */
   record Handover(long epoch) implements ForNode {}

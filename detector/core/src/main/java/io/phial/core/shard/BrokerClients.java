@@ -76,16 +76,17 @@ public final class BrokerClients {
   /**
    * Records that the connection works. Call it four times a second.
    *
-   * @param newStream a value other than the last one means that messages may have been missed
+   * @param newStream the generation of a {@link io.phial.core.report.Report.BrokerState}
    * @param sentNanos when the node that holds the connection confirmed it
    */
   public void onConnected(long newStream, long sentNanos, long nowNanos) {
     clock.input(nowNanos);
     if (newStream != stream || blind.isBrokerAway()) {
+      boolean hasReconnected = (int) newStream != (int) stream || blind.isBrokerAway();
       stream = newStream;
       blind.brokerAway(false, nowNanos);
       // The last confirmation may have been on its way while the connection broke.
-      blind.onBrokerMissed(confirmedBeforeNanos, nowNanos);
+      blind.onBrokerMissed(confirmedBeforeNanos, hasReconnected, nowNanos);
       missedUntilNanos = nowNanos;
       confirmedNanos = nowNanos;
     } else if (sentNanos - lastSentNanos > GAP_NANOS_MAX) {
@@ -101,7 +102,7 @@ public final class BrokerClients {
   public void onAway(long nowNanos) {
     clock.input(nowNanos);
     if (!blind.isBrokerAway()) {
-      blind.onBrokerMissed(confirmedBeforeNanos, nowNanos);
+      blind.onBrokerMissed(confirmedBeforeNanos, true, nowNanos);
       blind.brokerAway(true, nowNanos);
       for (int row = 0; row < records.rowsBound(); row++) {
         if (records.isInUse(row) && clients.isViaBroker(row) && !judge.verdict(row).isOver()) {

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.Transport;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
+import io.phial.core.report.Report.BrokerState;
 import io.phial.core.saved.ClientRecordCodec;
 import io.phial.core.saved.Evidence;
 import io.phial.core.spec.ClientSpec;
@@ -122,6 +123,16 @@ class BrokerClientsTest {
     f.pass(12 * SECOND);
     publish(row, 5, 1);
     assertThat(f.published("plug")).containsExactly(ALIVE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, BrokerState.LOST_MESSAGE})
+  void shouldWaitForDevicesToReconnectOnlyIfTheConnectionBroke(long change) {
+    int row = f.register(spec(1));
+    publish(row, 60, 1);
+    stream += change;
+    connected(12);
+    assertThat(f.shard.verdict(row) == DEAD).isEqualTo(change == BrokerState.LOST_MESSAGE);
   }
 
   @Test

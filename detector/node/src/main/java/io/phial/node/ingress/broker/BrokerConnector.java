@@ -320,7 +320,7 @@ public final class BrokerConnector {
 
   private void onMissed() {
     counters.dropped.increment();
-    generation.incrementAndGet();
+    generation.addAndGet(Report.BrokerState.LOST_MESSAGE);
   }
 
   private void broadcastState() {
