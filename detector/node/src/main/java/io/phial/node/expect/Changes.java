@@ -4,7 +4,6 @@ import io.phial.common.Nanos;
 import io.phial.core.memory.Row;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.NotKeptException;
-import io.phial.node.memory.Peers;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -68,11 +67,9 @@ public final class Changes {
       return Future.failedFuture(new NotKeptException("too many changes are waiting"));
     }
     long endNanos = memory.loop().nowNanos() + BEGIN_NANOS_MAX;
-    Future<?> read = memory.readMajority();
     List<Row> rows = new ArrayList<>();
-    return (quorum == Memory.Quorum.MAJORITY
-            ? read
-            : memory.loop().within(Peers.TIMEOUT_MILLIS, read).otherwiseEmpty())
+    return memory
+        .read(quorum)
         .compose(current -> memory.loop().call(() -> begin(() -> edit.apply(rows), endNanos)))
         .compose(result -> memory.keep(rows, quorum).map(result))
         .andThen(done -> leave(author.granted));

@@ -240,7 +240,7 @@ public final class Expectations {
     }
     return memory.mayLackCluster()
         ? Future.failedFuture(new NotKeptException("this node has not found its cluster yet"))
-        : memory.readMajority();
+        : memory.read(Memory.Quorum.MAJORITY);
   }
 
   /** Returns whether this node has not compared its facts with a majority since it started. */

@@ -548,13 +548,18 @@ public final class Memory {
   }
 
   /**
-   * Completes when this node has the facts of a majority, and so every change that a majority has
-   * acknowledged. Fails with {@link NotKeptException} otherwise.
+   * Fetches the facts and the clocks of a majority, so that a change comes after all that a
+   * majority has acknowledged. Fails with {@link NotKeptException} while this node starts, or if
+   * the quorum needs a majority and none answers.
    */
-  public Future<Void> readMajority() {
-    return startNanos == null
-        ? Future.failedFuture(new NotKeptException("this node is starting"))
-        : loop.call(this::askUntilMajority);
+  public Future<Void> read(Quorum quorum) {
+    if (startNanos == null) {
+      return Future.failedFuture(new NotKeptException("this node is starting"));
+    }
+    Future<Void> read = loop.call(this::askUntilMajority);
+    return quorum == Quorum.MAJORITY
+        ? read
+        : loop.within(Peers.TIMEOUT_MILLIS, read).otherwiseEmpty();
   }
 
   private Future<Void> askUntilMajority() {

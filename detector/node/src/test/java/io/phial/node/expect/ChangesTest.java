@@ -11,6 +11,16 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ChangesTest {
+  /** Its clock may be behind the cluster's, so the mute would lose to an earlier removal. */
+  @Test
+  void shouldRefuseAMuteAtANodeThatHasNotJoinedYet() {
+    MemoriesFixture memories = new MemoriesFixture();
+    Mutes mutes = new Mutes(memories.node("n1").memory);
+    var mute = new Mutes.Mute("db", Long.MAX_VALUE, "", "ada");
+    assertThatThrownBy(() -> memories.await(mutes.put(mute, new Author("ada", List.of("*")))))
+        .hasMessageContaining("this node is starting");
+  }
+
   @Test
   void shouldNotBeginAChangeWhoseCallerHasBeenToldToTryAgain() {
     MemoriesFixture memories = new MemoriesFixture();

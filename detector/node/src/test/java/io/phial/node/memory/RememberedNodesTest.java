@@ -30,7 +30,7 @@ class RememberedNodesTest {
   void shouldNotOutvoteTheOnlyNodeWithTheLatestFacts() {
     for (Node node : returned) {
       assertThat(node.memory.nodes().isCaughtUp()).isFalse();
-      assertThatThrownBy(() -> f.await(node.memory.readMajority()))
+      assertThatThrownBy(() -> f.await(node.memory.read(Memory.Quorum.MAJORITY)))
           .hasMessageContaining("if n3 will not return");
     }
   }
@@ -46,14 +46,15 @@ class RememberedNodesTest {
     f.pass(5_000);
     for (Node node : returned) {
       assertThat(node.memory.nodes().ids()).containsExactly("n1", "n2");
-      f.await(node.memory.readMajority());
+      f.await(node.memory.read(Memory.Quorum.MAJORITY));
     }
   }
 
   @Test
   void shouldNotOutvoteThatNodeWithTheHelpOfAnEmptyDisk() {
     Node empty = startEmptyAndCutOff();
-    assertThatThrownBy(() -> f.await(empty.memory.readMajority())).hasMessageContaining("new disk");
+    assertThatThrownBy(() -> f.await(empty.memory.read(Memory.Quorum.MAJORITY)))
+        .hasMessageContaining("new disk");
 
     empty.isCutOff = false;
     f.pass(5_000);
