@@ -172,7 +172,13 @@ public final class Checker {
         && between(fromMillis, untilMillis + CROSSING_MILLIS, isOver).isEmpty()
         && !isTrue(DEAD, untilMillis)
         && !isTrue(LEFT, untilMillis)
-        && !FinePrint.isLostInCrash(history, last);
+        && !FinePrint.isLostInCrash(history, last)
+        && FinePrint.hidesOnlyCopy(
+                history,
+                last.atMillis(),
+                untilMillis,
+                kind -> kind.isRestart() || kind == NodeFault.Kind.FREEZE)
+            .isEmpty();
   }
 
   /** True if the client must not count for its group at any time in a period. */

@@ -4,11 +4,14 @@ import io.phial.chaos.check.History.Act;
 import io.phial.chaos.check.History.Event;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
  * The only loss that the promises allow: a plain beat confirms nothing, so a crash can lose the
- * last two seconds of new services and of verdicts. With a failing disk it can be more.
+ * last two seconds of new services and of verdicts. With a failing disk, or while another node is
+ * away, it can be more.
  */
 final class FinePrint {
   private static final long UNSAVED_MILLIS = 2_000;
@@ -31,13 +34,29 @@ final class FinePrint {
    * @param untilMillis when the service next started, or the end of the run
    */
   static boolean isLostInCrash(History history, String id, Act start, Act end, long untilMillis) {
-    return crashesAfter(history, start.beginMillis(), start.endMillis())
-            .filter(crash -> !hasKeptBeating(history, id, crash.atMillis(), end.beginMillis()))
-            .flatMap(crash -> history.outages(crash.atMillis(), crash.atMillis()).stream())
+    return LongStream.concat(
+                crashesAfter(history, start.beginMillis(), start.endMillis())
+                    .mapToLong(History.Crash::atMillis),
+                wasLostOnItsWay(history, start)
+                    ? LongStream.of(start.endMillis())
+                    : LongStream.of())
+            .filter(atMillis -> !hasKeptBeating(history, id, atMillis, end.beginMillis()))
+            .mapToObj(atMillis -> history.outages(atMillis, atMillis))
+            .flatMap(List::stream)
             .anyMatch(it -> end.beginMillis() <= it.endMillis() + Delays.RETURN_MILLIS)
         && history.events(id).stream()
             .filter(it -> it.atMillis() >= start.beginMillis() && it.atMillis() < untilMillis)
             .allMatch(it -> isLostInCrash(history, it));
+  }
+
+  /** True if the owner may have been away at a start, and the node that kept it went down too. */
+  private static boolean wasLostOnItsWay(History history, Act start) {
+    return history.outages(start.beginMillis(), start.endMillis()).stream()
+        .filter(away -> away.fault().kind().disruptsNodes() && !away.fault().hits(start.node()))
+        .filter(away -> away.healedMillis() > start.beginMillis())
+        .flatMap(away -> history.outages(start.endMillis(), away.healedMillis()).stream())
+        .filter(down -> down.fault().kind().isRestart() && down.fault().hits(start.node()))
+        .anyMatch(down -> down.healedMillis() > start.endMillis());
   }
 
   /**
@@ -88,6 +107,12 @@ final class FinePrint {
    */
   static Optional<History.Outage> hidesOnlyCopy(
       History history, long writtenMillis, long neededMillis) {
+    return hidesOnlyCopy(history, writtenMillis, neededMillis, NodeFault.Kind::isRestart);
+  }
+
+  /** As above, for the kinds of faults that count as taking a node away. */
+  static Optional<History.Outage> hidesOnlyCopy(
+      History history, long writtenMillis, long neededMillis, Predicate<NodeFault.Kind> isAway) {
     List<History.Outage> faults = history.outages(writtenMillis, neededMillis);
     long copiedMillis =
         faults.stream()
@@ -99,7 +124,7 @@ final class FinePrint {
             .max()
             .orElse(Long.MIN_VALUE);
     return faults.stream()
-        .filter(it -> it.fault().kind().isRestart() && it.endMillis() >= neededMillis)
+        .filter(it -> isAway.test(it.fault().kind()) && it.endMillis() >= neededMillis)
         .filter(it -> it.beginMillis() >= writtenMillis && it.beginMillis() <= copiedMillis)
         .findFirst();
   }
