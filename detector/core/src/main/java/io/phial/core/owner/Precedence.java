@@ -175,10 +175,17 @@ final class Precedence {
     return nowNanos - delivery.earliestNanos() - LATE_NANOS > silenceNanos;
   }
 
-  /** Returns the time since a client's last statement, or -1 if it made none lately. */
+  /**
+   * Returns the time since a client's last statement, or -1 if it made none lately. A start that
+   * has waited counts from when it may have been sent, so it loses to a result at another node.
+   */
   long statementAgeNanos(String id, long nowNanos) {
     Entry entry = entries.get(id);
-    return entry != null && entry.gravity != null ? Math.max(0, nowNanos - entry.atNanos) : -1;
+    if (entry == null || entry.gravity == null) {
+      return -1;
+    }
+    long atNanos = entry.gravity == Gravity.START ? entry.earliestNanos : entry.atNanos;
+    return Math.max(0, nowNanos - atNanos);
   }
 
   /** Whether this is the last statement that a client's owner has accepted. */

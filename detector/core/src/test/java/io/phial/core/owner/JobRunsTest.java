@@ -12,6 +12,7 @@ import static io.phial.core.report.Report.Run.Step.LOG;
 import static io.phial.core.report.Report.Run.Step.START;
 import static io.phial.core.report.Report.Run.Step.SUCCESS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.phial.Verdict;
 import io.phial.core.report.Caller;
@@ -188,6 +189,18 @@ class JobRunsTest {
       assertThat(f.n3.request(end, f.now - stallNanos)).containsExactly(Reply.APPLIED);
     }
     assertThat(f.lastEvent().change().reason()).endsWith("disk full");
+  }
+
+  /** That date orders the job's facts, so another node's result from the stall wins. */
+  @ParameterizedTest
+  @CsvSource({"START, 3000", "SUCCESS, 0"})
+  void shouldDateOnlyAStartByTheBeginningOfItsStall(Report.Run.Step step, long ageMillis) {
+    send(SUCCESS);
+    f.pass(10_000);
+    long nowMillis = f.n1.epochMillisAt(f.now);
+    f.n1.request(run(step), 3_000_000_000L);
+
+    assertThat(nowMillis - f.jobs.get(ID).statedEpochMillis()).isCloseTo(ageMillis, within(50L));
   }
 
   @Test
