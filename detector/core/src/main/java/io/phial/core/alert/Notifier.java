@@ -438,9 +438,18 @@ public final class Notifier {
     return !alert.isOpen() && before != null && before.news() == News.CLOSED;
   }
 
-  /** Returns a copy of what the receiver has accepted. */
+  /**
+   * Returns a copy of what the receiver has accepted. It may also have heard of a doubtful alert
+   * that is being sent. If this node fails now, the next one must not drop that in silence.
+   */
   public State state() {
-    return new State(Map.copyOf(told), notBeforeMillis, acceptedAtMillis);
+    Map<Long, Told> heard = new HashMap<>(told);
+    for (Notice notice : sending == null || hasFailed ? List.<Notice>of() : sending) {
+      if (notice.news == News.OPENED && notice.alert.basis() != Basis.CONFIRMED) {
+        heard.put(episode(notice.alert), new Told(News.MUTED, 0, 0));
+      }
+    }
+    return new State(Map.copyOf(heard), notBeforeMillis, acceptedAtMillis);
   }
 
   private void remember(News news, Alert alert, long atMillis) {
