@@ -161,10 +161,10 @@ final class AlertRules {
     }
   }
 
-  /** True for a group that no majority may be left to count, while an alert says so. */
+  /** True for a group that no majority may lately have counted, while an alert says so. */
   private boolean isUncounted(String id, long atMillis) {
     return history.groups().contains(id)
-        && history.outages(atMillis, atMillis).stream()
+        && history.outages(atMillis - reader.boundMillis, atMillis).stream()
             .anyMatch(it -> it.extent() != History.Extent.SINGLE)
         && !openAt(atMillis, notice -> notice.kind() == Kind.BLIND && !isAboutBroker(notice))
             .isEmpty();

@@ -623,7 +623,7 @@ public final class Checker {
       since.stream()
           // A minority cannot confirm a goodbye, so the client connects again to repeat it.
           .dropWhile(e -> !e.is(LEFT) || (e.isPartial() && isByMinority(e)))
-          .filter(e -> !e.is(LEFT) && !e.isPartial())
+          .filter(e -> !e.is(LEFT) && !e.isPartial() && partitionThatHid(e).isEmpty())
           .forEach(e -> find(Rule.STATEMENTS, e.verdict() + " again after: " + act));
     } else if (isJob()) {
       checkResult(act, since);

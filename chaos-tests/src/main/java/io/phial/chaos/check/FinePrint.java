@@ -34,9 +34,17 @@ final class FinePrint {
    * @param untilMillis when the service next started, or the end of the run
    */
   static boolean isLostInCrash(History history, String id, Act start, Act end, long untilMillis) {
+    List<Event> events =
+        history.events(id).stream()
+            .filter(it -> it.atMillis() >= start.beginMillis() && it.atMillis() < untilMillis)
+            .toList();
+    // A running service that a crash has taken is new again at its next beat.
+    Stream<History.Crash> crashes =
+        Stream.concat(
+            crashesAfter(history, start.beginMillis(), start.endMillis()),
+            events.stream().flatMap(it -> crashesAfter(history, it.atMillis(), it.atMillis())));
     return LongStream.concat(
-                crashesAfter(history, start.beginMillis(), start.endMillis())
-                    .mapToLong(History.Crash::atMillis),
+                crashes.mapToLong(History.Crash::atMillis),
                 wasLostOnItsWay(history, start)
                     ? LongStream.of(start.endMillis())
                     : LongStream.of())
@@ -44,9 +52,7 @@ final class FinePrint {
             .mapToObj(atMillis -> history.outages(atMillis, atMillis))
             .flatMap(List::stream)
             .anyMatch(it -> end.beginMillis() <= it.endMillis() + Delays.RETURN_MILLIS)
-        && history.events(id).stream()
-            .filter(it -> it.atMillis() >= start.beginMillis() && it.atMillis() < untilMillis)
-            .allMatch(it -> isLostInCrash(history, it));
+        && events.stream().allMatch(it -> isLostInCrash(history, it));
   }
 
   /** True if the owner may have been away at a start, and the node that kept it went down too. */
