@@ -41,7 +41,9 @@ class SimCheckTest {
             + "--seeds 6 --faults kill,freeze,stop,join,cut,loss,store-away,empty-disk,old-disk,full-disk,shrink,wrong-clock,broker-away,broker-down,broker-flaps",
         ONE_AT_A_TIME + "--seeds 5 --faults pauses",
         "--seeds 10 --nodes 3 --overlap 1 --clients steady,jobs,operators --gap 4s --faults partition,kill-all,stop-all,one-by-one,clock",
-        "--seed 333",
+        "--seed 333", // a count just after a node has returned
+        "--seed 1441", // an alert that was sent just before a crash
+        "--seed 1479", // an announced silence, a step of all clocks and a takeover
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"
       })

@@ -842,7 +842,8 @@ public final class Owner {
               }
             });
     Map<Integer, byte[]> encoded = new TreeMap<>();
-    timings.forEach((slot, own) -> encoded.put(slot, Timing.encode(own)));
+    timings.forEach(
+        (slot, own) -> encoded.put(slot, Timing.encode(own, epochMillis - clock / 1_000)));
     actions.saveTimings(encoded);
     return timings.keySet().stream().collect(BitSet::new, BitSet::set, BitSet::or);
   }
@@ -858,7 +859,7 @@ public final class Owner {
     if (ageNanos < 0) {
       return record;
     }
-    if (record.verdict() == Verdict.ALIVE) {
+    if (record.verdict() == Verdict.ALIVE && !record.spec().isJob()) {
       // A copy of the statement may still reach the next owner, and must not undo a later beat.
       ageNanos = Math.min(ageNanos, shard.silenceNanos(row, nowNanos));
     }

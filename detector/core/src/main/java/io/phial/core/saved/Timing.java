@@ -7,6 +7,7 @@ import static io.phial.common.WirePrimitives.writeNumber;
 import io.phial.Verdict;
 import io.phial.common.MalformedFrameException;
 import io.phial.common.WirePrimitives;
+import io.phial.core.memory.MajorityClock;
 import io.phial.core.placement.Slots;
 import io.phial.core.spec.ClientSpec;
 import io.phial.phi.PhiModel;
@@ -15,6 +16,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the plain beats of a running service have added to its {@link ServiceState}. The timings of
@@ -88,9 +91,14 @@ public record Timing(
         ClientRecord.NO_LOG);
   }
 
-  /** Encodes the timings of a slot, each with its parts in their order. */
-  public static byte[] encode(List<Timing> timings) {
-    ByteBuffer out = ByteBuffer.allocate(timings.size() * BYTES_MAX);
+  /**
+   * Encodes the timings of a slot, each with its parts in their order.
+   *
+   * @param offsetMillis how far the wall clock is ahead of the logical one
+   */
+  public static byte[] encode(List<Timing> timings, long offsetMillis) {
+    ByteBuffer out = ByteBuffer.allocate(Long.BYTES + timings.size() * BYTES_MAX);
+    out.putLong(offsetMillis);
     for (Timing one : timings) {
       out.putLong(one.idHash).putLong(one.version).putInt(one.session).putChar((char) one.sequence);
       writeNumber(Math.max(0, one.lastSeenEpochMillis), out);
@@ -103,19 +111,30 @@ public record Timing(
     return Arrays.copyOf(out.array(), out.position());
   }
 
-  /** Decodes the timings of a slot. If they are malformed, they count as lost. */
-  public static List<Timing> decode(byte[] bytes) {
+  /**
+   * Decodes the timings of a slot. If they are malformed, they count as lost.
+   *
+   * @param offsetMillis as for {@link #encode}, or null if the logical clock may have stood still
+   *     since. Otherwise it never falls behind, so a larger offset shows that the wall clock has
+   *     stepped forward, and the times move with it.
+   */
+  public static List<Timing> decode(byte[] bytes, @Nullable Long offsetMillis) {
     List<Timing> timings = new ArrayList<>();
     try {
-      for (ByteBuffer in = ByteBuffer.wrap(bytes); in.hasRemaining(); ) {
+      ByteBuffer in = ByteBuffer.wrap(bytes);
+      long writtenMillis = in.getLong();
+      long grownMillis = offsetMillis == null ? 0 : offsetMillis - writtenMillis;
+      long stepMillis = grownMillis > MajorityClock.APART_MILLIS_MAX ? grownMillis : 0;
+      LongUnaryOperator moved = millis -> millis == 0 ? 0 : Math.max(0, millis + stepMillis);
+      while (in.hasRemaining()) {
         timings.add(
             new Timing(
                 in.getLong(),
                 in.getLong(),
                 in.getInt(),
                 in.getChar(),
-                readNumber(in, Long.MAX_VALUE),
-                readNumber(in, Long.MAX_VALUE),
+                moved.applyAsLong(readNumber(in, Long.MAX_VALUE)),
+                moved.applyAsLong(readNumber(in, Long.MAX_VALUE)),
                 readNumber(in, Long.MAX_VALUE / 16 / MILLI),
                 readNumber(in, Long.MAX_VALUE),
                 in.get() != 0,

@@ -363,7 +363,7 @@ final class ClusterFixture {
     Map<Long, Timing> byId = new HashMap<>();
     timings
         .values()
-        .forEach(bytes -> Timing.decode(bytes).forEach(it -> byId.put(it.idHash(), it)));
+        .forEach(bytes -> Timing.decode(bytes, null).forEach(it -> byId.put(it.idHash(), it)));
     return new Takeover.Page(
         slots, records.keySet().stream().map(states::get).toList(), byId, doAllAnswer);
   }

@@ -160,7 +160,7 @@ class ServiceStatesTest {
   void shouldSaveOnlyTheTimingOfPlainBeats() {
     f.everySecond(30, () -> f.n3.request(http(udp(0))));
     assertThat(f.n1.saves).isOne();
-    assertThat(Timing.decode(f.timings.get(Slots.slotOf(ID))))
+    assertThat(Timing.decode(f.timings.get(Slots.slotOf(ID)), null))
         .singleElement()
         .matches(it -> f.n1.epochMillisAt(f.now) - it.lastSeenEpochMillis() < 12_000);
   }

@@ -273,7 +273,7 @@ public final class ClientStore {
                             new Takeover.Page(
                                 covered,
                                 states,
-                                merge(covered, read.list()),
+                                merge(covered, read.list(), hasCompared),
                                 hasCompared && page.isComplete());
                         takeover.run((it, now) -> it.onServices(load, services));
                         return true;
@@ -282,13 +282,17 @@ public final class ClientStore {
             });
   }
 
-  private static Map<Long, Timing> merge(BitSet slots, List<Map<Integer, byte[]>> copies) {
+  /** Takes the copy of the disk and then that of the store, which outlasts no restart of all. */
+  private Map<Long, Timing> merge(
+      BitSet slots, List<Map<Integer, byte[]>> copies, boolean hasCompared) {
     Map<Long, Timing> latest = new HashMap<>();
-    for (Map<Integer, byte[]> copy : copies) {
+    for (int i = 0; i < copies.size(); i++) {
+      Long offsetMillis =
+          i > 0 && hasCompared ? memory.epochMillis() - memory.clock() / 1_000 : null;
       slots.stream()
-          .mapToObj(copy::get)
+          .mapToObj(copies.get(i)::get)
           .filter(Objects::nonNull)
-          .flatMap(bytes -> Timing.decode(bytes).stream())
+          .flatMap(bytes -> Timing.decode(bytes, offsetMillis).stream())
           .forEach(one -> latest.merge(one.idHash(), one, Timing::merge));
     }
     return latest;

@@ -49,7 +49,8 @@ class StoredBytesFuzzTest {
     List<byte[]> valid = List.of(ClientRecordCodec.encode(RECORD));
     Fuzz.check(
         new Fuzz(seed).bytes(valid), ClientRecordCodec::decode, MalformedRecordException.class);
-    Timing.decode(new Fuzz(seed).bytes(List.of(Timing.encode(List.of(Timing.of(RECORD, 4))))));
+    byte[] timings = Timing.encode(List.of(Timing.of(RECORD, 4)), 0);
+    Timing.decode(new Fuzz(seed).bytes(List.of(timings)), 0L);
   }
 
   @Property(tries = 2_000)
