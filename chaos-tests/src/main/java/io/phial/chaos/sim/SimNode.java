@@ -4,7 +4,6 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.Endpoint;
-import io.phial.membership.gossip.FrameSizes;
 import io.phial.membership.gossip.GossipActions;
 import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;

@@ -124,7 +124,6 @@ public final class Main {
     commands.put("keygen", KeygenCommand::new);
     commands.put("token", TokenCommand::new);
     commands.put("revoke", RevokeCommand::new);
-    commands.put("plan", PlanCommand::new);
     commands.put(
         "completion", () -> new CompletionCommand(() -> commandLine(environment, factory)));
     return commands;

@@ -2,8 +2,6 @@ package io.phial.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.membership.wire.KeyRing;
 import io.phial.node.config.ConfigLoader;
 import java.nio.file.Files;
@@ -14,8 +12,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code phial keygen} and {@code phial plan}. */
-class KeysAndPlanTest {
+/** {@code phial keygen}. */
+class KeygenTest {
   @TempDir Path folder;
 
   private final CommandLineFixture phial = new CommandLineFixture();
@@ -80,41 +78,6 @@ class KeysAndPlanTest {
       CommandLineFixture asked = new CommandLineFixture();
       assertThat(asked.run("keygen", wrong.get(0), wrong.get(1))).isEqualTo(2);
       assertThat(asked.err.toString()).contains(wrong.get(0) + " must be");
-    }
-  }
-
-  @Test
-  void shouldPlan() throws Exception {
-    assertThat(phial.run("plan", "--nodes", "50", "--interval", "500ms", "--loss", "1%")).isZero();
-    assertThat(phial.out.toString().lines())
-        .hasSize(6)
-        .anyMatch(line -> line.matches("a hung node is UNREACHABLE after +[0-9.]+m?s"))
-        .anyMatch(line -> line.matches("a hung node is DEAD after +[0-9.]+m?s"))
-        .anyMatch(line -> line.startsWith("brief false suspicions per year"))
-        .anyMatch(line -> line.matches("false UNREACHABLE per year, at most +0[.][0-9]+"))
-        .anyMatch(line -> line.matches("bytes per second per node +[0-9]+"));
-    CommandLineFixture json = new CommandLineFixture();
-    json.run("plan", "--nodes=50", "--interval=500ms", "--loss=0.01", "-o=json");
-    JsonNode plan = new ObjectMapper().readTree(json.out.toString());
-    assertThat(plan.at("/nodes").asInt()).isEqualTo(50);
-    assertThat(plan.at("/loss").asDouble()).isEqualTo(0.01);
-    assertThat(plan.at("/unreachableMs").asDouble()).isBetween(500.0, 3000.0);
-    assertThat(plan.at("/deadMs").asDouble()).isGreaterThan(plan.at("/unreachableMs").asDouble());
-    CommandLineFixture two = new CommandLineFixture();
-    two.run("plan", "--nodes=2", "-o=json");
-    assertThat(new ObjectMapper().readTree(two.out.toString()).at("/deadMs").isNull()).isTrue();
-  }
-
-  @Test
-  void shouldRefusePlansOutOfBounds() {
-    for (String wrong : List.of("--nodes=1", "--loss=51%", "--loss=x", "--interval=1")) {
-      CommandLineFixture asked = new CommandLineFixture();
-      String[] args =
-          wrong.startsWith("--nodes")
-              ? new String[] {"plan", wrong}
-              : new String[] {"plan", "--nodes=5", wrong};
-      assertThat(asked.run(args)).as(wrong).isEqualTo(2);
-      assertThat(asked.err.toString()).contains("must be");
     }
   }
 }
