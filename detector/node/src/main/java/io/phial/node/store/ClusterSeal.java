@@ -110,10 +110,10 @@ final class ClusterSeal {
   View view(byte[] packed) {
     try {
       byte[] bytes = unpack(HazelcastSettings.VIEW_MAP, HazelcastSettings.VIEW_KEY, packed);
-      View read = SharedValueDecoder.decodeView(bytes);
+      View read = ViewCodec.decode(bytes);
       lastView = read;
       return read;
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException | MalformedFrameException e) {
       malformed(e);
       View last = lastView;
       if (last != null && last.epoch() == VersionedBytes.version(packed)) {
@@ -123,7 +123,7 @@ final class ClusterSeal {
     }
   }
 
-  private void malformed(IllegalArgumentException cause) {
+  private void malformed(Exception cause) {
     meters.recordsMalformed.increment();
     if (cause.getCause() instanceof MalformedFrameException && !warned.getAndSet(true)) {
       LOG.warn(

@@ -108,7 +108,7 @@ public final class HazelcastCluster implements ClusterStore {
     this.probe =
         new StoreProbe(
             operations, this::joined, threads.scan(), () -> renewed("bus registration lost"));
-    this.renewal = new ValueResealer(seal, options, meters, threads, this::joined);
+    this.renewal = new ValueResealer(seal, meters, threads, this::joined);
     meters.gauge("members", this::members);
     meters.gauge("usable", () -> isUsable() ? 1 : 0);
   }

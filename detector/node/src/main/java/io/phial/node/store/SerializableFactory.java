@@ -11,7 +11,7 @@ final class SerializableFactory implements DataSerializableFactory {
   static final int FACTORY = 0x50484941;
   static final int VIEW_SWAP = 1;
   static final int MERGE_POLICY = 3;
-  static final int VALUE_SWAP = 4;
+
   static final int VIEW_EPOCH = 5;
 
   /** An object that this factory creates. */
@@ -28,9 +28,9 @@ final class SerializableFactory implements DataSerializableFactory {
     return switch (typeId) {
       case VIEW_SWAP -> new ViewCompareAndSet();
       case MERGE_POLICY -> new HigherVersionMergePolicy();
-      case VALUE_SWAP -> new ResealEntryProcessor();
+
       case VIEW_EPOCH -> new ViewEpochReader();
-      default -> throw new IllegalArgumentException("typeId must be 1, 3, 4 or 5, was " + typeId);
+      default -> throw new IllegalArgumentException("typeId must be 1, 3 or 5, was " + typeId);
     };
   }
 }

@@ -2,11 +2,10 @@ package io.phial.node.store;
 
 import com.hazelcast.map.IMap;
 import io.phial.membership.wire.KeyRing;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +29,7 @@ final class ValueResealer {
 
   private final ClusterSeal seal;
   private final ClusterThreads threads;
-  private final long timeoutMillis;
+
   private final Supplier<@Nullable HazelcastSession> joined;
   private @Nullable HazelcastSession life;
   private volatile @Nullable KeyRing ring;
@@ -40,13 +39,12 @@ final class ValueResealer {
 
   ValueResealer(
       ClusterSeal seal,
-      ClusterOptions options,
       ClusterMeters meters,
       ClusterThreads threads,
       Supplier<@Nullable HazelcastSession> joined) {
     this.seal = seal;
     this.threads = threads;
-    this.timeoutMillis = options.operationTimeout().toMillis();
+
     this.joined = joined;
     meters.gauge("values_old_key", this::left);
   }
@@ -95,20 +93,13 @@ final class ValueResealer {
   /** Re-encrypts a map's local values that use another key, and returns their number. */
   private int renew(IMap<String, byte[]> map) {
     Set<String> keys = Set.copyOf(map.localKeySet(entry -> !seal.isCurrent(entry.getValue())));
-    List<CompletableFuture<?>> swaps = new ArrayList<>();
-    map.getAll(keys)
-        .forEach(
-            (key, before) ->
-                seal.renew(map.getName(), key, before)
-                    .map(after -> map.submitToKey(key, new ResealEntryProcessor(before, after)))
-                    .ifPresent(swap -> swaps.add(swap.toCompletableFuture())));
-    return awaitAll(swaps);
-  }
-
-  private int awaitAll(List<CompletableFuture<?>> writes) {
-    CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new))
-        .orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
-        .join();
-    return writes.size();
+    int renewed = 0;
+    for (Map.Entry<String, byte[]> before : map.getAll(keys).entrySet()) {
+      Optional<byte[]> after = seal.renew(map.getName(), before.getKey(), before.getValue());
+      // A value that has changed meanwhile stays, and the next pass looks at it.
+      after.ifPresent(value -> map.replace(before.getKey(), before.getValue(), value));
+      renewed += after.isPresent() ? 1 : 0;
+    }
+    return renewed;
   }
 }

@@ -3,6 +3,7 @@ package io.phial.node.owner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.Verdict;
+import io.phial.common.MalformedFrameException;
 import io.phial.core.placement.ViewCodec;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.ClientRecordCodec;
@@ -13,7 +14,6 @@ import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.Json;
-import io.phial.node.store.SharedValueDecoder;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
@@ -56,10 +56,7 @@ class StoredBytesFuzzTest {
   @Property(tries = 2_000)
   void shouldReadViewsOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid = List.of(ViewCodec.encode(ShardsFixture.view("n1", "n2", "n3")));
-    Fuzz.check(
-        new Fuzz(seed).bytes(valid),
-        SharedValueDecoder::decodeView,
-        IllegalArgumentException.class);
+    Fuzz.check(new Fuzz(seed).bytes(valid), ViewCodec::decode, MalformedFrameException.class);
   }
 
   @Property(tries = 10_000)

@@ -62,10 +62,7 @@ class FrozenStoreTest {
         new DefaultSerializationServiceBuilder().setConfig(config.getSerializationConfig()).build();
     List<SerializableFactory.Identified> all =
         List.of(
-            new ViewCompareAndSet(3, value),
-            new HigherVersionMergePolicy(),
-            new ResealEntryProcessor(value, new byte[] {4}),
-            new ViewEpochReader());
+            new ViewCompareAndSet(3, value), new HigherVersionMergePolicy(), new ViewEpochReader());
     for (SerializableFactory.Identified object : all) {
       FROZEN.bytes("object-" + object.getClassId(), service.toData(object).toByteArray());
       Object read = service.toObject(service.toData(object));
