@@ -233,8 +233,8 @@ final class SimShard implements Owner.Actions {
   }
 
   @Override
-  public boolean isRejoining() {
-    return process.memory.isRejoining();
+  public boolean mayLackStates() {
+    return process.memory.mayLackStates();
   }
 
   @Override

@@ -60,6 +60,11 @@ final class ConnectionReports {
     Holder holder =
         new Holder(delivery.origin(), open.from().number(), openedNanos, open.details(), isRun);
     Holder rival = senders.isFromHolder(delivery, row) ? null : senders.holder(row);
+    ClientSpec known = row == Shard.NONE ? null : shard.spec(row);
+    long intervalNanos = known != null ? known.intervalNanos() : spec.intervalNanos();
+    long recentNanos =
+        Math.min(
+            Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
     // One node reads its connections in the order of their age, even after a stall.
     boolean isNextAtSameNode =
         rival != null
@@ -67,8 +72,13 @@ final class ConnectionReports {
             && open.openNanos() < StallWatch.STALL_NANOS
             && rival.node().equals(delivery.origin());
     if (rival != null && !isNextAtSameNode && rival.openedNanos() - openedNanos > 0) {
-      if (!open.isRepeat() && delivery.waitedNanos() > StallWatch.STALL_NANOS) {
-        // It may be the younger one. If its client still waits, it connects again.
+      long silenceNanos = shard.silenceNanos(row, delivery.readNanos());
+      boolean hasOutlived =
+          spec.incarnation() == shard.spec(row).incarnation()
+              && silenceNanos > recentNanos
+              && silenceNanos != Shard.SILENCE_UNKNOWN;
+      if (hasOutlived || (!open.isRepeat() && delivery.waitedNanos() > StallWatch.STALL_NANOS)) {
+        // A stall has dated it, so it may be the younger one. Its client then connects again.
         return Senders.STALE;
       }
       actions.onIgnoredSender(
@@ -79,12 +89,7 @@ final class ConnectionReports {
           nowNanos);
       return Status.REPLACED;
     }
-    ClientSpec known = row == Shard.NONE ? null : shard.spec(row);
     boolean wasConnected = known != null && known.transport() == Transport.TCP;
-    long intervalNanos = known != null ? known.intervalNanos() : spec.intervalNanos();
-    long recentNanos =
-        Math.min(
-            Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
     // The last owner may have failed before it saved a new client or a restart. Nobody else would
     // report that run.
     boolean isNextRun = known != null && spec.incarnation() > known.incarnation();
@@ -135,7 +140,7 @@ final class ConnectionReports {
   }
 
   /** Whether this incarnation has just said goodbye or reported its failure. */
-  private boolean isEndOfSameRun(int row, ClientSpec spec, long nowNanos) {
+  boolean isEndOfSameRun(int row, ClientSpec spec, long nowNanos) {
     return shard.verdict(row).isOver()
         && spec.incarnation() != 0
         && spec.incarnation() == shard.spec(row).incarnation()

@@ -107,8 +107,8 @@ public final class Owner {
       return new BitSet();
     }
 
-    /** Returns whether a node is back in reach, and its states may not have arrived yet. */
-    default boolean isRejoining() {
+    /** Returns whether this node has just met another, whose states may not have arrived yet. */
+    default boolean mayLackStates() {
       return false;
     }
 
@@ -892,7 +892,7 @@ public final class Owner {
    * any, or may lack states: the node that asks cannot know that.
    */
   public int loadedSlots() {
-    return isLoading || actions.isRejoining() ? 0 : listedSlots.length;
+    return isLoading || actions.mayLackStates() ? 0 : listedSlots.length;
   }
 
   /** Returns how many plain beats came for a foreign slot or found the queue full. */
@@ -1040,11 +1040,23 @@ public final class Owner {
       shard.versions().onReport(row, ServiceState.clockOf(state.version()));
       changed.add(state.id());
       return false;
+    } else if (lead > 0
+        && stored != null
+        && !stored.isOver()
+        && reports.connections.isEndOfSameRun(row, stored.spec(), nowNanos)) {
+      // A run ends after its beats, even if this node has started with a clock that is behind.
+      shard.versions().onReport(row, actions.clockAt(nowNanos));
+      changed.add(state.id());
+      return false;
     } else if (lead >= 0) {
       return lead > 0 || stored == null;
     }
     ClientRecord own = record(row, nowNanos);
-    if (stored != null && !own.isOver() && isEndOf(stored, own.spec().session(), own.sequence())) {
+    if (stored != null
+        && !own.isOver()
+        && (isEndOf(stored, own.spec().session(), own.sequence())
+            || (stored.verdict() == Verdict.DEAD && shard.isPastDeadline(row, nowNanos)))) {
+      // As in isDeadEvenSo, but the later beat is this owner's.
       return true;
     } else if (stored == null
         || !stored.spec().equals(own.spec())

@@ -361,7 +361,9 @@ final class ClientJudge {
     }
     return verdict(row) == Verdict.DEAD
         ? marks.outOfSight.get(row)
-        : deadlines.blindTime(row).mayBeCutOff() || isUnheardSinceTakeover(row);
+        : deadlines.blindTime(row).mayBeCutOff()
+            || isUnheardSinceTakeover(row)
+            || blind.hasNodeGoneAfter(clients.lastHeardNanos(row));
   }
 
   private boolean isUnheardSinceTakeover(int row) {

@@ -106,6 +106,15 @@ class ConnectionsTest {
   }
 
   @Test
+  void shouldEndAnIgnoredConnectionOnWhichTheSameProcessGoesOnBeating() {
+    Connection used = f.n3.connect(tcp(1));
+    f.pass(100);
+    f.n2.connect(tcp(1));
+    f.everySecond(3, used::beat);
+    assertThat(used.calls).endsWith("node was paused");
+  }
+
+  @Test
   void shouldBelieveTheSurvivorOfTwoClientsWithOneId() {
     Connection one = f.n3.connect(tcp(1));
     Connection other = f.n2.connect(tcp(2));

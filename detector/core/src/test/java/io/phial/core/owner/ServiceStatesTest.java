@@ -64,6 +64,15 @@ class ServiceStatesTest {
   }
 
   @Test
+  void shouldNotUndoADeathWithAnOwnBeatThatIsPastItsDeadlineToo() {
+    f.everySecond(5, () -> f.n3.request(http(udp(1))));
+    f.n1.owner.impaired(true, f.now);
+    f.pass(60_000);
+    f.receive(record(1, DEAD), 62_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldHoldAGoodbyeBackWhileTheStatesOfItsStandInAreMissing() {
     f.n1.isFrozen = true;
     f.pass(3_000);

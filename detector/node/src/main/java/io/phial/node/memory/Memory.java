@@ -105,6 +105,10 @@ public final class Memory {
   private volatile long droppedUntilMillis;
   private long droppedRows;
   private long ticks;
+
+  /** For this many more ticks at most, a node that has started waits for the others' states. */
+  private volatile int refillTicks;
+
   private Future<?> overdueRead = Future.succeededFuture();
   private volatile Runnable onStatesDiscarded = () -> {};
 
@@ -155,6 +159,7 @@ public final class Memory {
    */
   public void start(String previousId) {
     startNanos = loop.nowNanos();
+    refillTicks = Reunions.TICKS_MAX;
     loop.later(
         0,
         () -> {
@@ -175,6 +180,9 @@ public final class Memory {
     }
     antiEntropy.onTick();
     reunions.onTick(nodes.ids(), hasMajority(), clock(), antiEntropy::completeClock);
+    if (refillTicks > 0 && nodes.isCaughtUp()) {
+      refillTicks = peers.ids().stream().anyMatch(antiEntropy::isAhead) ? refillTicks - 1 : 0;
+    }
     ticks++;
     // Dropping a removal early costs a node that has missed it only a comparison of all facts.
     if (isFull() && ticks % 10 == 0) {
@@ -602,6 +610,11 @@ public final class Memory {
   /** Returns whether a node is back in reach, and what it did meanwhile may not have arrived. */
   public boolean isRejoining() {
     return reunions.isAnyOpen();
+  }
+
+  /** As {@link #isRejoining}, or this node has just started and may lack the states of others. */
+  public boolean mayLackStates() {
+    return refillTicks > 0 || isRejoining();
   }
 
   /** As {@link #isRejoining}, if it was this node that stood still or was cut off. */

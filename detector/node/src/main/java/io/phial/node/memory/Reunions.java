@@ -19,7 +19,7 @@ final class Reunions {
   private static final long STALL_NANOS = 3 * SECOND;
 
   /** A store that stays away, or a long history, is not waited for. */
-  private static final int TICKS_MAX = 15;
+  static final int TICKS_MAX = 15;
 
   private static final class Reunion {
     /** When the node came back; 0 while it is away. */

@@ -171,8 +171,8 @@ final class ShardHost implements Owner.Actions {
   }
 
   @Override
-  public boolean isRejoining() {
-    return outputs.store().memory().isRejoining();
+  public boolean mayLackStates() {
+    return outputs.store().memory().mayLackStates();
   }
 
   @Override
