@@ -3,6 +3,7 @@ package io.phial.node.events;
 import io.phial.common.LruMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -11,9 +12,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -194,6 +197,7 @@ public final class EventJournal {
     if (position - oldest == ring.length) {
       Kept gone = kept(oldest++);
       newest.remove(gone.event.id(), gone);
+
       overwrittenClock = Math.max(overwrittenClock, gone.addedClock - 1);
       overwritten++;
     }
@@ -227,9 +231,21 @@ public final class EventJournal {
     return kept == null ? null : kept.event;
   }
 
-  /** Returns the newest event about each client. */
-  synchronized List<VerdictEvent> newestOfEach() {
-    return newest.values().stream().map(kept -> kept.event).toList();
+  /**
+   * Returns the last event about each client by the time of day, as in the history. After a
+   * partition, that may not be the newest.
+   */
+  synchronized Map<String, VerdictEvent> lastInHistory(long nowMillis) {
+    // A wrong clock may have dated an event ahead.
+    var byTime =
+        Comparator.comparingLong(
+            (VerdictEvent it) -> it.atEpochMillis() > nowMillis ? 0 : it.atEpochMillis());
+    Map<String, VerdictEvent> last = new HashMap<>();
+    LongStream.range(oldest, position)
+        .mapToObj(at -> kept(at).event)
+        .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT)
+        .forEach(event -> last.merge(event.id(), event, BinaryOperator.maxBy(byTime)));
+    return last;
   }
 
   /** Returns whether the journal can be read. Subscribers are notified when that begins. */

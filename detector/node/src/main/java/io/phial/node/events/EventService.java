@@ -69,7 +69,7 @@ public final class EventService {
   private volatile boolean isCheckDue;
 
   // Only the memory's loop uses these.
-  private boolean hasAskedDisk;
+
   private int wholeTicks;
   private long checkedEpoch;
   private long wholeSinceClock;
@@ -110,7 +110,7 @@ public final class EventService {
       return;
     }
     long completeClock = memory.completeClock();
-    hasAskedDisk = true;
+
     var read = memory.whenSaved().transform(saved -> memory.latestVerdicts(journal.capacity()));
     memory
         .loop()
@@ -131,14 +131,13 @@ public final class EventService {
     if (rows.stream().anyMatch(this::isByOtherOwner)) {
       isCheckDue = true;
     }
-    // The disk's answer may lack the rows that come after the question.
-    long ageMillisMax = hasAskedDisk ? NEWS_MILLIS_MAX : 0;
+
     // Each node tells its readers what it sees of the other nodes itself.
     List<Row> news =
         rows.stream()
             .filter(row -> row.lane() == Lane.VERDICTS)
             .filter(row -> row.text().kind().equals(VerdictEvent.Kind.CLIENT.word()))
-            .filter(row -> memory.millisBeforeStart(row) <= ageMillisMax)
+            .filter(row -> memory.millisBeforeStart(row) <= NEWS_MILLIS_MAX)
             .toList();
     if (news.isEmpty()) {
       return;
@@ -246,36 +245,42 @@ public final class EventService {
     } else if (++wholeTicks >= SETTLE_TICKS && memory.completeClock() >= wholeSinceClock) {
       wholeTicks = 0;
       isCheckDue = false;
-      journal.newestOfEach().stream()
-          .map(VerdictEvent::id)
-          .filter(id -> slots.isMine(Slots.slotOf(id)))
-          .sorted()
-          .forEach(id -> checkOn(owners, id));
+      journal.lastInHistory(memory.epochMillis()).values().stream()
+          .filter(last -> slots.isMine(Slots.slotOf(last.id())))
+          .sorted(Comparator.comparing(VerdictEvent::id))
+          .forEach(last -> checkOn(owners, last));
     } else if (wholeTicks == 1) {
       memory.refresh();
     }
   }
 
-  private void checkOn(Owners owners, String id) {
-    if (!owners.offer(id, (owner, health, nowNanos) -> check(id, owner, health, nowNanos))) {
+  private void checkOn(Owners owners, VerdictEvent last) {
+    if (!owners.offer(last.id(), (owner, health, now) -> check(last, owner, health, now))) {
       isCheckDue = true;
     }
   }
 
-  private void check(String id, Owner owner, ClientHealth health, long nowNanos) {
+  private void check(VerdictEvent inHistory, Owner owner, ClientHealth health, long nowNanos) {
+    String id = inHistory.id();
     Shard shard = owner.shard();
     int row = shard.rowOf(id);
-    VerdictEvent told = journal.newestAbout(id);
-    if (row == Shard.NONE || told == null || told.to().equals(shard.verdict(row).name())) {
+    VerdictEvent newest = journal.newestAbout(id);
+    if (row == Shard.NONE || newest == null) {
       return;
     }
     Verdict verdict = shard.verdict(row);
+    boolean isHistoryApart =
+        newest.to().equals(verdict.name()) && inHistory.atEpochMillis() > newest.atEpochMillis();
+    VerdictEvent told = isHistoryApart ? inHistory : newest;
+    if (told.to().equals(verdict.name())) {
+      return;
+    }
     PastVerdict last = health.lastVerdict(id);
     long nowMillis = memory.epochMillis();
     boolean isUnderWay = last != null && Math.abs(nowMillis - last.atEpochMillis()) < TICK_MILLIS;
     if (verdict == Verdict.UNKNOWN && !health.isJob(row)) {
       // It has moved and is not heard yet. Its next beat is no event.
-      if (!told.to().equals(Verdict.ALIVE.name())) {
+      if (!told.to().equals(Verdict.ALIVE.name()) || !inHistory.to().equals(told.to())) {
         isCheckDue = true;
       }
     } else if (isUnderWay || !owner.speaksFor(id, nowNanos)) {
