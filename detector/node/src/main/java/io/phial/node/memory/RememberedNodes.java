@@ -61,8 +61,22 @@ public final class RememberedNodes {
     return isMostOf(currentVoters(), nodes);
   }
 
+  /**
+   * Of the nodes that are not remembered, only the last to leave counts itself. Otherwise each half
+   * of the remembered nodes could make a majority with another one that returns.
+   */
   private Set<String> currentVoters() {
-    return isSeekingCluster() ? Set.of() : ids();
+    Set<String> ids = isSeekingCluster() ? new TreeSet<>() : ids();
+    Row own = memory.fact(KIND, selfId);
+    boolean counts =
+        own != null
+            && (!own.isRemoval()
+                || memory.facts(KIND).stream()
+                    .noneMatch(it -> it.isRemoval() && it.clock() > own.clock()));
+    if (!counts && ids.size() > 1) {
+      ids.remove(selfId);
+    }
+    return ids;
   }
 
   private static boolean isMostOf(Set<String> all, Collection<String> nodes) {
@@ -187,7 +201,7 @@ public final class RememberedNodes {
     if (isSeekingCluster()) {
       return "this node has a new disk, and no node of 'join' has answered; it waits five minutes for one";
     }
-    SortedSet<String> missing = ids();
+    Set<String> missing = currentVoters();
     int all = missing.size();
     missing.remove(selfId);
     missing.removeAll(answering);
