@@ -89,7 +89,9 @@ public final class SavedMemory implements Disk, TimingStore {
                 "SELECT node, started_at, seen_at, clock, running_ms FROM process")) {
       if (last.next()) {
         previous = new LastProcess(last.getString(1), last.getLong(2), last.getLong(3));
-        clock = Math.max(clock, last.getLong(4));
+        // It may be ahead of the wall clock, and the other nodes' went on while this one was down.
+        long downMillis = Math.max(0, System.currentTimeMillis() - previous.seenAtMillis);
+        clock = Math.max(clock, last.getLong(4) + 1_000 * downMillis);
         runningMillis = last.getLong(5);
       }
     }
