@@ -446,7 +446,10 @@ public final class AlertTable {
     closed.removeIf(
         row ->
             isSettled.test(row.alert)
-                || nowMillis - row.alert.closedAtMillis() > CLOSED_MILLIS_MAX);
+                // Even after a long outage, the receivers get a day to hear of an end.
+                || (wholeAtMillis != 0
+                    && nowMillis - Math.max(wholeAtMillis, row.alert.closedAtMillis())
+                        > CLOSED_MILLIS_MAX));
   }
 
   /** Applies the present state, as found for {@link #interest}. Call about once a second. */

@@ -335,7 +335,9 @@ public final class AlertEvaluator {
     List<Row> next = table.rows();
     facts.record(rows, next, toEpochMillis());
     if (!waitsForOthers(survey, nowNanos)) {
-      delivery.cutOff(survey.coverage() == Survey.Coverage.MINORITY, memory.isCatchingUp());
+      // The others may have told of a new failure since an end that this node has yet to tell.
+      delivery.cutOff(
+          isBehindOthers || survey.coverage() == Survey.Coverage.MINORITY, memory.isCatchingUp());
       if (survey.isIsolated()) {
         delivery.onIsolated(nowMillis);
       }

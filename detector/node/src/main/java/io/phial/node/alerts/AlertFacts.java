@@ -180,7 +180,8 @@ final class AlertFacts {
     if (fact == null || time == null) {
       return;
     } else if (memory.millisBeforeStart(fact) < 0 && memory.clock() - fact.clock() < FRESH_MICROS) {
-      clock.follow(time.clockMillis, memory.loop().nowNanos());
+      long ageMillis = (memory.clock() - fact.clock()) / 1_000;
+      clock.follow(time.clockMillis + ageMillis, memory.loop().nowNanos());
     } else {
       clock.resume(
           time.clockMillis, memory.epochMillis() - time.epochMillis, memory.loop().nowNanos());
@@ -330,19 +331,19 @@ final class AlertFacts {
     nextHeard.values().removeIf(own -> own.told.isEmpty());
     Map<String, Long> news = new HashMap<>();
     Map<String, Long> spoken = new HashMap<>();
-    long now = memory.clock();
+
     long nowMillis = clock.millis(memory.loop().nowNanos());
     next.forEach(
         (key, own) -> {
           if (isCertain(own) && !isCertain(alerts.get(key))) {
-            news.put(key, now);
+            news.put(key, nowMillis);
           }
         });
     for (var notice : progress.mentioned().entrySet()) {
       String name = String.join(" ", notice.getKey());
       if (!Objects.equals(nextHeard.get(name), heard.get(name))) {
         // This node may have stood still since it spoke, while another one spoke again.
-        long sent = now - 1_000 * Math.max(0, nowMillis - notice.getValue());
+        long sent = Math.min(nowMillis, notice.getValue());
         spoken.put(name, sent);
         news.merge(notice.getKey().get(1), sent, Math::max);
       }
@@ -394,7 +395,10 @@ final class AlertFacts {
     return changed.size();
   }
 
-  /** News gets its logical clock as the generation, and beats what this node had read by then. */
+  /**
+   * News gets its time as the generation, and beats what this node had read by then. The time of
+   * the alerts does not jump when a node starts with a wrong clock, as the logical clock does.
+   */
   private void write(Row.Text text, @Nullable Long news) {
     Row before = memory.fact(text.kind(), text.subject());
     long generation = before == null ? 0 : before.generation() + (before.isRemoval() ? 1 : 0);
