@@ -155,7 +155,9 @@ final class AlertRules {
     }
     if (askedMillis <= endMillis
         && openAt(askedMillis, covers).isEmpty()
-        && !isUncounted(id, askedMillis)) {
+        && !isUncounted(id, askedMillis)
+        && between(Long.MIN_VALUE, askedMillis, covers).stream()
+            .noneMatch(it -> !it.isOpen() && FinePrint.isLostWithFullDisk(history, it))) {
       String text = what + ", and no alert at " + seconds(askedMillis);
       find(Rule.DELIVERY, id, text);
     }
@@ -190,7 +192,9 @@ final class AlertRules {
         Predicate<Notice> fits =
             notice -> notice.kind() == Kind.BLIND && (fate.mayBeDevice() || !isAboutBroker(notice));
         // The node that hears a client in a minority reaches no receiver. The others miss the node.
-        boolean isCutOff = fate.isCutOff(wait.fromMillis(), wait.fromMillis() + PROMISE_MILLIS);
+        boolean isCutOff =
+            fate.isCutOff(wait.fromMillis(), wait.fromMillis() + PROMISE_MILLIS)
+                || fate.isKnownOnlyBehindPartition(wait.fromMillis());
         mustExplain(fate.id(), "not DEAD", wait, isCutOff ? n -> n.kind().isAboutPhial() : fits);
       }
     }
@@ -222,6 +226,7 @@ final class AlertRules {
       }
     }
     open.remove("");
+    open.values().removeIf(notice -> FinePrint.isLostWithFullDisk(history, notice));
     long fromMillis = sinceMillis(endMillis, Notice.CLOSE_AFTER_MILLIS + reader.closeMillis());
     for (Notice notice : open.values()) {
       // The examples and the count are as old as the last message.
@@ -267,7 +272,9 @@ final class AlertRules {
   }
 
   private boolean hasFault(Notice notice, long fromMillis, long untilMillis) {
-    if (notice.kind() == Kind.BLIND) {
+    if (notice.kind() == Kind.BLIND && notice.subject().equals("clock-jump")) {
+      return history.outages(0, untilMillis).stream().anyMatch(it -> it.fault().kind().isOfClock());
+    } else if (notice.kind() == Kind.BLIND) {
       // Its cause may be as old as a postponed verdict, but something must still postpone that.
       return mayBeBlind(fromMillis, untilMillis) && hasHappened(notice.subject(), untilMillis);
     }

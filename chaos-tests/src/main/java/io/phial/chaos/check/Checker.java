@@ -222,7 +222,9 @@ public final class Checker {
   private Optional<Act> lastTaken(Act act) {
     for (int i = acts.indexOf(act); i >= 0; i--) {
       Act earlier = acts.get(i);
-      if (earlier.isAcknowledged() && !wasTurnedAway(i)) {
+      // A silence that was announced without an answer may still take effect.
+      boolean mayHold = earlier.action() == Action.QUIET && !earlier.equals(act);
+      if (mayHold || (earlier.isAcknowledged() && !wasTurnedAway(i))) {
         return Optional.of(earlier)
             .filter(it -> it.action() == Action.QUIET || it.action() == Action.EXPECT)
             .filter(it -> !it.equals(act));
@@ -239,9 +241,14 @@ public final class Checker {
       return limitOfCronMillis(act);
     } else if (timing.isJob() || (act.action() == Action.FAILURE && act.isAcknowledged())) {
       long limit = delays.limitMillis(deadlineMillis(act) + underWayMillis(act));
+      // Without this act, the wait after the job's last run may begin anew.
+      long waitMillis =
+          Math.max(
+              act.step().silenceMillis(),
+              act.isAcknowledged() ? 0 : timing.intervalMillis() + timing.graceMillis());
       return FinePrint.restartsByWrongClock(history, act, -1)
           .filter(it -> it.beginMillis() <= limit)
-          .mapToLong(it -> delays.limitMillis(it.endMillis() + act.step().silenceMillis()))
+          .mapToLong(it -> delays.limitMillis(it.endMillis() + waitMillis))
           .reduce(limit, Math::max);
     }
     long savedMillis =
@@ -295,8 +302,10 @@ public final class Checker {
   private long limitOfCronMillis(Act act) {
     long waitMillis = deadlineMillis(act) - act.endMillis();
     long limit = delays.limitMillis(deadlineMillis(act) + underWayMillis(act));
+    List<Outage> restarts = FinePrint.restartsByWrongClock(history, act, -1).toList();
     for (Outage outage : history.outages(act.beginMillis(), NEVER)) {
-      if (outage.fault().kind().isOfClock() && outage.beginMillis() <= limit) {
+      if ((outage.fault().kind().isOfClock() || restarts.contains(outage))
+          && outage.beginMillis() <= limit) {
         limit = Math.max(limit, delays.limitMillis(outage.endMillis() + waitMillis));
       }
     }
@@ -352,8 +361,9 @@ public final class Checker {
   /** A fault delays a verdict that was due, and may delay the beat that ends it just as much. */
   private long crossingMillis(Act silence, Act back) {
     boolean wasDue =
-        back.endMillis() >= deadlines.earliestMillis(silence)
-            && back.endMillis() >= silence.beginMillis() + RECONNECT_MILLIS;
+        silence.action() == Action.GOODBYE
+            || (back.endMillis() >= deadlines.earliestMillis(silence)
+                && back.endMillis() >= silence.beginMillis() + RECONNECT_MILLIS);
     return CROSSING_MILLIS
         + (wasDue && (history.isLossy() || isNearFault(back)) ? Delays.LOSS_MILLIS : 0);
   }
@@ -517,7 +527,8 @@ public final class Checker {
         .anyMatch(
             it ->
                 Story.isWithMinority(id)
-                    ? it.kind().isRestart() && it.hits(partition.fault().node())
+                    ? (it.kind().isRestart() || it.kind() == NodeFault.Kind.FREEZE)
+                        && it.hits(partition.fault().node())
                     : it.kind().isStop() && !it.hits(partition.fault().node()));
   }
 
@@ -624,6 +635,8 @@ public final class Checker {
           // A minority cannot confirm a goodbye, so the client connects again to repeat it.
           .dropWhile(e -> !e.is(LEFT) || (e.isPartial() && isByMinority(e)))
           .filter(e -> !e.is(LEFT) && !e.isPartial() && partitionThatHid(e).isEmpty())
+          // So does one whose goodbye got no answer, and the next owner may not know it yet.
+          .filter(e -> !e.is(ALIVE) || e.atMillis() > act.endMillis() || !isNearFault(act))
           .forEach(e -> find(Rule.STATEMENTS, e.verdict() + " again after: " + act));
     } else if (isJob()) {
       checkResult(act, since);
@@ -632,6 +645,8 @@ public final class Checker {
       since.stream()
           .filter(e -> e.is(DEAD) && !e.reason().contains(Link.FAILURE_REASON))
           .filter(e -> !isAboutPreviousRun(e, act) && faultThatHid(e).isEmpty())
+          // The repeat that was acknowledged may not have reached this judge yet.
+          .filter(e -> !e.isPartial() || e.atMillis() >= act.endMillis())
           .forEach(e -> find(Rule.STATEMENTS, "DEAD without the client's reason after: " + act));
       if (since.stream().noneMatch(e -> e.is(DEAD)) && !isNearFault(act) && !history.isLossy()) {
         find(Rule.STATEMENTS, "not DEAD before its restart, after: " + act);
@@ -650,6 +665,7 @@ public final class Checker {
               before == null
                   || !before.is(DEAD)
                   || before.isPartial()
+                  || partitionThatHid(before).isPresent()
                   // The disk that has the DEAD may not be back yet.
                   || history.outages(act.endMillis(), act.endMillis()).stream()
                       .anyMatch(it -> it.is(NodeFault.Kind.ONE_BY_ONE))
@@ -767,7 +783,9 @@ public final class Checker {
             i ->
                 history.outages(
                     deaths.get(i - 1).atMillis() - NEAR_MILLIS, deaths.get(i).atMillis()))
-        .allMatch(faults -> faults.stream().anyMatch(Outage::disruptsNodes));
+        .allMatch(
+            faults ->
+                faults.stream().anyMatch(it -> it.disruptsNodes() || it.is(NodeFault.Kind.CLOCK)));
   }
 
   private void checkSnapshot(Snapshot snapshot, @Nullable Event last) {

@@ -87,14 +87,16 @@ final class Delays {
     long end = outage.endMillis() + RETURN_MILLIS;
     long unlimited = Integer.MAX_VALUE;
     long takeover = outage.extent() == History.Extent.SINGLE ? TAKEOVER_MILLIS_MAX : unlimited;
+    // Any fault may leave a minority, unless it hits one node among three or more.
+    long rejoined = takeover == unlimited ? outage.endMillis() + REJOIN_MILLIS : end;
     return switch (outage.fault().kind()) {
       case STOP, JOIN, CLOCK -> new Period(begin, end, takeover, false);
       case PARTITION ->
           new Period(
               begin, end, Math.max(end, outage.healedMillis() + REJOIN_MILLIS), unlimited, true);
       case PAUSES, KILL_ALL, ONE_BY_ONE -> new Period(begin, end, unlimited, true);
-      case STOP_ALL, SHRINK, WRONG_CLOCK -> new Period(begin, end, unlimited, false);
-      default -> new Period(begin, end, takeover, true);
+      case STOP_ALL, SHRINK, WRONG_CLOCK -> new Period(begin, end, rejoined, unlimited, false);
+      default -> new Period(begin, end, rejoined, takeover, true);
     };
   }
 

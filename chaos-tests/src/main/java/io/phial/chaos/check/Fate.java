@@ -217,6 +217,16 @@ final class Fate {
     return periods;
   }
 
+  /** True if the store was away at the last verdict, and a partition came before it was copied. */
+  boolean isKnownOnlyBehindPartition(long atMillis) {
+    Event last = lastEventAt(atMillis);
+    return last != null
+        && FinePrint.hidesOnlyCopy(
+                history, last.atMillis(), atMillis, NodeFault.Kind.PARTITION::equals)
+            .filter(partition -> partition.cutsOffJudgeOf(last))
+            .isPresent();
+  }
+
   /**
    * True if the client is a job, has not started, or is DEAD or LEFT and has done nothing since.
    */

@@ -55,12 +55,23 @@ final class FinePrint {
         && events.stream().allMatch(it -> isLostInCrash(history, it));
   }
 
+  /** True if a node told a receiver something with a full disk, and crashed before it had room. */
+  static boolean isLostWithFullDisk(History history, Notice notice) {
+    return history.outages(notice.atMillis(), notice.atMillis()).stream()
+            .anyMatch(it -> it.is(NodeFault.Kind.FULL_DISK))
+        && crashesAfter(history, notice.atMillis(), notice.atMillis()).findAny().isPresent();
+  }
+
   /** True if the owner may have been away at a start, and the node that kept it went down too. */
   private static boolean wasLostOnItsWay(History history, Act start) {
     return history.outages(start.beginMillis(), start.endMillis()).stream()
         .filter(away -> away.fault().kind().disruptsNodes() && !away.fault().hits(start.node()))
         .filter(away -> away.healedMillis() > start.beginMillis())
-        .flatMap(away -> history.outages(start.endMillis(), away.healedMillis()).stream())
+        .flatMap(
+            away ->
+                history
+                    .outages(start.endMillis(), away.healedMillis() + Delays.RETURN_MILLIS)
+                    .stream())
         .filter(down -> down.fault().kind().isRestart() && down.fault().hits(start.node()))
         .anyMatch(down -> down.healedMillis() > start.endMillis());
   }
@@ -75,7 +86,11 @@ final class FinePrint {
    */
   static Stream<History.Outage> restartsByWrongClock(History history, Act act, int direction) {
     return history.outages(act.beginMillis(), Long.MAX_VALUE).stream()
-        .filter(History.Outage::isRestartOfAll)
+        // A job may be overdue after any jump of the clock over its time.
+        .filter(
+            it ->
+                it.isRestartOfAll()
+                    || (direction > 0 && act.step().timing().isJob() && it.disruptsNodes()))
         .filter(
             restart -> {
               long fromMillis = restart.beginMillis() - UNSAVED_MILLIS;
@@ -158,7 +173,8 @@ final class FinePrint {
   private static long savedMillis(History history, int node, long atMillis) {
     long savedMillis = atMillis + UNSAVED_MILLIS;
     for (History.Outage outage : history.outages(atMillis, Long.MAX_VALUE)) {
-      if (outage.is(NodeFault.Kind.FULL_DISK)
+      boolean isStill = outage.is(NodeFault.Kind.FREEZE) || outage.is(NodeFault.Kind.PAUSES);
+      if ((isStill || outage.is(NodeFault.Kind.FULL_DISK))
           && outage.fault().hits(node)
           && outage.beginMillis() <= savedMillis) {
         savedMillis = Math.max(savedMillis, outage.healedMillis() + UNSAVED_MILLIS);

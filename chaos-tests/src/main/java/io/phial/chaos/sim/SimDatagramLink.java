@@ -169,6 +169,8 @@ final class SimDatagramLink implements Link {
     } else if (awaitsRegistration()) {
       return;
     }
+    // The session works, so a registration that is under way need not be repeated.
+    isRegistering = false;
     unanswered = 0;
     waiter = null;
     once.accept(Outcome.ACKNOWLEDGED);

@@ -43,6 +43,16 @@ class SimCheckTest {
         "--seeds 10 --nodes 3 --overlap 1 --clients steady,jobs,operators --gap 4s --faults partition,kill-all,stop-all,one-by-one,clock",
         "--seed 333", // a count just after a node has returned
         "--seed 1441", // an alert that was sent just before a crash
+        "--seed 1816", // the history after a partition with a wrong clock
+        "--seed 2558", // an alert that a cut-off node repeats, and a wrong clock
+        "--seed 2607", // nodes that return on both sides of a partition
+        "--seed 2716", // an old end of an alert, at a node that returns
+        "--seed 3609", // a partition that comes back before the node has slots
+        "--seed 3946", // a failure of unknown order, and an event that is dated ahead
+        "--seed 4033", // a count while an empty disk is refilled
+        "--seed 4284", // the events of a node that starts with a full disk
+        "--seed 4515", // a goodbye at nodes that have started with their clocks behind
+        "--seed 4649", // the end of an alert, and a restart with a clock a day ahead
         "--seed 1479", // an announced silence, a step of all clocks and a takeover
         "--seeds 5 --nodes 1 --clients steady --faults pauses",
         "--seeds 5 --nodes 2 --overlap 3 --clients steady --faults freeze"
