@@ -211,16 +211,6 @@ final class SimAlerts implements AlertEvaluator.Port {
   }
 
   @Override
-  public long nowNanos() {
-    return process.clock();
-  }
-
-  @Override
-  public long epochMillis() {
-    return process.epochMillis();
-  }
-
-  @Override
   public List<String> peers() {
     return process.nodesAsked().stream().filter(id -> !id.equals(process.id)).sorted().toList();
   }
@@ -248,7 +238,7 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   @Override
   public Predicate<Alert> muted(List<AlertTable.Row> rows) {
-    return process.mutes.apply(rows, epochMillis());
+    return process.mutes.apply(rows, process.epochMillis());
   }
 
   @Override

@@ -76,7 +76,7 @@ final class SimApi implements Api {
       case UNMUTE ->
           process
               .mutes
-              .end(call.id(), OPERATOR)
+              .end(call.id(), 0, OPERATOR)
               .map(ended -> new Answer(ended ? Status.DONE : Status.NOT_FOUND));
     };
   }

@@ -278,7 +278,7 @@ final class SimProcess {
   }
 
   boolean isPartial(boolean isOutOfSight) {
-    return slots.footing(gossip).isPartial(isOutOfSight);
+    return slots.isPartial(gossip, isOutOfSight);
   }
 
   /** Whether this node works with exactly these nodes, and has all its clients. */

@@ -51,12 +51,6 @@ public final class AlertEvaluator {
 
   /** The clocks and the other nodes. Requests must complete or fail within seconds. */
   public interface Port {
-    /** Reads the monotonic clock. */
-    long nowNanos();
-
-    /** Reads the wall clock. */
-    long epochMillis();
-
     /** Returns the other nodes that are likely to answer. */
     List<String> peers();
 
@@ -138,10 +132,10 @@ public final class AlertEvaluator {
     this.delivery = delivery;
     this.port = port;
     delivery.onTold((receiver, alert) -> memory.append(Notices.told(alert, receiver)));
-    long startNanos = port.nowNanos();
+    long startNanos = memory.loop().nowNanos();
     tickNanos = startNanos;
     resumedNanos = startNanos;
-    clock = new AlertClock(startNanos, port.epochMillis());
+    clock = new AlertClock(startNanos, memory.epochMillis());
     facts = new AlertFacts(memory, clock);
     table = new AlertTable(steadyMillis, areTenantsApart, List.of());
   }
@@ -153,7 +147,7 @@ public final class AlertEvaluator {
 
   /** Starts to wait for the questions of another node. Call once this node has joined. */
   public void start() {
-    askedNanos = port.nowNanos();
+    askedNanos = memory.loop().nowNanos();
   }
 
   /** Returns this node's copy of the alerts. */
@@ -163,7 +157,7 @@ public final class AlertEvaluator {
 
   /** Returns what turns a time of the alerts into one of the wall clock, if it is added. */
   public long toEpochMillis() {
-    return clock.toEpochMillis(port.nowNanos(), port.epochMillis());
+    return clock.toEpochMillis(memory.loop().nowNanos(), memory.epochMillis());
   }
 
   /** Returns whether this node evaluates the alerts. */
@@ -179,7 +173,7 @@ public final class AlertEvaluator {
   /** Returns whether the copy may be out of date. */
   public boolean isPartial() {
     Sign sign = evaluator;
-    return sign.isPartial || port.nowNanos() - sign.atNanos > IDLE_NANOS + SILENCE_NANOS;
+    return sign.isPartial || memory.loop().nowNanos() - sign.atNanos > IDLE_NANOS + SILENCE_NANOS;
   }
 
   /** Returns the wall clocks that differ. Only the evaluating node compares them. */
@@ -190,7 +184,7 @@ public final class AlertEvaluator {
   /** Notes that another node is at work. */
   public void onQuestion(Survey.Question question) {
     if (question.node().compareTo(selfId) < 0) {
-      askedNanos = port.nowNanos();
+      askedNanos = memory.loop().nowNanos();
       evaluator = new Sign(question.node(), question.wasPartial(), askedNanos);
     }
   }
@@ -207,7 +201,7 @@ public final class AlertEvaluator {
 
   /** Notes that this node runs. Call once a second while a turn is still running. */
   public synchronized void onTick() {
-    long nowNanos = port.nowNanos();
+    long nowNanos = memory.loop().nowNanos();
     if (nowNanos - tickNanos > STALL_NANOS) {
       resumedNanos = nowNanos;
       hasStalled = true;
@@ -220,7 +214,7 @@ public final class AlertEvaluator {
   public Future<?> turn() {
     onTick();
     long lower = port.peers().stream().filter(peer -> peer.compareTo(selfId) < 0).count();
-    long unaskedNanos = port.nowNanos() - askedNanos;
+    long unaskedNanos = memory.loop().nowNanos() - askedNanos;
     boolean wasEvaluating = isEvaluating;
     isEvaluating = lower == 0 || unaskedNanos > IDLE_NANOS + lower * SILENCE_NANOS;
 
@@ -280,7 +274,7 @@ public final class AlertEvaluator {
   }
 
   private Future<?> evaluate() {
-    long nowNanos = port.nowNanos();
+    long nowNanos = memory.loop().nowNanos();
     long events = port.eventCount();
     Survey known = last;
     if (known == null
@@ -324,7 +318,7 @@ public final class AlertEvaluator {
   }
 
   private boolean step(Survey survey) {
-    long nowNanos = port.nowNanos();
+    long nowNanos = memory.loop().nowNanos();
     facts.settleClock(nowNanos);
     long nowMillis = clock.millis(nowNanos);
     for (Retirement next = retirements.poll(); next != null; next = retirements.poll()) {

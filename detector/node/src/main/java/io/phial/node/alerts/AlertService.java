@@ -228,16 +228,6 @@ public final class AlertService {
 
   private final class NodePort implements AlertEvaluator.Port {
     @Override
-    public long nowNanos() {
-      return System.nanoTime();
-    }
-
-    @Override
-    public long epochMillis() {
-      return mutes.epochMillis();
-    }
-
-    @Override
     public List<String> peers() {
       return survey.peers();
     }
@@ -264,7 +254,7 @@ public final class AlertService {
 
     @Override
     public Predicate<Alert> muted(List<Row> rows) {
-      return mutes.apply(rows, epochMillis());
+      return mutes.apply(rows, mutes.epochMillis());
     }
 
     @Override

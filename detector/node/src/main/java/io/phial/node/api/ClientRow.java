@@ -176,7 +176,8 @@ public record ClientRow(
       @Nullable String newPayload,
       @Nullable Long newPayloadAgeMs,
       @Nullable List<String> newDuplicateAddresses,
-      boolean isPartial) {
+      boolean isPartial,
+      @Nullable List<HistoryRow> verdicts) {
     return new ClientRow(
         id,
         kind,
@@ -205,7 +206,7 @@ public record ClientRow(
         intervalReason,
         newPayload,
         newPayloadAgeMs,
-        history,
+        verdicts,
         newDuplicateAddresses,
         since,
         nextRunAt);
@@ -213,38 +214,7 @@ public record ClientRow(
 
   /** Returns a copy with these last verdicts. */
   ClientRow withHistory(List<HistoryRow> verdicts) {
-    return new ClientRow(
-        id,
-        kind,
-        verdict,
-        health,
-        failing,
-        phi,
-        transport,
-        intervalMs,
-        graceMs,
-        silenceMs,
-        beats,
-        lossRate,
-        home,
-        slot,
-        machine,
-        zone,
-        reason,
-        suspectInMs,
-        deadInMs,
-        deadlineMs,
-        blind,
-        partial,
-        protocol,
-        profile,
-        intervalReason,
-        payload,
-        payloadAgeMs,
-        verdicts,
-        duplicateAddresses,
-        since,
-        nextRunAt);
+    return with(protocol, profile, payload, payloadAgeMs, duplicateAddresses, partial, verdicts);
   }
 
   /** Returns a copy without the details that lists omit. */

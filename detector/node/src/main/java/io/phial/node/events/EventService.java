@@ -308,6 +308,6 @@ public final class EventService {
   }
 
   private boolean isPartial(boolean isOutOfSight) {
-    return slots.footing(gossip.get()).isPartial(isOutOfSight);
+    return slots.isPartial(gossip.get(), isOutOfSight);
   }
 }

@@ -163,12 +163,10 @@ public final class Mutes {
     return prefix.endsWith("*") ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
   }
 
-  /** Ends the mutes with exactly this prefix that have begun, and returns whether there was one. */
-  public Future<Boolean> end(String id, Author author) {
-    return end(id, 0, author);
-  }
-
-  /** As above, or with a time other than 0 only the mute that is planned to begin then. */
+  /**
+   * Ends the mutes with exactly this prefix that have begun, and returns whether there was one.
+   * With a time other than 0, it ends only the mute that is planned to begin then.
+   */
   public Future<Boolean> end(String prefix, long fromMillis, Author author) {
     String id = new Mute(prefix, fromMillis, 0, "", "").subject();
     return changes.run(

@@ -287,22 +287,24 @@ final class ClientPages implements GroupScan.Source {
     }
     boolean hasPayload = latest != null && latest.bytes().length > 0;
     Health health = shard.health().of(row, id, nowNanos);
-    return ClientRow.of(
+    ClientRow judged =
+        ClientRow.of(
             client,
             selfId,
             Slots.slotOf(id),
             Stream.ofNullable(shard.lastVerdicts().of(id)).toList(),
             health,
-            shard.health().reason(client, health))
-        .with(
-            protocol,
-            profileOf(client.spec()),
-            hasPayload ? PayloadText.of(Objects.requireNonNull(latest).bytes()) : null,
-            hasPayload
-                ? Math.max(0, (nowNanos - Objects.requireNonNull(latest).atNanos()) / 1_000_000)
-                : null,
-            shard.duplicates().addresses(id, nowNanos),
-            isPartial);
+            shard.health().reason(client, health));
+    return judged.with(
+        protocol,
+        profileOf(client.spec()),
+        hasPayload ? PayloadText.of(Objects.requireNonNull(latest).bytes()) : null,
+        hasPayload
+            ? Math.max(0, (nowNanos - Objects.requireNonNull(latest).atNanos()) / 1_000_000)
+            : null,
+        shard.duplicates().addresses(id, nowNanos),
+        isPartial,
+        judged.history());
   }
 
   private static boolean hasReported(ShardLoop shard, String id) {

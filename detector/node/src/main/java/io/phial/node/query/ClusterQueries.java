@@ -395,7 +395,7 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   private boolean isPartial(ShardLoop shard, int row) {
-    return slotOwners.footing(members.all()).isPartial(shard.owner().isPartial(row));
+    return slotOwners.isPartial(members.all(), shard.owner().isPartial(row));
   }
 
   /** Returns the peers that are likely to respond. Silent ones would delay every query. */

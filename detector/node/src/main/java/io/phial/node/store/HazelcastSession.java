@@ -66,7 +66,6 @@ final class HazelcastSession {
       ClusterSeal seal,
       ViewChangeNotifier hints,
       Consumer<HazelcastSession> onLost) {
-    AsyncThreadLimit.install();
     HazelcastInstance hazelcast = PeerJoiner.start(config, isPeer, seal.gate());
     LifecycleService lifecycle = hazelcast.getLifecycleService();
     try {

@@ -1,6 +1,5 @@
 package io.phial.node.view;
 
-import io.phial.core.placement.Footing;
 import io.phial.core.placement.View;
 import io.phial.membership.MemberState;
 import io.phial.membership.net.GossipLoop;
@@ -143,13 +142,20 @@ public final class SlotOwners {
     return selfId;
   }
 
-  /** Returns the conditions that decide whether this node's verdicts are partial. */
-  public Footing footing(GossipLoop.Snapshot now) {
+  /**
+   * Returns whether another node may know better what became of a client. A verdict is final only
+   * if no larger side exists, no other node judges the client, and every node of the view is in
+   * reach. A partial one is still published, because this may be the only node that can judge.
+   *
+   * @param isOutOfSight this node has not heard the client since it lost another node
+   */
+  public boolean isPartial(GossipLoop.Snapshot now, boolean isOutOfSight) {
     View current = view();
     Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);
-    return new Footing(
-        now.majority() && !now.shutOut(),
-        current == null || isSettled(),
-        current == null || current.nodes().stream().allMatch(node -> reached.contains(node.id())));
+    boolean isWhole =
+        current == null
+            || (isSettled()
+                && current.nodes().stream().map(NodeInfo::id).allMatch(reached::contains));
+    return isOutOfSight || !now.majority() || now.shutOut() || !isWhole;
   }
 }

@@ -90,16 +90,6 @@ class AlertEvaluatorTest {
     }
 
     @Override
-    public long nowNanos() {
-      return process.nowNanos();
-    }
-
-    @Override
-    public long epochMillis() {
-      return process.epochMillis();
-    }
-
-    @Override
     public List<String> peers() {
       return process.ids();
     }

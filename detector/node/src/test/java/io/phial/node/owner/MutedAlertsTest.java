@@ -79,7 +79,7 @@ class MutedAlertsTest {
     other.isCutOff = true;
     memories.await(copy.put(new Mute("shop", end, "second", ""), ALL));
     memories.pass(1_000);
-    memories.await(mutes.end("shop", ALL));
+    memories.await(mutes.end("shop", 0, ALL));
     other.isCutOff = false;
     memories.pass(30_000);
 
@@ -105,7 +105,7 @@ class MutedAlertsTest {
     memories.await(mutes.put(new Mute("shop", end, "", ""), ALL));
     assertThat(mutes.until(failing, end - 1)).isEqualTo(end);
 
-    memories.await(mutes.end("shop", ALL));
+    memories.await(mutes.end("shop", 0, ALL));
 
     assertThat(mutes.until(failing, end - 1)).isZero();
     assertThat(mutes.until(failing, end + 10)).isEqualTo(end + 20);
