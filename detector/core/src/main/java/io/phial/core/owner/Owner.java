@@ -647,10 +647,10 @@ public final class Owner {
   }
 
   /**
-   * Whether other nodes may have listed clients in this one's place, and their states are missing.
+   * Whether other nodes may have listed clients of this one's slots, and their states are missing.
    */
   private boolean mayLackStates(long nowNanos) {
-    return isFenced(nowNanos) || shard.blind().isRejoining(nowNanos);
+    return isFenced(nowNanos) || shard.blind().isRejoining(nowNanos) || actions.mayLackStates();
   }
 
   private boolean mayHaveLostSlots(long nowNanos) {
@@ -939,6 +939,9 @@ public final class Owner {
     }
     if (!isFenced(nowNanos)) {
       saveTimings(lost, nowNanos);
+      if (isImpaired && shard.blind().wasInMinorityAfter(nowNanos - Router.AGE_NANOS_MAX)) {
+        shard.versions().forEachIn(lost, row -> saveLastBeat(row, nowNanos));
+      }
     }
     shard.forEachRow(
         row -> {
@@ -952,6 +955,19 @@ public final class Owner {
         });
     failures.keySet().removeIf(id -> isIn(lost, id));
     setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);
+  }
+
+  /**
+   * A minority loses its store when it rejoins, and the timings with it. But its beats may refute a
+   * goodbye or an announced silence that the majority has, if they are clearly later.
+   */
+  private void saveLastBeat(int row, long nowNanos) {
+    if (shard.verdict(row) == Verdict.ALIVE) {
+      long clock = ServiceState.clockOf(version(row, nowNanos)) - SKEW_MICROS;
+      long version = ServiceState.version(clock, Verdict.ALIVE);
+      actions.save(
+          new ServiceState(shard.id(row), record(row, nowNanos), version, 0), null, 0, nowNanos);
+    }
   }
 
   private static boolean isIn(BitSet slots, String id) {

@@ -115,6 +115,8 @@ final class ClusterFixture {
   /** While false, a running node does not say what its disk has. */
   boolean doAllAnswer = true;
 
+  boolean mayLackStates;
+
   /** For how long each client was expected before any node heard so. */
   long expectedForNanos;
 
@@ -612,6 +614,11 @@ final class ClusterFixture {
     @Override
     public long expectedForNanos(String client) {
       return expectedForNanos;
+    }
+
+    @Override
+    public boolean mayLackStates() {
+      return mayLackStates;
     }
 
     @Override

@@ -85,6 +85,28 @@ class ServiceStatesTest {
   }
 
   @Test
+  void shouldHoldAGoodbyeBackWhileTheStatesOfANodeThatWasCutOffAreMissing() {
+    f.mayLackStates = true;
+    f.n3.request(goodbye());
+    f.pass(1_000);
+    f.receive(record(1, ALIVE), 3_000);
+    f.mayLackStates = false;
+    f.pass(5_000);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldSaveWhatAMinorityHasHeardBeforeItLosesItsStore() {
+    f.n1.owner.shard().blind().minority(true, f.now);
+    f.everySecond(20, () -> f.n3.request(http(udp(0))));
+    f.n1.owner.impaired(true, f.now);
+    f.n1.takeover.releaseAll();
+    f.pass(100);
+    f.receive(record(0, LEFT), 10_000);
+    assertThat(f.records.get(ID).verdict()).isEqualTo(ALIVE);
+  }
+
+  @Test
   void shouldNotLetALaterSuspicionUndoAGoodbye() {
     f.n3.request(http(udp(1)));
     f.n3.request(goodbye());
