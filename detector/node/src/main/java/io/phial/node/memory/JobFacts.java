@@ -188,9 +188,13 @@ public final class JobFacts {
                 clockOfReport(record));
     List<Row> rows = new ArrayList<>();
     JobReport end = reports.stream().filter(JobReport::isEnd).reduce((a, b) -> b).orElse(null);
+    boolean isLatest = end != null && clock >= nextClock - step;
     if (end != null && end.step() == Step.FAILURE && !isRetired) {
-      rows.add(memory.declare(new Row.Text(FAILURE, id, "", details)));
-    } else if ((end != null && clock >= nextClock - step) || isRetired || !isListed) {
+      rows.add(writeFailure(record, "", details));
+    } else if (isLatest && memory.isRejoining() && !memory.mayHaveBeenReplaced()) {
+      // The nodes have met again, so this success follows any failure that is still on its way.
+      rows.add(writeFailure(record, Row.REMOVED, "{}"));
+    } else if (isLatest || isRetired || !isListed) {
       rows.addAll(memory.remove(FAILURE, id, ""));
     }
     if (isRetired) {
@@ -209,6 +213,16 @@ public final class JobFacts {
     }
     reports.stream().filter(JobReport::isEnd).forEach(run -> rows.add(append(id, run)));
     return rows;
+  }
+
+  /**
+   * The report's time is the generation, so a success that ends its repeat ends a late copy too.
+   */
+  private Row writeFailure(ClientRecord record, String state, String details) {
+    Row before = memory.fact(FAILURE, record.spec().id());
+    long generation = Math.max(clockOfReport(record), before == null ? 0 : before.generation() + 1);
+    return memory.write(
+        new Row.Text(FAILURE, record.spec().id(), state, details), generation, memory.clock());
   }
 
   private long clockOfReport(ClientRecord record) {

@@ -12,10 +12,12 @@ import io.phial.core.spec.Schedule;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class JobFactsTest {
   private final MemoriesFixture memories = new MemoriesFixture();
+  private List<MemoriesFixture.Node> nodes = List.of();
 
   private static ClientRecord job(Verdict verdict) {
     ClientSpec spec = ClientSpec.of("backup").withSchedule(new Schedule("@daily", "", 0, 0, 0));
@@ -43,8 +45,8 @@ final class JobFactsTest {
     assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.DEAD);
   }
 
-  private List<JobFacts> twoNodesWithAJob() {
-    var nodes = List.of(memories.node("n1"), memories.node("n2"));
+  private List<JobFacts> threeNodesWithAJob() {
+    nodes = List.of(memories.node("n1"), memories.node("n2"), memories.node("n3"));
     var facts = nodes.stream().map(it -> new JobFacts(it.memory, 60 * SECOND, ids -> {})).toList();
     nodes.forEach(MemoriesFixture.Node::start);
     facts.get(0).save(job(Verdict.ALIVE), run(Step.SUCCESS));
@@ -59,7 +61,7 @@ final class JobFactsTest {
 
   @Test
   void shouldNotReviveAJobWhoseOwnerHasYetToTakeItsRetirement() {
-    List<JobFacts> facts = twoNodesWithAJob();
+    List<JobFacts> facts = threeNodesWithAJob();
     facts.get(0).save(job(Verdict.LEFT), List.of());
     memories.pass(1_000);
 
@@ -69,9 +71,44 @@ final class JobFactsTest {
     assertThat(facts).noneMatch(it -> it.contains("backup"));
   }
 
+  private ClientRecord reported(Verdict verdict, long agoMillis) {
+    return job(verdict).with(verdict, null, nodes.get(0).memory.epochMillis() - agoMillis);
+  }
+
+  @Test
+  void shouldEndTheLateCopyOfAFailureWithItsRepeat() {
+    List<JobFacts> facts = threeNodesWithAJob();
+    nodes.get(1).isCutOff = true;
+    memories.pass(3_000);
+    facts.get(0).save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    memories.pass(3_000);
+    facts.get(1).save(reported(Verdict.DEAD, 5_000), run(Step.FAILURE));
+    facts.get(0).save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    nodes.get(1).isCutOff = false;
+    memories.pass(30_000);
+
+    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(Verdict.ALIVE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, ALIVE", "false, DEAD"})
+  void shouldLetASuccessEndAnUnknownFailureOnlyOnceTheNodesHaveMet(boolean haveMet, Verdict end) {
+    List<JobFacts> facts = threeNodesWithAJob();
+    nodes.get(2).isCutOff = true;
+    memories.pass(3_000);
+    facts.get(2).save(reported(Verdict.DEAD, 0), run(Step.FAILURE));
+    memories.pass(10_000);
+    nodes.get(2).isCutOff = !haveMet;
+    facts.get(0).save(reported(Verdict.ALIVE, 0), run(Step.SUCCESS));
+    nodes.get(2).isCutOff = false;
+    memories.pass(30_000);
+
+    assertThat(facts).extracting(it -> it.take("backup").verdict()).containsOnly(end);
+  }
+
   @Test
   void shouldNotLetASuccessThatHasWaitedEndALaterFailure() {
-    List<JobFacts> facts = twoNodesWithAJob();
+    List<JobFacts> facts = threeNodesWithAJob();
     facts.get(0).save(job(Verdict.DEAD), run(Step.FAILURE));
     memories.pass(1_000);
 
