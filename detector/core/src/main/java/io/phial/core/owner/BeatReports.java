@@ -17,34 +17,20 @@ import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Profiles;
 import java.util.Objects;
-import java.util.Set;
 
 /** Applies beats and registrations. A beat that declares nothing new changes only the timing. */
-final class BeatReports {
+final class BeatReports extends ReportRules {
   private static final Reply.Refused SLOT_FULL = new Reply.Refused("slot full", 500);
 
-  private final Shard shard;
   private final Profiles profiles;
   private final SessionAllocator sessions;
-  private final Set<String> changed;
-  private final Owner.Actions actions;
-  private final Senders senders;
   private final StatementReports statements;
 
   BeatReports(
-      Shard shard,
-      Profiles profiles,
-      SessionAllocator sessions,
-      Set<String> changed,
-      Owner.Actions actions,
-      Senders senders,
-      StatementReports statements) {
-    this.shard = shard;
+      Senders senders, Profiles profiles, SessionAllocator sessions, StatementReports statements) {
+    super(senders);
     this.profiles = profiles;
     this.sessions = sessions;
-    this.changed = changed;
-    this.actions = actions;
-    this.senders = senders;
     this.statements = statements;
   }
 

@@ -15,32 +15,16 @@ import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
-import java.util.Set;
 
 /** Applies the openings and ends of connections. The youngest connection speaks for its client. */
-final class ConnectionReports {
+final class ConnectionReports extends ReportRules {
   /** How recent a connection's last beat must be to count, if the client declared no interval. */
   private static final long UNDECLARED_NANOS = 30 * SECOND;
 
-  private final Shard shard;
-  private final Precedence precedence;
-  private final Set<String> changed;
-  private final Owner.Actions actions;
-  private final Senders senders;
   private final RunReports runs;
 
-  ConnectionReports(
-      Shard shard,
-      Precedence precedence,
-      Set<String> changed,
-      Owner.Actions actions,
-      Senders senders,
-      RunReports runs) {
-    this.shard = shard;
-    this.precedence = precedence;
-    this.changed = changed;
-    this.actions = actions;
-    this.senders = senders;
+  ConnectionReports(Senders senders, RunReports runs) {
+    super(senders);
     this.runs = runs;
   }
 

@@ -37,13 +37,11 @@ final class ReportHandler {
     this.shard = shard;
     this.actions = actions;
     senders = new Senders(shard, precedence, changed, actions);
-    runs = new RunReports(shard, precedence, changed, actions, senders);
-    statements = new StatementReports(shard, profiles, precedence, actions, senders);
-    beats =
-        new BeatReports(
-            shard, profiles, new SessionAllocator(random), changed, actions, senders, statements);
-    connections = new ConnectionReports(shard, precedence, changed, actions, senders, runs);
-    witnesses = new WitnessReports(shard, precedence, changed, actions, senders);
+    runs = new RunReports(senders);
+    statements = new StatementReports(senders, profiles);
+    beats = new BeatReports(senders, profiles, new SessionAllocator(random), statements);
+    connections = new ConnectionReports(senders, runs);
+    witnesses = new WitnessReports(senders);
   }
 
   /** Returns the row of a report's client, or {@link Shard#NONE}. */

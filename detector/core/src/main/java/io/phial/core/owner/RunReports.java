@@ -19,33 +19,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the reports of jobs. Each step of a run counts once, and only a success ends a failure.
  */
-final class RunReports {
+final class RunReports extends ReportRules {
   /** What each job has reported since it was last saved. */
   private final Map<String, List<JobReport>> jobReports = new HashMap<>();
 
-  private final Shard shard;
-  private final Precedence precedence;
-  private final Set<String> changed;
-  private final Owner.Actions actions;
-  private final Senders senders;
-
-  RunReports(
-      Shard shard,
-      Precedence precedence,
-      Set<String> changed,
-      Owner.Actions actions,
-      Senders senders) {
-    this.shard = shard;
-    this.precedence = precedence;
-    this.changed = changed;
-    this.actions = actions;
-    this.senders = senders;
+  RunReports(Senders senders) {
+    super(senders);
   }
 
   Reply onRun(Delivery delivery, Report.Run run, int listedRow, boolean mayBeKnown, long nowNanos) {

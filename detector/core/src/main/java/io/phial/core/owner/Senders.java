@@ -30,10 +30,10 @@ final class Senders {
 
   static final Reply.Refused STALE = new Reply.Refused("node was paused", 100);
 
-  private final Shard shard;
-  private final Precedence precedence;
-  private final Set<String> changed;
-  private final Owner.Actions actions;
+  final Shard shard;
+  final Precedence precedence;
+  final Set<String> changed;
+  final Owner.Actions actions;
 
   Senders(Shard shard, Precedence precedence, Set<String> changed, Owner.Actions actions) {
     this.shard = shard;

@@ -11,30 +11,17 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.StallWatch;
-import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Profiles;
 
 /** Applies goodbyes, failures and announced silences. Each holds until a later report. */
-final class StatementReports {
+final class StatementReports extends ReportRules {
 
-  private final Shard shard;
   private final Profiles profiles;
-  private final Precedence precedence;
-  private final Owner.Actions actions;
-  private final Senders senders;
 
-  StatementReports(
-      Shard shard,
-      Profiles profiles,
-      Precedence precedence,
-      Owner.Actions actions,
-      Senders senders) {
-    this.shard = shard;
+  StatementReports(Senders senders, Profiles profiles) {
+    super(senders);
     this.profiles = profiles;
-    this.precedence = precedence;
-    this.actions = actions;
-    this.senders = senders;
   }
 
   /** Handles a goodbye, or the failure of a service. */

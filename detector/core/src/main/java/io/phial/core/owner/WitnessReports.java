@@ -10,30 +10,14 @@ import io.phial.core.report.Report;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.FailedCheck;
-import java.util.Set;
 
 /**
  * Applies what probes, agents and the MQTT broker have seen. The broker yields to any other sender.
  */
-final class WitnessReports {
+final class WitnessReports extends ReportRules {
 
-  private final Shard shard;
-  private final Precedence precedence;
-  private final Set<String> changed;
-  private final Owner.Actions actions;
-  private final Senders senders;
-
-  WitnessReports(
-      Shard shard,
-      Precedence precedence,
-      Set<String> changed,
-      Owner.Actions actions,
-      Senders senders) {
-    this.shard = shard;
-    this.precedence = precedence;
-    this.changed = changed;
-    this.actions = actions;
-    this.senders = senders;
+  WitnessReports(Senders senders) {
+    super(senders);
   }
 
   Reply onProbeFailed(Report.ProbeFailed probe, int row, boolean mayBeKnown, long nowNanos) {
