@@ -47,13 +47,14 @@ public interface Loop {
     }
     Promise<T> result = Promise.promise();
     work.onComplete(result::tryComplete, result::tryFail);
-    later(
-        millis,
+    Runnable expire =
         () -> {
           if (!result.future().isComplete()) {
             result.tryFail(new TimeoutException("no answer within " + millis + " ms"));
           }
-        });
+        };
+    // A pause of this process uses up only one half, so the work gets its turn after it.
+    later(millis / 2, () -> later(millis - millis / 2, expire));
     return result.future();
   }
 }
