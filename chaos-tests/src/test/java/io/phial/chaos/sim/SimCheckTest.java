@@ -42,6 +42,7 @@ class SimCheckTest {
         ONE_AT_A_TIME + "--seeds 5 --faults pauses",
         "--seeds 10 --nodes 3 --overlap 1 --clients steady,jobs,operators --gap 4s --faults partition,kill-all,stop-all,one-by-one,clock",
         "--seed 333", // a count just after a node has returned
+        "--seed 1075", // a node that is paused while it starts
         "--seed 1441", // an alert that was sent just before a crash
         "--seed 1816", // the history after a partition with a wrong clock
         "--seed 2558", // an alert that a cut-off node repeats, and a wrong clock
@@ -63,12 +64,8 @@ class SimCheckTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10, 30})
-  void shouldBeLateAtWorstWhileNodesLosePackets(int percent, @TempDir Path directory)
-      throws IOException {
-    Path late =
-        Files.writeString(directory.resolve("late.txt"), "detection time for services # late");
-    String options =
-        "--seeds 3 --faults none --shrink none --loss " + percent + " --failing-rules " + late;
+  void shouldBreakNoRuleWhileNodesLosePackets(int percent) {
+    String options = "--seeds 3 --faults none --shrink none --loss " + percent;
     assertThat(check(ONE_AT_A_TIME + options)).as("%s", report).isZero();
   }
 
