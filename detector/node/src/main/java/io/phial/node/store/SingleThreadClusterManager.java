@@ -4,10 +4,14 @@ import com.hazelcast.cluster.MembershipEvent;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.LifecycleEvent;
 import io.vertx.core.Completable;
+import io.vertx.core.Future;
+import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.spi.cluster.hazelcast.HazelcastClusterManager;
 import io.vertx.spi.cluster.hazelcast.impl.SubsMapHelper;
 import io.vertx.spi.cluster.hazelcast.impl.Throttling;
 import java.lang.reflect.Field;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SingleThreadClusterManager extends HazelcastClusterManager {
   private final Executor serial;
+  private final Map<String, NodeInfo> addresses = new ConcurrentHashMap<>();
   private volatile boolean abandoned;
 
   SingleThreadClusterManager(HazelcastInstance hazelcast, Executor serial) {
@@ -31,6 +36,22 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
   /** Notes that Hazelcast has stopped. Leaving then makes no call to it, as each would fail. */
   void abandon() {
     abandoned = true;
+  }
+
+  /**
+   * The original asks Hazelcast before each new connection of the bus. Under packet loss, the bus
+   * would then wait for Hazelcast's connections too, which can be stuck for a minute.
+   */
+  @Override
+  public void getNodeInfo(String nodeId, Completable<NodeInfo> promise) {
+    NodeInfo known = addresses.get(nodeId);
+    if (known != null) {
+      promise.succeed(known);
+    } else {
+      Future.<NodeInfo>future(asked -> super.getNodeInfo(nodeId, asked))
+          .onSuccess(found -> addresses.put(nodeId, found))
+          .onComplete(promise);
+    }
   }
 
   @Override
@@ -80,6 +101,7 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
   @Override
   @SuppressWarnings("UnsynchronizedOverridesSynchronized")
   public void memberRemoved(MembershipEvent event) {
+    addresses.remove(event.getMember().getAttribute(HazelcastSettings.LIFE_ATTRIBUTE));
     serial.execute(() -> super.memberRemoved(event));
   }
 
