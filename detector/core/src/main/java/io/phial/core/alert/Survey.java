@@ -76,8 +76,10 @@ public record Survey(
    * The question of the evaluating node, which also tells the others that it is at work.
    *
    * @param wasPartial whether its last survey was
+   * @param silent the nodes whose last answer did not arrive
    */
-  public record Question(String node, boolean wasPartial, AlertTable.Interest interest) {}
+  public record Question(
+      String node, boolean wasPartial, List<String> silent, AlertTable.Interest interest) {}
 
   /**
    * The answer of one node.

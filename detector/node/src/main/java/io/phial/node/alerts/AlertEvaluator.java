@@ -105,6 +105,7 @@ public final class AlertEvaluator {
   private final Set<String> compared = ConcurrentHashMap.newKeySet();
 
   private @Nullable Survey last;
+  private List<String> silent = List.of();
   private boolean wasCalm;
   private boolean isBehindOthers;
   private long behindSinceNanos;
@@ -181,9 +182,9 @@ public final class AlertEvaluator {
     return isEvaluating ? wrongClocks : List.of();
   }
 
-  /** Notes that another node is at work. */
+  /** Notes that another node is at work. If it does not hear this one, that is of no use here. */
   public void onQuestion(Survey.Question question) {
-    if (question.node().compareTo(selfId) < 0) {
+    if (question.node().compareTo(selfId) < 0 && !question.silent().contains(selfId)) {
       askedNanos = memory.loop().nowNanos();
       evaluator = new Sign(question.node(), question.wasPartial(), askedNanos);
     }
@@ -291,7 +292,7 @@ public final class AlertEvaluator {
     isWoken = false;
     lastNanos = nowNanos;
     lastEventCount = events;
-    var question = new Survey.Question(selfId, evaluator.isPartial, table.interest());
+    var question = new Survey.Question(selfId, evaluator.isPartial, silent, table.interest());
     return port.ask(question)
         .compose(
             survey ->
@@ -302,6 +303,7 @@ public final class AlertEvaluator {
 
   /** Fetches the facts of the nodes that are back, and returns whether they had other alerts. */
   private Future<Boolean> compare(Survey survey) {
+    silent = survey.silent();
     List<String> answering =
         survey.answers().stream()
             .map(Survey.Answer::node)

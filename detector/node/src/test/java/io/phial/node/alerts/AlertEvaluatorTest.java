@@ -61,6 +61,8 @@ class AlertEvaluatorTest {
     /** If set, the receivers answer when it completes. */
     Promise<Void> answer;
 
+    boolean losesAnswers;
+
     Map<String, Health> clients = AlertEvaluatorTest.this.clients;
 
     Node(String id, long aheadMillis) throws ConfigException {
@@ -106,9 +108,17 @@ class AlertEvaluatorTest {
 
     @Override
     public Future<Survey> ask(Survey.Question question) {
+      peers().stream()
+          .map(nodes::get)
+          .filter(it -> it.losesAnswers)
+          .forEach(it -> it.answer(question));
       List<String> silent =
           peers().stream()
-              .filter(peer -> !process.isOnBus || !nodes.get(peer).process.isOnBus)
+              .filter(
+                  peer ->
+                      !process.isOnBus
+                          || !nodes.get(peer).process.isOnBus
+                          || nodes.get(peer).losesAnswers)
               .toList();
       List<Survey.Answer> answers =
           nodes.values().stream()
@@ -182,6 +192,18 @@ class AlertEvaluatorTest {
           .forEach(node -> memories.await(node.evaluator.turn()));
     }
     return chat.stream().map(line -> line.replaceFirst("^([^:]*:[^:]*):.*", "$1")).toList();
+  }
+
+  @Test
+  void shouldTellItsOwnFailuresWhileOnlyItsAnswersAreLost() throws Exception {
+    new Node("n1", 0);
+    Node second = new Node("n2", 0);
+    pass(5);
+
+    second.losesAnswers = true;
+    second.clients = Map.of("worker", Health.DEAD);
+    events++;
+    assertThat(pass(55)).contains("ALERT: worker");
   }
 
   @ParameterizedTest
