@@ -36,6 +36,9 @@ final class AlertRules {
   /** A group may be below its minimum for this long without an alert. */
   private static final long SHORTAGE_MILLIS = 3_000;
 
+  /** A group whose count is partial, as under packet loss, gets this much longer. */
+  private static final long UNCERTAIN_MILLIS = 60_000;
+
   private static final int CROWD_MIN = 20;
 
   /** A message may cross a verdict by this much. */
@@ -135,7 +138,8 @@ final class AlertRules {
   }
 
   private void mustKnow(String id, String what, Fate.Period period, Predicate<Notice> covers) {
-    long limitMillis = limitMillis(period.fromMillis());
+    boolean isUncertain = history.isLossy() && history.groups().contains(id);
+    long limitMillis = limitMillis(period.fromMillis()) + (isUncertain ? UNCERTAIN_MILLIS : 0);
     long askedMillis = reader == Reader.LIST ? endMillis : limitMillis;
     // The alert of something that has just ended may be gone before its message is sent.
     if (Math.max(limitMillis, askedMillis) > period.untilMillis()) {

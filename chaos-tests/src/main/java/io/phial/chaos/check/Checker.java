@@ -381,7 +381,10 @@ public final class Checker {
           isNearFault(act) && act.endMillis() > deadlines.earliestMillis(act)
               ? deadlines.earliestMillis(act)
               : NEVER;
-      case MOVE -> isLostOnTheWay(act) ? act.beginMillis() + RECONNECT_MILLIS : NEVER;
+      case MOVE ->
+          isLostOnTheWay(act)
+              ? act.beginMillis() + RECONNECT_MILLIS
+              : triesStoppedNodes(act) ? deadlines.earliestMillis(act) : NEVER;
       case CRASH, HANG -> isCalm(act) ? deadlines.earliestMillis(act) : act.beginMillis();
       case FAILURE -> act.beginMillis();
       case GOODBYE, FORGET -> mustHold(act) ? NEVER : act.beginMillis();
@@ -397,6 +400,13 @@ public final class Checker {
     return move.endMillis() - move.beginMillis() >= RECONNECT_MILLIS
         && acts.get(acts.indexOf(move) - 1).step().protocol().isConnected()
         && isNearFault(move);
+  }
+
+  /** True if a client spent its whole deadline on nodes that had left in order. */
+  private boolean triesStoppedNodes(Act move) {
+    return move.endMillis() > deadlines.earliestMillis(move)
+        && history.outages(move.beginMillis(), move.beginMillis()).stream()
+            .anyMatch(it -> it.is(NodeFault.Kind.SHRINK));
   }
 
   /** The next full minute may come at once, all the more if a clock steps. */
