@@ -221,6 +221,10 @@ public final class AlertTable {
     boolean isRetired;
     boolean isWitnessed;
     boolean mayFold;
+
+    /** Whether its cause was found after its patience had run out. */
+    boolean hasLasted;
+
     long joinedAtMillis;
 
     /** When the open alert of its group last named its subject, or 0. */
@@ -806,12 +810,13 @@ public final class AlertTable {
       if (entry.hasNews) {
         newsAtMillis.put(tenant, nowMillis);
       }
+      entry.hasLasted = entry.dueAtMillis <= nowMillis && (entry.hasLasted || entry.isFound);
       boolean isDue =
           entry.isHidden()
               && !entry.isRetired
               && !entry.isExplained
               && entry.dueAtMillis <= nowMillis
-              && (entry.isFound || entry.kind != Kind.GROUP);
+              && (entry.hasLasted || entry.kind != Kind.GROUP);
       // A receiver is about to hear that it is resolved. The step after the first has its reason.
       boolean isRelapse =
           isDue && (!entry.hasNews || entry.dueAtMillis < nowMillis) && entry.repeats(closedKeys);

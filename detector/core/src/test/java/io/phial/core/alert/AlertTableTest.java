@@ -324,6 +324,20 @@ class AlertTableTest {
   }
 
   @Test
+  void shouldOpenForAGroupThatOnlyWaitedForOtherAlertsWhenItsCountWasLost() {
+    conditions.add(new Condition("group:web", Kind.GROUP, "web/", 1, "is below", 3_000));
+    for (int i = 0; i < 6; i++) {
+      listed.put("pump" + i, Health.DEAD);
+      pass(1);
+    }
+    assertThat(open()).isEmpty();
+    conditions.clear();
+    isPartial = true;
+    pass(5);
+    assertThat(keys()).contains("group:web");
+  }
+
+  @Test
   void shouldConfirmWhatAMinorityFoundAlthoughSomeAnswersAreLost() {
     isCutOff = true;
     fail("pump");
