@@ -267,8 +267,8 @@ final class SimProcess {
   }
 
   private void trackPartitions() {
-    boolean isAway = !gossip.ids(MemberState.UNREACHABLE, MemberState.DEAD).isEmpty();
-    eachOwner((owner, now) -> owner.shard().blind().nodeAway(isAway));
+    int away = gossip.ids(MemberState.UNREACHABLE, MemberState.DEAD).size();
+    eachOwner((owner, now) -> owner.shard().blind().nodesAway(away));
     boolean isMinority = !gossip.majority();
     if (isMinority != isInMinority) {
       isInMinority = isMinority;

@@ -98,7 +98,7 @@ final class ClientMonitor {
   private volatile int formatLevel;
   private volatile boolean isStopping;
   private volatile boolean isInMinority;
-  private volatile boolean isNodeAway;
+  private volatile int nodesAway;
   private volatile boolean isCatchingUp;
   private volatile @Nullable ArrivalRecorder recorder;
   private volatile Supplier<List<String>> ingressProblems = List::of;
@@ -470,10 +470,10 @@ final class ClientMonitor {
       isInMinority = isMinority;
       shards.command((shard, atNanos) -> shard.shard().blind().minority(isMinority, atNanos));
     }
-    boolean isAway = !now.ids(MemberState.UNREACHABLE, MemberState.DEAD).isEmpty();
-    if (isAway != isNodeAway) {
-      isNodeAway = isAway;
-      shards.command((shard, atNanos) -> shard.shard().blind().nodeAway(isAway));
+    int away = now.ids(MemberState.UNREACHABLE, MemberState.DEAD).size();
+    if (away != nodesAway) {
+      nodesAway = away;
+      shards.command((shard, atNanos) -> shard.shard().blind().nodesAway(away));
     }
     routing.onMembers(now.members());
   }

@@ -73,7 +73,7 @@ public final class BlindPeriods {
   private boolean isCrowdSilent;
   private boolean isImpaired;
   private boolean isInMinority;
-  private boolean isNodeAway;
+  private int nodesAway;
   private boolean isLoading;
   private boolean areRecordsOutdated;
   private boolean isCatchingUp;
@@ -203,24 +203,24 @@ public final class BlindPeriods {
     isInMinority = value;
   }
 
-  /** Sets whether some node does not answer. Clients may be with it, or be waiting for it. */
-  public void nodeAway(boolean value) {
-    nodeLeftNanos = value && !isNodeAway ? tickNanos : nodeLeftNanos;
-    isNodeAway = value;
+  /** Sets how many nodes do not answer. Clients may be with them, or be waiting for them. */
+  public void nodesAway(int count) {
+    nodeLeftNanos = count > nodesAway ? tickNanos : nodeLeftNanos;
+    nodesAway = count;
   }
 
   public boolean isNodeAway() {
-    return isNodeAway;
+    return nodesAway > 0;
   }
 
   /** Returns whether a node is away, and went away after this instant. */
   public boolean hasNodeGoneAfter(long nanos) {
-    return isNodeAway && nodeLeftNanos - nanos >= 0;
+    return isNodeAway() && nodeLeftNanos - nanos >= 0;
   }
 
   /** A node that starts behind a partition lists no other node, but knows that it lacks some. */
   public boolean wasNodeAwayAfter(long nanos) {
-    return isNodeAway || nodeAwayNanos - nanos > 0 || wasInMinorityAfter(nanos);
+    return isNodeAway() || nodeAwayNanos - nanos > 0 || wasInMinorityAfter(nanos);
   }
 
   public boolean wasInMinorityAfter(long nanos) {
@@ -232,7 +232,7 @@ public final class BlindPeriods {
    * node that is still away. Its sender may have given up meanwhile, and moved to that node.
    */
   public boolean mayHaveWaitedForTakeover(long nanos) {
-    return isNodeAway && causesAfter(nanos - MOVE_NANOS).containsKey(BlindCause.TAKEOVER);
+    return isNodeAway() && causesAfter(nanos - MOVE_NANOS).containsKey(BlindCause.TAKEOVER);
   }
 
   /** Sets whether some records have not been read yet, and whether those read may be outdated. */
@@ -319,7 +319,7 @@ public final class BlindPeriods {
       minorityNanos = nowNanos;
       goOn(BlindCause.PARTITION, Scope.SILENT_SINCE_START, tickNanos, nowNanos, REJOIN_NANOS);
     }
-    if (isNodeAway) {
+    if (isNodeAway()) {
       nodeAwayNanos = nowNanos;
     }
     if (isLoading) {

@@ -83,7 +83,7 @@ class BlindPeriodsTest {
   @Test
   void shouldAdmitThatAMissingClientMayBeWithANodeThatIsAway() {
     f.shard.onMissing("early", f.now);
-    f.shard.blind().nodeAway(true);
+    f.shard.blind().nodesAway(1);
     f.shard.onMissing("late", f.now);
     assertThat(f.shard.isOutOfSight(f.shard.rowOf("early"))).isFalse();
     assertThat(f.shard.isOutOfSight(f.shard.rowOf("late"))).isTrue();
@@ -297,7 +297,7 @@ class BlindPeriodsTest {
   void shouldSayThatALostNodeMayHaveARunUnlessTheJobHasReportedSince() {
     int job = job(20, 10);
     f.pass(SECOND);
-    f.shard.blind().nodeAway(true);
+    f.shard.blind().nodesAway(1);
     f.pass(31 * SECOND);
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
     assertThat(f.shard.isOutOfSight(job)).isTrue();
@@ -332,7 +332,7 @@ class BlindPeriodsTest {
   @CsvSource({"0, true", "2, false"})
   void shouldNotTakeAReportThatWaitedForATakeoverAsProofOfReach(int seconds, boolean isPartial) {
     int row = timeout(10);
-    f.shard.blind().nodeAway(true);
+    f.shard.blind().nodesAway(1);
     f.shard.blind().onNodeLost(f.now);
     f.shard.blind().loading(true, false, f.now);
     f.pass(4 * SECOND);
@@ -347,7 +347,7 @@ class BlindPeriodsTest {
   void shouldNotTakeTheEndOfAnAnnouncedSilenceAsProofOfReach() {
     int row = timeout(10);
     f.shard.onQuiet(row, -1, f.now + 20 * SECOND, f.now);
-    f.shard.blind().nodeAway(true);
+    f.shard.blind().nodesAway(1);
     f.shard.blind().loading(true, false, f.now);
     f.pass(4 * SECOND);
     f.shard.blind().loading(false, false, f.now);
@@ -356,12 +356,23 @@ class BlindPeriodsTest {
   }
 
   @Test
+  void shouldDoubtADeathAfterASecondNodeHasGone() {
+    f.shard.blind().nodesAway(1);
+    f.pass(5 * SECOND);
+    int row = timeout(10);
+    f.pass(SECOND);
+    f.shard.blind().nodesAway(2);
+    f.pass(60 * SECOND);
+    assertThat(f.shard.isOutOfSight(row)).isTrue();
+  }
+
+  @Test
   void shouldWaitForAClientThatMayHaveMovedToASilentNode() {
     int row = f.register(ShardFixture.tcp("a", false, 10 * SECOND));
-    f.shard.blind().nodeAway(true);
+    f.shard.blind().nodesAway(1);
     f.shard.onClosed(row, f.now);
     f.pass(SECOND);
-    f.shard.blind().nodeAway(false);
+    f.shard.blind().nodesAway(0);
     assertDeadIn(row, 3 + 5 - 1);
     assertThat(f.last().reason()).contains("moved by 5", BlindCause.NODE_LOST.text());
     assertThat(f.shard.isOutOfSight(row)).isFalse();
