@@ -152,7 +152,9 @@ final class AlertRules {
         toldMillis = Math.min(toldMillis, atMillis);
       } else if (!notice.isOpen()
           && (atMillis > Math.min(toldMillis, limitMillis) || isPlain(period, notice))
-          && openAt(atMillis, covers).isEmpty()) {
+          && openAt(atMillis, covers).isEmpty()
+          && !(notice.kind() == Kind.GROUP
+              && members(id).stream().anyMatch(it -> it.isJudgedAgainAt(atMillis)))) {
         String text = what + ", but resolved at " + seconds(atMillis);
         find(Rule.RESOLUTION, id, text);
       }

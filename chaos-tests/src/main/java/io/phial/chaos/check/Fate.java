@@ -253,6 +253,19 @@ final class Fate {
     return acts.stream().anyMatch(act -> act.step().timing().isJob());
   }
 
+  /** True if its DEAD lacked a report that only one disk had, and it is now being judged again. */
+  boolean isJudgedAgainAt(long atMillis) {
+    Event last = lastEventAt(atMillis);
+    return last != null
+        && last.is(DEAD)
+        && history.outages(last.atMillis(), last.atMillis()).stream()
+            .anyMatch(it -> it.is(NodeFault.Kind.STORE_AWAY))
+        && events.stream()
+            .filter(next -> next.atMillis() > atMillis)
+            .limit(1)
+            .anyMatch(next -> next.is(DEAD) || next.is("SUSPECT"));
+  }
+
   private @Nullable Event lastEventAt(long atMillis) {
     return events.stream().filter(e -> e.atMillis() <= atMillis).reduce((a, b) -> b).orElse(null);
   }
