@@ -236,7 +236,11 @@ final class Fate {
     }
     Event last = lastEventAt(atMillis);
     Act act = actAt(atMillis);
+    // The other side of a partition may have its announcement, which undoes the DEAD.
+    boolean mayBeQuiet =
+        act.action() == Action.QUIET && atMillis < act.beginMillis() + act.step().silenceMillis();
     return last != null
+        && !mayBeQuiet
         && (last.is(DEAD) || last.is(LEFT))
         && last.atMillis() >= act.beginMillis()
         && knownMillis(last) <= atMillis
