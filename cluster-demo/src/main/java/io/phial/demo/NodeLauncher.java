@@ -29,8 +29,11 @@ public final class NodeLauncher {
   /** Hazelcast between nodes. */
   public static final int HAZELCAST = 3;
 
+  /** The event bus between nodes. */
+  private static final int BUS = 4;
+
   /** This port and the member's later ones are free for the caller. */
-  public static final int FREE = 4;
+  public static final int FREE = 5;
 
   private static final int KEY_BYTES = 16;
 
@@ -101,7 +104,7 @@ public final class NodeLauncher {
     all.put("udp.port", node.port() + BEATS);
     all.put("gossip.port", node.port() + GOSSIP);
     all.put("hazelcast.port", node.port() + HAZELCAST);
-    all.put("hazelcast.bus-port", 0);
+    all.put("hazelcast.bus-port", node.port() + BUS);
     for (String setting : settings) {
       String[] parts = setting.split("=", 2);
       if (parts.length < 2) {

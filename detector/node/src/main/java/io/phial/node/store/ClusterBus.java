@@ -111,10 +111,10 @@ final class ClusterBus implements NodeBus {
     }
     HazelcastSession joined = link.get();
     HazelcastBus bus = joined == null ? null : joined.bus();
-    if (bus == null) {
+    if (joined == null || bus == null) {
       meters.publicationsDropped.increment();
     } else {
-      bus.publish(frame.encode());
+      bus.publish(joined.otherLives(), frame.encode());
     }
   }
 }

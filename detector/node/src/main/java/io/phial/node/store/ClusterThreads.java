@@ -18,9 +18,8 @@ import org.slf4j.LoggerFactory;
  * separate blocking from non-blocking work. Idle threads exit.
  *
  * @param worker short tasks such as completions and encoding; rejects tasks under overload
- * @param records writes client records one batch at a time; separate so that overload cannot stop
- *     it
- * @param scan record scans; tightly bounded, because they block while a member hangs
+ * @param records writes timings one batch at a time; separate so that overload cannot stop it
+ * @param scan reads of timings; tightly bounded, because they block while a member hangs
  * @param renewal slow re-encryption during key rotation
  * @param life opens and closes sessions in order; may block for the start timeout
  * @param control evictions; separate because they unblock the other threads

@@ -7,29 +7,26 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.Message;
-import io.vertx.core.eventbus.MessageConsumer;
-import io.vertx.core.eventbus.MessageProducer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clustered event bus of one session. Each node registers only two addresses: its own and one
- * for all topics. When a member is lost, every survivor has to scan all registrations.
+ * The clustered event bus of one session. Each session has one address, which names it. A
+ * publication is a message to each of them that expects no reply.
  */
 final class HazelcastBus {
   private static final String TOPICS = "phial.topics";
   private static final String NODE = "phial.node.";
-  private static final String FROM = "from";
 
   /** First byte of a successful reply. A rejection starts with its reason code instead. */
   private static final byte ANSWERED = 0;
 
-  private final String selfId;
   private final String ownAddress;
   private final BusSeal seal;
   private final BusHandlers handlers;
@@ -37,17 +34,9 @@ final class HazelcastBus {
   private final Vertx vertx;
   private final Context context;
   private final AtomicInteger publishing = new AtomicInteger();
-  private @Nullable MessageProducer<Buffer> topics;
 
-  HazelcastBus(
-      String selfId,
-      String life,
-      Vertx vertx,
-      BusSeal seal,
-      BusHandlers handlers,
-      ClusterMeters meters) {
-    this.selfId = selfId;
-    this.ownAddress = address(selfId, life);
+  HazelcastBus(String life, Vertx vertx, BusSeal seal, BusHandlers handlers, ClusterMeters meters) {
+    this.ownAddress = NODE + life;
     this.seal = seal;
     this.handlers = handlers;
     this.meters = meters;
@@ -55,31 +44,21 @@ final class HazelcastBus {
     this.context = vertx.getOrCreateContext();
   }
 
-  /**
-   * Returns the address of a node's session. With one address per node, stale registrations of
-   * earlier sessions would get a share of the requests.
-   */
-  private static String address(String nodeId, String life) {
-    return NODE + nodeId + "." + life;
+  /** Returns the id of the session that has an address. */
+  static String lifeOf(String address) {
+    return address.substring(NODE.length());
   }
 
-  String ownAddress() {
-    return ownAddress;
-  }
-
-  /** Registers both consumers; completes when the cluster knows them. */
+  /** Registers the consumer. */
   Future<Void> open() {
-    topics = vertx.eventBus().publisher(TOPICS, new DeliveryOptions().addHeader(FROM, selfId));
-    MessageConsumer<Object> own = vertx.eventBus().consumer(ownAddress, this::onRequest);
-    MessageConsumer<Object> common = vertx.eventBus().consumer(TOPICS, this::onPublication);
-    return Future.all(own.completion(), common.completion()).mapEmpty();
+    return vertx.eventBus().consumer(ownAddress, this::onMessage).completion();
   }
 
   /** Sends a request to another node. The result completes on any thread. */
   CompletableFuture<Buffer> request(String nodeId, String life, Buffer frame, Duration timeout) {
     CompletableFuture<Buffer> answer = new CompletableFuture<>();
     DeliveryOptions delivery = new DeliveryOptions().setSendTimeout(timeout.toMillis());
-    String address = address(nodeId, life);
+    String address = NODE + life;
     onLoop(
         () -> {
           Buffer question = seal.seal(address, frame);
@@ -119,10 +98,9 @@ final class HazelcastBus {
         : ClusterException.failed("request to " + nodeId, failure);
   }
 
-  /** Publishes a frame to the other nodes. Drops and counts it if too many are in flight. */
-  void publish(Buffer frame) {
-    MessageProducer<Buffer> producer = topics;
-    if (producer == null || publishing.get() >= BusHandlers.REQUESTS_MAX) {
+  /** Publishes a frame to some sessions. Drops and counts it if too many are in flight. */
+  void publish(List<String> lives, Buffer frame) {
+    if (publishing.get() >= BusHandlers.REQUESTS_MAX) {
       meters.publicationsDropped.increment();
       return;
     }
@@ -137,18 +115,24 @@ final class HazelcastBus {
               }
             });
     onLoop(
-        () ->
-            producer
-                .write(seal.seal(TOPICS, frame))
-                .onSuccess(written::complete)
-                .onFailure(written::completeExceptionally),
+        () -> {
+          Buffer sealed = seal.seal(TOPICS, frame);
+          Future.join(
+                  lives.stream()
+                      .map(it -> vertx.eventBus().sender(NODE + it).write(sealed))
+                      .toList())
+              .onComplete(all -> written.complete(null), written::completeExceptionally);
+        },
         written);
   }
 
   /** Replies only to authentic requests, so that outsiders cannot detect this node. */
-  private void onRequest(Message<Object> message) {
-    BusFrame frame = open(ownAddress, message);
-    if (frame != null && message.body() instanceof Buffer question) {
+  private void onMessage(Message<Object> message) {
+    boolean isRequest = message.replyAddress() != null;
+    BusFrame frame = open(isRequest ? ownAddress : TOPICS, message);
+    if (frame != null && !isRequest) {
+      handlers.hear(frame);
+    } else if (frame != null && message.body() instanceof Buffer question) {
       handlers
           .answer(frame)
           .map(body -> Buffer.buffer().appendByte(ANSWERED).appendBuffer(body))
@@ -176,16 +160,6 @@ final class HazelcastBus {
     Reason reason = failure instanceof ClusterException known ? known.reason() : Reason.FAILED;
     return Buffer.buffer(new byte[] {(byte) reason.code()})
         .appendString(ClusterException.brief(failure));
-  }
-
-  private void onPublication(Message<Object> message) {
-    if (selfId.equals(message.headers().get(FROM))) {
-      return; // already delivered locally when it was published
-    }
-    BusFrame frame = open(TOPICS, message);
-    if (frame != null) {
-      handlers.hear(frame);
-    }
   }
 
   private void onLoop(Runnable task, CompletableFuture<?> otherwise) {

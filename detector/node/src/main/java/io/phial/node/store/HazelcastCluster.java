@@ -105,9 +105,7 @@ public final class HazelcastCluster implements ClusterStore {
     this.hints = new ViewChangeNotifier(handlers);
     this.bus = new ClusterBus(options.nodeId(), handlers, meters, threads.worker(), () -> link);
     this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
-    this.probe =
-        new StoreProbe(
-            operations, this::joined, threads.scan(), () -> renewed("bus registration lost"));
+    this.probe = new StoreProbe(operations);
     this.renewal = new ValueResealer(seal, meters, threads, this::joined);
     meters.gauge("members", this::members);
     meters.gauge("usable", () -> isUsable() ? 1 : 0);
@@ -313,7 +311,11 @@ public final class HazelcastCluster implements ClusterStore {
 
   private void onLost(HazelcastSession lost) {
     if (lost == link) {
-      ClusterThreads.offer(threads.control(), () -> renewed("hazelcast ended"));
+      ClusterThreads.offer(
+          threads.control(),
+          () -> {
+            var unused = renew("hazelcast ended");
+          });
     }
   }
 
@@ -377,9 +379,5 @@ public final class HazelcastCluster implements ClusterStore {
   public Set<String> memberIds() {
     HazelcastSession joined = link;
     return joined == null || !joined.isRunning() ? Set.of() : joined.memberIds();
-  }
-
-  private void renewed(String reason) {
-    var unused = renew(reason);
   }
 }

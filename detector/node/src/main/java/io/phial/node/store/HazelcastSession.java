@@ -14,6 +14,7 @@ import io.vertx.core.eventbus.EventBusOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -107,9 +108,7 @@ final class HazelcastSession {
               "event bus on hazelcast.bus-port " + options.busPort(),
               seconds,
               builder.buildClustered());
-      bus =
-          new HazelcastBus(
-              options.nodeId(), manager.getNodeId(), vertx, seal.bus(), handlers, meters);
+      bus = new HazelcastBus(manager.getNodeId(), vertx, seal.bus(), handlers, meters);
       await("event bus consumers", seconds, bus.open());
     } catch (RuntimeException e) {
       abandon();
@@ -196,14 +195,12 @@ final class HazelcastSession {
     return life;
   }
 
-  /**
-   * Whether the cluster knows this node's consumer. Blocks. Uses a count, because Hazelcast's
-   * existence check searches every partition.
-   */
-  boolean isRegistered() {
-    HazelcastBus open = bus;
-    return open == null
-        || hazelcast.getMultiMap(HazelcastSettings.SUBSCRIPTIONS).valueCount(open.ownAddress()) > 0;
+  /** Returns the ids of the other members' sessions. Never blocks. */
+  List<String> otherLives() {
+    return cluster.getMembers().stream()
+        .filter(member -> !member.localMember())
+        .map(member -> member.getAttribute(HazelcastSettings.LIFE_ATTRIBUTE))
+        .toList();
   }
 
   /** Returns the members' node ids. Never blocks. */

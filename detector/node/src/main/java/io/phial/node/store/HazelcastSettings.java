@@ -8,8 +8,6 @@ import com.hazelcast.config.JavaSerializationFilterConfig;
 import com.hazelcast.config.JoinConfig;
 import com.hazelcast.config.MapConfig;
 import com.hazelcast.config.MergePolicyConfig;
-import com.hazelcast.config.MultiMapConfig;
-import com.hazelcast.config.MultiMapConfig.ValueCollectionType;
 import com.hazelcast.config.ServerSocketEndpointConfig;
 import com.hazelcast.config.SocketInterceptorConfig;
 import com.hazelcast.map.listener.MapListener;
@@ -36,8 +34,8 @@ final class HazelcastSettings {
   /** The node id used by vertx-hazelcast; unique per session. */
   static final String LIFE_ATTRIBUTE = "__vertx.nodeId";
 
-  /** The map in which vertx-hazelcast stores subscriptions. */
-  static final String SUBSCRIPTIONS = "__vertx.subs";
+  /** The port of a member's bus, or 0 if it picks a free one. */
+  static final String BUS_PORT_ATTRIBUTE = "phial.bus-port";
 
   /** With two backups, two nodes can die together without data loss. */
   private static final int BACKUPS = 2;
@@ -61,6 +59,7 @@ final class HazelcastSettings {
         .getMemberAttributeConfig()
         .setAttribute(NODE_ATTRIBUTE, options.nodeId())
         .setAttribute(INCARNATION_ATTRIBUTE, Long.toString(incarnation))
+        .setAttribute(BUS_PORT_ATTRIBUTE, Integer.toString(options.busPort()))
         .setAttribute(LIFE_ATTRIBUTE, life);
     network(config, options, names);
     config
@@ -128,10 +127,6 @@ final class HazelcastSettings {
     config.addMapConfig(view).addMapConfig(map(TIMINGS_MAP));
     config.addMapConfig(new MapConfig("__vertx.haInfo").setBackupCount(BACKUPS));
     config.addMapConfig(new MapConfig("__vertx.nodeInfo").setBackupCount(BACKUPS));
-    config.addMultiMapConfig(
-        new MultiMapConfig(SUBSCRIPTIONS)
-            .setBackupCount(BACKUPS)
-            .setValueCollectionType(ValueCollectionType.SET));
   }
 
   private static MapConfig map(String name) {

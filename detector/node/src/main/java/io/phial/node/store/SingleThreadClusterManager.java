@@ -1,17 +1,17 @@
 package io.phial.node.store;
 
+import com.hazelcast.cluster.Member;
 import com.hazelcast.cluster.MembershipEvent;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.LifecycleEvent;
 import io.vertx.core.Completable;
-import io.vertx.core.Future;
 import io.vertx.core.spi.cluster.NodeInfo;
+import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.spi.cluster.hazelcast.HazelcastClusterManager;
 import io.vertx.spi.cluster.hazelcast.impl.SubsMapHelper;
 import io.vertx.spi.cluster.hazelcast.impl.Throttling;
 import java.lang.reflect.Field;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The original scans and rewrites shared maps inside Hazelcast's membership and merge callbacks.
  * A migrating partition cannot respond there, so a merge hangs forever (vertx-hazelcast issue 215).
  * This class handles the events in order on a dedicated thread.
+ *
+ * <p>The original also looks up each address in those maps. After the loss of a member, and over a
+ * lossy network, they can be out of reach for a minute. This class needs only the member list.
  */
 final class SingleThreadClusterManager extends HazelcastClusterManager {
   private final Executor serial;
-  private final Map<String, NodeInfo> addresses = new ConcurrentHashMap<>();
+
   private volatile boolean abandoned;
 
   SingleThreadClusterManager(HazelcastInstance hazelcast, Executor serial) {
@@ -38,20 +41,23 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
     abandoned = true;
   }
 
-  /**
-   * The original asks Hazelcast before each new connection of the bus. Under packet loss, the bus
-   * would then wait for Hazelcast's connections too, which can be stuck for a minute.
-   */
+  /** Reads the node from the address, which names it. */
   @Override
-  public void getNodeInfo(String nodeId, Completable<NodeInfo> promise) {
-    NodeInfo known = addresses.get(nodeId);
-    if (known != null) {
-      promise.succeed(known);
-    } else {
-      Future.<NodeInfo>future(asked -> super.getNodeInfo(nodeId, asked))
-          .onSuccess(found -> addresses.put(nodeId, found))
-          .onComplete(promise);
+  public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
+    promise.succeed(List.of(new RegistrationInfo(HazelcastBus.lifeOf(address), 0, false)));
+  }
+
+  /** Reads the member list, unless the node's port was still unknown when it joined. */
+  @Override
+  public void getNodeInfo(String life, Completable<NodeInfo> promise) {
+    for (Member member : getHazelcastInstance().getCluster().getMembers()) {
+      int port = Integer.parseInt(member.getAttribute(HazelcastSettings.BUS_PORT_ATTRIBUTE));
+      if (port != 0 && life.equals(member.getAttribute(HazelcastSettings.LIFE_ATTRIBUTE))) {
+        promise.succeed(new NodeInfo(member.getAddress().getHost(), port, null));
+        return;
+      }
     }
+    super.getNodeInfo(life, promise);
   }
 
   @Override
@@ -101,7 +107,7 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
   @Override
   @SuppressWarnings("UnsynchronizedOverridesSynchronized")
   public void memberRemoved(MembershipEvent event) {
-    addresses.remove(event.getMember().getAttribute(HazelcastSettings.LIFE_ATTRIBUTE));
+
     serial.execute(() -> super.memberRemoved(event));
   }
 

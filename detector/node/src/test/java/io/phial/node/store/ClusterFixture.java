@@ -164,7 +164,7 @@ final class ClusterFixture {
         bind,
         bind,
         port,
-        0,
+        freePort(),
         members,
         Duration.ofSeconds(8),
         Duration.ofSeconds(60));

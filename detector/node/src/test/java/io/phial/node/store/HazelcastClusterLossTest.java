@@ -10,14 +10,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.hazelcast.core.HazelcastInstance;
 import io.phial.core.placement.View;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Kills several members simultaneously, with two backups configured. */
+/** Kills or stops several members simultaneously, with two backups configured. */
 @Timeout(180)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGKILL")
 final class HazelcastClusterLossTest {
@@ -56,6 +59,41 @@ final class HazelcastClusterLossTest {
         until("usable", 30, node::isUsable);
         assertThat(await(node.readTimings(allSlots()))).hasSize(RECORDS);
         assertThat(await(node.readView()).map(View::epoch)).contains(1L);
+      }
+    } finally {
+      await(first.stop());
+      await(second.stop());
+      await(vertx.close());
+    }
+  }
+
+  @Test
+  void shouldReachALiveNodeWhileTheOthersHangWithMostOfTheMaps() throws Exception {
+    ClusterFixture.quiet();
+    Vertx vertx = Vertx.vertx();
+    List<Integer> ports = freePorts(4);
+    String name = "hang-" + ports.get(0);
+    HazelcastCluster first = ClusterFixture.hazelcast("n1", name, ports.get(0), ports, vertx);
+    HazelcastCluster second = ClusterFixture.hazelcast("n2", name, ports.get(1), ports, vertx);
+    second.bus().serve("echo", Future::succeededFuture);
+    await(first.start());
+    await(second.start());
+    try (ClusterChild.Handle third = new ClusterChild.Handle("n3", name, ports.get(2), ports);
+        ClusterChild.Handle fourth = new ClusterChild.Handle("n4", name, ports.get(3), ports)) {
+      assertThat(third.answer()).startsWith("ok");
+      assertThat(fourth.answer()).startsWith("ok");
+      settled(first, 4);
+      third.signal("STOP");
+      fourth.signal("STOP");
+      try {
+        // Hazelcast drops them after 30 s.
+        assertThat(
+                await(
+                    first.bus().request("n2", "echo", Buffer.buffer("hi"), Duration.ofSeconds(20))))
+            .hasToString("hi");
+      } finally {
+        third.signal("CONT");
+        fourth.signal("CONT");
       }
     } finally {
       await(first.stop());
