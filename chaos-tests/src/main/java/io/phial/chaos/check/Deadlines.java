@@ -26,6 +26,9 @@ final class Deadlines {
   /** The deadline may grow by this multiple of the client's worst lateness. */
   private static final int PER_LATENESS = 10;
 
+  /** A node passes a beat on to its owner within this time. */
+  private static final long FORWARDING_MILLIS = 10;
+
   private static final int CEILING = 30;
   private static final long CEILING_MILLIS_MIN = 30_000;
 
@@ -117,7 +120,10 @@ final class Deadlines {
         steadyMillis = 0;
       } else {
         steadyMillis += gapMillis;
-        latenessMillis = Math.max(latenessMillis, gapMillis - interval);
+        // A beat that overtakes the one before it makes that one look lost.
+        boolean mayOvertake =
+            gapMillis < FORWARDING_MILLIS && beats.get(i).node() != beats.get(i - 1).node();
+        latenessMillis = Math.max(latenessMillis, mayOvertake ? interval : gapMillis - interval);
       }
     }
     boolean isKnown = steadyMillis >= KNOWN_MILLIS && timing.equals(Timing.USUAL);
