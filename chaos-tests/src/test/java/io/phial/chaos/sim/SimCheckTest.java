@@ -46,6 +46,7 @@ class SimCheckTest {
         "--seed 2716", // an old end of an alert, at a node that returns
         "--seed 3609", // a partition that comes back before the node has slots
         "--seed 3946", // a failure of unknown order, and an event that is dated ahead
+        "--seed 3958", // a count while a node still has a view of its own
         "--seed 4033", // a count while an empty disk is refilled
         "--seed 4284", // the events of a node that starts with a full disk
         "--seed 4515", // a goodbye at nodes that have started with their clocks behind

@@ -57,6 +57,8 @@ import org.jspecify.annotations.Nullable;
  * client's owner, so it does not matter whether this node still owns the slot by then.
  */
 public final class Owner {
+  /** Spoils any sum of slots. With 0, the others could cover all, and clients would count twice. */
+  public static final int SLOTS_UNSURE = -(1 << 20);
 
   /**
    * A node that stalls this long may have been declared dead. It then waits as long to find out.
@@ -888,11 +890,12 @@ public final class Owner {
   }
 
   /**
-   * Returns how many slots this node owns, in all its shards together. Returns 0 while it loads
-   * any, or may lack states: the node that asks cannot know that.
+   * Returns how many slots this node owns, in all its shards together. While it loads any, or may
+   * lack states, that is {@link #SLOTS_UNSURE}, or 0 if this shard is empty.
    */
   public int loadedSlots() {
-    return isLoading || actions.mayLackStates() ? 0 : listedSlots.length;
+    int unsure = shard.size() == 0 ? 0 : SLOTS_UNSURE;
+    return isLoading || actions.mayLackStates() ? unsure : listedSlots.length;
   }
 
   /** Returns how many plain beats came for a foreign slot or found the queue full. */

@@ -96,6 +96,13 @@ class ServiceStatesTest {
   }
 
   @Test
+  void shouldSpoilTheSumOfSlotsWhileItsClientsMayCountTwice() {
+    f.n3.request(http(udp(1)));
+    f.mayLackStates = true;
+    assertThat(Slots.COUNT + f.n1.owner.loadedSlots()).isNegative();
+  }
+
+  @Test
   void shouldSaveWhatAMinorityHasHeardBeforeItLosesItsStore() {
     f.n1.owner.shard().blind().minority(true, f.now);
     f.everySecond(20, () -> f.n3.request(http(udp(0))));

@@ -211,10 +211,10 @@ public final class Shards {
 
   /**
    * Combines two readings of {@link Owner#loadedSlots}, from different shards or times. If slots
-   * have moved in between, an answer covers none for certain.
+   * have moved in between, nobody knows what an answer covers.
    */
   public static int steadySlots(int one, int other) {
-    return one == other ? one : 0;
+    return one == other ? one : Owner.SLOTS_UNSURE;
   }
 
   /** Number of clients with this verdict as of each shard's last tick. Thread-safe. */
