@@ -169,6 +169,11 @@ public final class Checker {
         && !isOver.test(last)
         && !isJob()
         && !isCutOff(fromMillis - BOUND_MILLIS, untilMillis)
+        // Nobody misses nodes that had left in order and have started behind a partition.
+        && !history.outages(fromMillis, untilMillis).stream()
+            .map(it -> it.fault().kind())
+            .toList()
+            .containsAll(List.of(NodeFault.Kind.SHRINK, NodeFault.Kind.PARTITION))
         && between(fromMillis, untilMillis + CROSSING_MILLIS, isOver).isEmpty()
         && !isTrue(DEAD, untilMillis)
         && !isTrue(LEFT, untilMillis)
