@@ -934,9 +934,7 @@ public final class Owner {
     for (var statement : List.copyOf(unsavedStatements.entrySet())) {
       if (isIn(lost, statement.getValue())) {
         unsavedStatements.remove(statement.getKey());
-
         precedence.forget(statement.getValue());
-
         answerStatement(statement.getKey(), Status.NOT_NOW);
       }
     }

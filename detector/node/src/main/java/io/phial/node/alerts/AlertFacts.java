@@ -331,7 +331,6 @@ final class AlertFacts {
     nextHeard.values().removeIf(own -> own.told.isEmpty());
     Map<String, Long> news = new HashMap<>();
     Map<String, Long> spoken = new HashMap<>();
-
     long nowMillis = clock.millis(memory.loop().nowNanos());
     next.forEach(
         (key, own) -> {

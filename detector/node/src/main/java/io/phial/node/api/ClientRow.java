@@ -176,7 +176,7 @@ public record ClientRow(
       @Nullable String newPayload,
       @Nullable Long newPayloadAgeMs,
       @Nullable List<String> newDuplicateAddresses,
-      boolean isPartial,
+      @Nullable Boolean isPartial,
       @Nullable List<HistoryRow> verdicts) {
     return new ClientRow(
         id,

@@ -197,7 +197,6 @@ public final class EventJournal {
     if (position - oldest == ring.length) {
       Kept gone = kept(oldest++);
       newest.remove(gone.event.id(), gone);
-
       overwrittenClock = Math.max(overwrittenClock, gone.addedClock - 1);
       overwritten++;
     }

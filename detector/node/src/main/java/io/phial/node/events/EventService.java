@@ -69,7 +69,6 @@ public final class EventService {
   private volatile boolean isCheckDue;
 
   // Only the memory's loop uses these.
-
   private int wholeTicks;
   private long checkedEpoch;
   private long wholeSinceClock;
@@ -110,7 +109,6 @@ public final class EventService {
       return;
     }
     long completeClock = memory.completeClock();
-
     var read = memory.whenSaved().transform(saved -> memory.latestVerdicts(journal.capacity()));
     memory
         .loop()

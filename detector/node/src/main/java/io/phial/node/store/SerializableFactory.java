@@ -11,7 +11,6 @@ final class SerializableFactory implements DataSerializableFactory {
   static final int FACTORY = 0x50484941;
   static final int VIEW_SWAP = 1;
   static final int MERGE_POLICY = 3;
-
   static final int VIEW_EPOCH = 5;
 
   /** An object that this factory creates. */
@@ -28,7 +27,6 @@ final class SerializableFactory implements DataSerializableFactory {
     return switch (typeId) {
       case VIEW_SWAP -> new ViewCompareAndSet();
       case MERGE_POLICY -> new HigherVersionMergePolicy();
-
       case VIEW_EPOCH -> new ViewEpochReader();
       default -> throw new IllegalArgumentException("typeId must be 1, 3 or 5, was " + typeId);
     };

@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SingleThreadClusterManager extends HazelcastClusterManager {
   private final Executor serial;
-
   private volatile boolean abandoned;
 
   SingleThreadClusterManager(HazelcastInstance hazelcast, Executor serial) {
@@ -107,7 +106,6 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
   @Override
   @SuppressWarnings("UnsynchronizedOverridesSynchronized")
   public void memberRemoved(MembershipEvent event) {
-
     serial.execute(() -> super.memberRemoved(event));
   }
 

@@ -29,7 +29,6 @@ final class ValueResealer {
 
   private final ClusterSeal seal;
   private final ClusterThreads threads;
-
   private final Supplier<@Nullable HazelcastSession> joined;
   private @Nullable HazelcastSession life;
   private volatile @Nullable KeyRing ring;
@@ -44,7 +43,6 @@ final class ValueResealer {
       Supplier<@Nullable HazelcastSession> joined) {
     this.seal = seal;
     this.threads = threads;
-
     this.joined = joined;
     meters.gauge("values_old_key", this::left);
   }
