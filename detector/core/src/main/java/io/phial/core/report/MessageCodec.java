@@ -17,6 +17,8 @@ import io.phial.core.report.Message.Notice;
 import io.phial.core.report.Report.Closed;
 import io.phial.core.saved.ClientSpecCodec;
 import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
 import java.nio.BufferOverflowException;
@@ -53,6 +55,8 @@ public final class MessageCodec {
   private static final int AGENT_CHECK_FAILED = 17;
   private static final int RUN = 18;
   private static final int RETIREMENT = 19;
+  private static final int CHECKS = 20;
+  private static final int PROBED = 21;
 
   private static final int NAMED = 1;
   private static final int CONNECTED = 2;
@@ -66,6 +70,7 @@ public final class MessageCodec {
   private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
   private static final List<FailedCheck.State> STATES = List.of(FailedCheck.State.values());
 
+  private static final List<ProbeResult.Outcome> OUTCOMES = List.of(ProbeResult.Outcome.values());
   private static final List<Report.Run.Step> STEPS = List.of(Report.Run.Step.values());
 
   private MessageCodec() {}
@@ -170,6 +175,15 @@ public final class MessageCodec {
       if (isProbe) {
         write(probe.isPortClosed(), out);
       }
+    } else if (report instanceof Report.Checks checks) {
+      writeNumber(checks.results().count(), head(CHECKS, checks, out));
+      writeNumber(checks.results().periodMillis(), out.putLong(checks.results().failed()));
+      writeString(checks.results().cause(), out);
+    } else if (report instanceof Report.Probed probed) {
+      writeNumber(OUTCOMES.indexOf(probed.result().outcome()), head(PROBED, probed, out));
+      writeString(probed.result().cause(), out);
+      writeNumber(probed.failures(), out);
+      writeNumber(probed.ageMillis(), out);
     } else if (report instanceof Report.BrokerMessage message) {
       write(message.mayRegister(), head(BROKER_MESSAGE, message, out));
     } else if (report instanceof Report.Will will) {
@@ -214,6 +228,21 @@ public final class MessageCodec {
           new Report.ProbeFailed(ClientSpecCodec.read(in), readString(in), readByte(in) != 0);
       case AGENT_CHECK_FAILED ->
           new Report.ProbeFailed(ClientSpecCodec.read(in), caller(in), check(in));
+      case CHECKS ->
+          new Report.Checks(
+              sender(in),
+              new CheckResults(
+                  readNumber(in, Long.MAX_VALUE),
+                  readLong(in),
+                  Math.max(1, (int) readNumber(in, BeatCodec.SILENCE_MILLIS_MAX)),
+                  readString(in)));
+      case PROBED ->
+          new Report.Probed(
+              ClientSpecCodec.read(in),
+              new ProbeResult(
+                  OUTCOMES.get((int) readNumber(in, OUTCOMES.size() - 1)), readString(in)),
+              (int) readNumber(in, CheckResults.FAILURES_MAX),
+              millis(in));
       case BROKER_MESSAGE -> new Report.BrokerMessage(ClientSpecCodec.read(in), readByte(in) != 0);
       case WILL -> new Report.Will(sender(in), readByte(in) != 0);
       case BROKER_STATE -> new Report.BrokerState(readByte(in) != 0, readLong(in));

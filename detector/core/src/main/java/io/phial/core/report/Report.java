@@ -1,6 +1,7 @@
 package io.phial.core.report;
 
 import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
 
 /**
@@ -222,6 +223,31 @@ public sealed interface Report {
     }
 
     /** The next check repeats it. */
+    @Override
+    public boolean isKept() {
+      return false;
+    }
+  }
+
+  /** The latest results of a client's own checks. Not a beat. The next such report repeats it. */
+  record Checks(Sender from, CheckResults results) implements Report {
+    @Override
+    public boolean isKept() {
+      return false;
+    }
+  }
+
+  /**
+   * A node has probed a client, or has tried to. Lists the client if it is new.
+   *
+   * @param failures how many failed calls in a row make the client DEAD
+   * @param ageMillis how long ago the call began
+   */
+  record Probed(ClientSpec spec, ProbeResult result, int failures, int ageMillis)
+      implements Declaring {
+    /** The protocol that users see. */
+    public static final String PROTOCOL = "probe";
+
     @Override
     public boolean isKept() {
       return false;
