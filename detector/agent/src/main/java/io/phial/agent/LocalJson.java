@@ -47,6 +47,7 @@ final class LocalJson {
         json.writeStartObject();
         json.writeStringField("id", peer.id());
         json.writeStringField("verdict", peer.verdict().name());
+        json.writeStringField("health", peer.health());
         json.writeNumberField("phi", peer.phi());
         json.writeNumberField("silenceMs", peer.silenceMillis());
         if (peer.payload() != null) {

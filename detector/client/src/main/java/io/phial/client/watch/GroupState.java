@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * The present state of the clients under a prefix. Immutable.
  *
- * @param clients in the order ALIVE, SUSPECT, UNKNOWN, DEAD, LEFT, then by phi
+ * @param clients in the order ALIVE, SUSPECT, UNKNOWN, DEAD, LEFT, then by health and by phi
  * @param total the group's size, which exceeds the list if the group is too large to keep
  * @param partial true if the cluster's list was incomplete; missing clients keep their last state
  *     until the last complete list is a minute old, and are then UNKNOWN
@@ -38,8 +38,9 @@ public record GroupState(
   }
 
   /**
-   * Returns up to {@code count} clients, the healthiest first, and none that is DEAD or LEFT.
-   * Equally healthy clients come in random order, so that callers spread their load.
+   * Returns up to {@code count} clients, the healthiest first, and none that is DEAD or LEFT. Among
+   * the ALIVE ones, those that are WELL come first, and those that keep failing or restarting come
+   * last. Equally healthy clients come in random order, so that callers spread their load.
    *
    * @throws IllegalArgumentException if the count is below 1
    */

@@ -114,7 +114,8 @@ final class NodeJson {
         number(fields, "phi", Double::valueOf, 0.0),
         fields.getOrDefault("reason", ""),
         number(fields, "silenceMs", Long::valueOf, -1L),
-        fields.get("payload"));
+        fields.get("payload"),
+        fields.getOrDefault("health", ""));
   }
 
   private static Verdict verdict(@Nullable String name) {

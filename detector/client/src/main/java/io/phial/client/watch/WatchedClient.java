@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param reason one sentence that explains the verdict
  * @param silenceMillis time since its last beat when the node answered, or -1 if unknown
  * @param payload its latest payload, or null
+ * @param health how it is doing, such as WELL, UNSTEADY or KEEPS_FAILING; empty if the verdict is
+ *     newer than the last list
  */
 public record WatchedClient(
     String id,
@@ -21,13 +23,34 @@ public record WatchedClient(
     double phi,
     String reason,
     long silenceMillis,
-    @Nullable String payload) {
+    @Nullable String payload,
+    String health) {
   private static final List<Verdict> ORDER =
       List.of(Verdict.ALIVE, Verdict.SUSPECT, Verdict.UNKNOWN, Verdict.DEAD, Verdict.LEFT);
 
   static final Comparator<WatchedClient> HEALTHIEST_FIRST =
       Comparator.<WatchedClient>comparingInt(client -> ORDER.indexOf(client.verdict))
+          .thenComparingInt(WatchedClient::healthRank)
           .thenComparingDouble(WatchedClient::phi);
+
+  /** Creates a client whose health is unknown. */
+  public WatchedClient(
+      String id,
+      Verdict verdict,
+      double phi,
+      String reason,
+      long silenceMillis,
+      @Nullable String payload) {
+    this(id, verdict, phi, reason, silenceMillis, payload, "");
+  }
+
+  private int healthRank() {
+    return switch (health) {
+      case "WELL" -> 0;
+      case "KEEPS_FAILING", "RESTARTING" -> 2;
+      default -> 1;
+    };
+  }
 
   /** True if the client is DEAD or LEFT. */
   public boolean isGone() {

@@ -47,6 +47,28 @@ class PhialWatcherTest {
     }
   }
 
+  @Test
+  void shouldPickByHealthAndLearnOfItsChangeWithoutAnEvent() throws Exception {
+    String list =
+        """
+        {'total':4,'clients':[
+          {'id':'g/a','verdict':'ALIVE','phi':0.1,'health':'FIRST'},
+          {'id':'g/b','verdict':'ALIVE','phi':0.2,'health':'UNSTEADY'},
+          {'id':'g/c','verdict':'ALIVE','phi':0.3,'health':'WELL'},
+          {'id':'g/d','verdict':'SUSPECT','phi':4,'health':'UNCERTAIN'}]}
+        """;
+    node.answers = path -> list.replace("FIRST", "WELL");
+    watcher.onDead("g/", client -> {});
+    assertThat(picked()).containsExactly("g/a", "g/c", "g/b", "g/d");
+
+    node.answers = path -> list.replace("FIRST", "KEEPS_FAILING");
+    until(() -> picked().equals(List.of("g/c", "g/b", "g/a", "g/d")));
+  }
+
+  private List<String> picked() {
+    return watcher.pick("g/", 4).join().stream().map(WatchedClient::id).toList();
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void shouldResumeAtAnotherNodeWhenItsOwnDiesOrFreezes(boolean freezes) throws Exception {
