@@ -96,7 +96,7 @@ rejects unknown settings. The phial chart builds its admission policy from these
 
 {{/* The settings that an annotation can give too. */}}
 {{- define "phial.agent.options" -}}
-http tcp process workload profile zone interval timeout refused startLimit exitWait payload port poll
+http tcp process workload profile zone interval timeout failures refused startLimit exitWait payload port poll
 {{- end -}}
 
 {{- define "phial.agent.nodes" -}}

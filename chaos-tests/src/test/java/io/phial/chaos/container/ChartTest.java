@@ -362,8 +362,9 @@ class ChartTest {
   }
 
   @Test
-  void shouldTellTheAgentItsStartLimit() throws IOException {
-    JsonNode env = web(CA, "phial: {startLimit: 5m}").agent().path("env");
+  void shouldTellTheAgentItsLimits() throws IOException {
+    JsonNode env = web(CA, "phial: {startLimit: 5m, failures: 2}").agent().path("env");
+    assertThat(Manifests.named(env, "PHIAL_AGENT_FAILURES").path("value").asText()).isEqualTo("2");
     assertThat(Manifests.named(env, "PHIAL_AGENT_START_LIMIT").path("value").asText())
         .isEqualTo("5m");
   }

@@ -89,7 +89,8 @@ class ContainerChaosTest {
     docker.pauseContainerCmd(pods.program().getContainerId()).exec();
     try {
       awaitProgramDead();
-      awaitLogged(PROGRAM_ID, "SUSPECT");
+      String reason = pods.client(0, PROGRAM_ID).path("reason").asText();
+      assertThat(reason).contains("failed its last");
     } finally {
       docker.unpauseContainerCmd(pods.program().getContainerId()).exec();
     }

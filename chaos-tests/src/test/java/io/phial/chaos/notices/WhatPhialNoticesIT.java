@@ -79,6 +79,7 @@ class WhatPhialNoticesIT {
   private static final String GONE = "DEAD nothing is listening";
   private static final String REFUSED = "DEAD connection refused";
   private static final String TIMEOUT = "DEAD timed out";
+  private static final String CHECKS = "DEAD failed its last \\d+ checks: no answer on port";
   private static final String KILLED = "DEAD exit code 137";
   private static final String ENDLESS = "DEAD has not ended";
   private static final String UNEXPECTED = UNNOTICED + " > DEAD is expected";
@@ -99,10 +100,10 @@ class WhatPhialNoticesIT {
   private enum Row {
     CRASH(SILENT, GONE, SILENT, KILLED, REFUSED, WILL),
     EXCEPTION("DEAD out of ink", GONE, SILENT, "DEAD exit code 1$", REFUSED, WILL),
-    HANG(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT),
+    HANG(SILENT, CHECKS, SILENT, ENDLESS, TIMEOUT, SILENT),
     BLOCKED_THREADS(
         UNNOTICED + " > DEAD health check|silent for",
-        SILENT,
+        CHECKS,
         UNNOTICED + " > " + SILENT,
         ENDLESS,
         TIMEOUT,
@@ -113,7 +114,7 @@ class WhatPhialNoticesIT {
     STOPPED_CLEANLY_BUT_NEEDED(UNNEEDED, UNNEEDED, UNNEEDED, SILENT, REFUSED, SILENT),
     MACHINE_OFF(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT),
     NETWORK_CUT(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT),
-    REPEATED_PAUSES(SILENT, SILENT, SILENT, ENDLESS, TIMEOUT, SILENT);
+    REPEATED_PAUSES(SILENT, CHECKS, SILENT, ENDLESS, TIMEOUT, SILENT);
 
     private final String cells;
 

@@ -20,6 +20,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Wires together the watches, the reporter, the watcher of peers and the two HTTP servers. */
@@ -59,6 +60,7 @@ final class Agent implements AutoCloseable {
   private final ScheduledThreadPoolExecutor teller = loop("phial-agent-failures");
   private final List<Future<?>> tasks = new ArrayList<>();
   private volatile long turnNanos = System.nanoTime();
+  private long nextLookNanos = System.nanoTime();
 
   /** That of the program's latest run, or the agent's own before the first. */
   private final AtomicLong incarnation = new AtomicLong(System.currentTimeMillis());
@@ -216,6 +218,11 @@ final class Agent implements AutoCloseable {
 
   private void look() {
     turnNanos = System.nanoTime();
+    if (turnNanos - nextLookNanos < 0) {
+      // The executor catches up after a stall. Such a burst would count one failure many times.
+      return;
+    }
+    nextLookNanos = turnNanos + config.interval().toNanos() / 4;
     // A machine is alive as long as its agent runs.
     guarded(config.id().startsWith(ClientIds.MACHINES) ? () -> reporter.push("") : reporter::look);
     if (reporter.isExitWaiting()) {
@@ -283,16 +290,23 @@ final class Agent implements AutoCloseable {
   /** Sends beats through the SDK. */
   private static final class SdkSender implements HeartbeatSender, ConnectionStatusListener {
     private final Phial phial;
+    private final Consumer<String> results;
     private final Log log;
 
     SdkSender(AgentConfig config, long incarnation, Log log) {
       this.log = log;
       this.phial = client(config, incarnation).listener(this).connect();
+      this.results = FailedChecks.resultsOf(phial, config.interval(), config.failures());
     }
 
     @Override
     public void beat(String payload) {
       phial.beat(payload);
+    }
+
+    @Override
+    public void checked(String problem) {
+      results.accept(problem);
     }
 
     @Override

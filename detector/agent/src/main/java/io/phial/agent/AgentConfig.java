@@ -5,6 +5,7 @@ import io.phial.common.AddressCharacterException;
 import io.phial.common.DurationText;
 import io.phial.common.Secret;
 import io.phial.protocol.BeatLine;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import java.io.File;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param tcpPort the port for TCP checks; 0 for none
  * @param process the base name of the watched process; empty for none
  * @param timeout the timeout of one check
+ * @param failures how many failed checks in a row make the program DEAD
  * @param refusedIsGone whether a refused connection means that the program is gone
  * @param startLimit how long the program may take to pass its first check
  * @param exitWait how long to wait for the pod to end before reporting an exit as a crash
@@ -61,6 +63,7 @@ record AgentConfig(
     int tcpPort,
     String process,
     Duration timeout,
+    int failures,
     boolean refusedIsGone,
     Duration startLimit,
     Duration exitWait,
@@ -194,6 +197,7 @@ record AgentConfig(
               : number(AgentOption.TCP, text(AgentOption.TCP), 1, 65535),
           text(AgentOption.PROCESS),
           timeout(interval),
+          number(AgentOption.FAILURES, text(AgentOption.FAILURES), 1, CheckResults.FAILURES_MAX),
           of(AgentOption.REFUSED, "gone or silent", Reader::gone, true),
           startLimit(interval),
           exitWait(environment),

@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.protocol.CheckResults;
 import java.util.Locale;
 
 /** The agent's settings, each with its flag, environment variable, default and help text. */
@@ -27,7 +28,7 @@ enum AgentOption {
           + " matches the id, otherwise the cluster's general thresholds."),
   ZONE("", "Failure domain, such as a rack or site. Alerts carry it as a label. Default: none."),
   MACHINE("", "Host that the program runs on. Alerts carry it as a label. Default: none."),
-  INTERVAL("1s", "Time between beats, 100ms to 1h."),
+  INTERVAL("1s", "Time between beats and between checks, 100ms to 1h."),
   HTTP(
       "",
       "Local PORT/PATH that must return 200 to 399, such as 8080/healthz. Local redirects are followed."),
@@ -37,8 +38,14 @@ enum AgentOption {
       "",
       "Timeout of each check, 10ms to 30s and at most --interval. Default: 1s, or the"
           + " interval if that is shorter."),
+  FAILURES(
+      Integer.toString(CheckResults.FAILURES),
+      "How many failed checks in a row make the program DEAD, 1 to "
+          + CheckResults.FAILURES_MAX
+          + "."),
   REFUSED(
-      "gone", "How to treat a refused connection on a port that worked before: gone or silent."),
+      "gone",
+      "How to treat a refused connection on a port that worked before: gone, or silent for a failed check."),
   START_LIMIT(
       "",
       "How long the program may take to pass its first check, 1s to 24h. It is UNKNOWN until"

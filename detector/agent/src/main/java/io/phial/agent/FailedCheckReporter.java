@@ -6,8 +6,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the cluster why the agent sends no beats. It repeats the report, because the cluster may
- * have restarted or may forget a DEAD client. One thread calls {@link #tell}.
+ * Tells the cluster that the program is starting, is gone, or pushes no beats. It repeats the
+ * report, because the cluster may have restarted or may forget a DEAD client. One thread calls
+ * {@link #tell}.
  */
 final class FailedCheckReporter {
   static final long REPEAT_NANOS = 10_000_000_000L;
@@ -51,7 +52,7 @@ final class FailedCheckReporter {
   private @Nullable FailedCheck check(LivenessReporter.Now now, long nowNanos) {
     int waitMillis = (int) Math.max(0, (limitNanos - nowNanos) / 1_000_000);
     return switch (now.phase()) {
-      case BEATING, LEFT -> null;
+      case BEATING, FAILING, LEFT -> null;
       case SILENT -> new FailedCheck(State.SILENT, 0, now.detail());
       case GONE -> new FailedCheck(State.FAILED, 0, now.detail());
       case WAITING ->

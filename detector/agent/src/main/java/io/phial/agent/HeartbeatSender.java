@@ -7,6 +7,9 @@ interface HeartbeatSender {
   /** Sends a beat. Never blocks. */
   void beat(String payload);
 
+  /** Reports a check, which has passed if the problem is empty. Never blocks. */
+  void checked(String problem);
+
   /** Reports a clean exit, with a reason that may be empty, and stops. May block for 10 s. */
   void left(String how);
 

@@ -8,9 +8,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports watch results to the cluster: beats while the program is alive, nothing while it is
- * silent, a goodbye on a clean exit, and GONE on any other exit. {@link FailedCheckReporter} says
- * why there are no beats.
+ * Reports watch results to the cluster: beats and the result of each check while the program runs,
+ * a goodbye on a clean exit, and GONE on any other exit. The sender decides when failed checks are
+ * a failure. {@link FailedCheckReporter} speaks for a program that does not run.
  *
  * <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced
  * it, or if the supervisor does so shortly afterwards, as the kubelet does when a Job ends. Call
@@ -24,7 +24,9 @@ final class LivenessReporter {
     WAITING,
     /** The program is alive and the agent sends beats. */
     BEATING,
-    /** The program is unresponsive and the agent sends no beats. */
+    /** The program has failed its latest check. */
+    FAILING,
+    /** The program has stopped pushing beats. */
     SILENT,
     /** The agent has reported the program as gone. */
     GONE,
@@ -108,6 +110,7 @@ final class LivenessReporter {
 
   /** Runs a full check. Call once per interval. */
   void look() {
+    beatBeforeCheck();
     // Check without the lock, so a hung program does not block API calls.
     WatchResult worst = null;
     long seenBirth = 0;
@@ -119,7 +122,15 @@ final class LivenessReporter {
       }
     }
     if (worst != null) {
-      take(worst, seenBirth, push == null);
+      take(worst, seenBirth);
+    }
+  }
+
+  /** A beat only shows that the agent is there, so it does not wait for a slow check. */
+  private synchronized void beatBeforeCheck() {
+    HeartbeatSender open = sender;
+    if (open != null && push == null) {
+      open.beat("");
     }
   }
 
@@ -128,7 +139,7 @@ final class LivenessReporter {
     for (ProgramWatch watch : watches) {
       WatchResult seen = watch.glance();
       if (seen.is(State.GONE)) {
-        take(seen, 0, false);
+        take(seen, 0);
       }
     }
     settleExit(false);
@@ -155,24 +166,17 @@ final class LivenessReporter {
     };
   }
 
-  private synchronized void take(WatchResult seen, long seenBirth, boolean beats) {
+  private synchronized void take(WatchResult seen, long seenBirth) {
     if (stopped) {
       return;
     }
     settleExit((seenBirth != 0 && seenBirth != birth) || seen.is(State.ALIVE));
-    if (exit != null) {
-      // Silence would make the program DEAD before the wait is over.
-      if (beats && sender != null && phase == Phase.BEATING) {
-        sender.beat("");
-      }
-      return;
-    }
-    if (!seen.is(State.ALIVE) && leaveWithPod()) {
+    if (exit != null || (!seen.is(State.ALIVE) && leaveWithPod())) {
       return;
     }
     switch (seen.state()) {
       case ALIVE -> {
-        if (beats) {
+        if (push == null) {
           alive(seen, seenBirth, "");
         }
       }
@@ -195,20 +199,27 @@ final class LivenessReporter {
     birth = seenBirth;
     move(Phase.BEATING, seen);
     HeartbeatSender open = sender;
-    if (open != null) {
+    if (open != null && (another || push != null)) {
       open.beat(another && payload.isEmpty() ? firstPayload : payload);
+    }
+    if (open != null && push == null) {
+      open.checked("");
     }
   }
 
   private void silent(WatchResult seen) {
-    if (sender != null && push != null && ending) {
+    HeartbeatSender open = sender;
+    if (open == null) {
+      move(phase, seen);
+    } else if (push == null) {
+      open.checked(seen.detail());
+      move(Phase.FAILING, seen);
+    } else if (ending) {
       // In push mode, silence is the only sign that the program has exited.
       end(true, seen.detail());
       move(Phase.LEFT, seen);
-    } else if (sender != null) {
-      move(Phase.SILENT, seen);
     } else {
-      move(phase, seen);
+      move(Phase.SILENT, seen);
     }
   }
 

@@ -10,6 +10,16 @@ import org.junit.jupiter.api.Test;
 
 class AgentConfigTest {
   @Test
+  void shouldBoundTheNumberOfFailures() throws Exception {
+    List<String> flags = List.of("--node=a", "--name=a");
+    assertThat(AgentConfig.load(flags, Map.of()).failures()).isEqualTo(4);
+    assertThat(AgentConfig.load(flags, Map.of("PHIAL_AGENT_FAILURES", "60")).failures())
+        .isEqualTo(60);
+    assertThatThrownBy(() -> AgentConfig.load(flags, Map.of("PHIAL_AGENT_FAILURES", "61")))
+        .hasMessage("--failures must be 1 to 60, was 61");
+  }
+
+  @Test
   void shouldAllowAStartAtLeastThreeChecksByDefault() throws Exception {
     List<String> flags = List.of("--nodes=n", "--name=a");
     assertThat(AgentConfig.load(flags, Map.of()).startLimit()).hasMinutes(2);

@@ -36,6 +36,7 @@ class FailedCheckReporterTest {
   @Test
   void shouldRepeatAFailureRegularlyAndWhenItIsNotConfirmed() {
     reporter.tell(now(Phase.BEATING, "200"), 0);
+    reporter.tell(now(Phase.FAILING, "503"), 0);
     isReachable = false;
     reporter.tell(now(Phase.GONE, "exited"), 0);
     isReachable = true;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class LivenessReporterTest {
   private final List<String> said = new ArrayList<>();
+  private final List<String> checks = new ArrayList<>();
   private final Puppet process = new Puppet();
   private final Puppet port = new Puppet();
   private final ByteArrayOutputStream logged = new ByteArrayOutputStream();
@@ -47,6 +48,11 @@ class LivenessReporterTest {
       @Override
       public void beat(String payload) {
         said.add(life + " beat " + payload);
+      }
+
+      @Override
+      public void checked(String problem) {
+        checks.add(life + " " + (problem.isEmpty() ? "passed" : problem));
       }
 
       @Override
@@ -120,17 +126,33 @@ class LivenessReporterTest {
   }
 
   @Test
-  void shouldBeatWhileAllWatchesSeeItAliveAndBeSilentWhenOneDoesNot() {
+  void shouldKeepBeatingAndReportEachCheckWhenOneWatchFails() {
     bothAlive(5);
     reporter.look();
     assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 beat ");
     port.next = WatchResult.silent("no answer");
     reporter.look();
     reporter.glance();
-    assertThat(drain()).isEmpty();
-    assertThat(reporter.now().phase()).isEqualTo(LivenessReporter.Phase.SILENT);
+    assertThat(drain()).containsExactly("1 beat ");
+    assertThat(reporter.now().phase()).isEqualTo(LivenessReporter.Phase.FAILING);
     bothAlive(5);
     assertThat(drain()).containsExactly("1 beat ");
+    assertThat(checks).containsExactly("1 passed", "1 passed", "1 no answer", "1 passed");
+    assertThat(reporter.now().lives()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldBeatBeforeACheckThatMayBeSlow() {
+    ProgramWatch slow =
+        () -> {
+          said.add("check");
+          return WatchResult.alive("at last", 0);
+        };
+    reporter = new LivenessReporter(List.of(slow), null, this::sender, log, "", 0, () -> 0);
+    reporter.look();
+    drain();
+    reporter.look();
+    assertThat(drain()).containsExactly("1 beat ", "check");
   }
 
   @Test
@@ -190,7 +212,7 @@ class LivenessReporterTest {
     port.next = WatchResult.silent("no answer");
     reporter.look();
     reporter.stop();
-    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 abandoned");
+    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 beat ", "1 abandoned");
   }
 
   @Test
@@ -274,6 +296,7 @@ class LivenessReporterTest {
     assertThat(pushed.now().phase()).isEqualTo(LivenessReporter.Phase.LEFT);
     pushed.push("");
     assertThat(drain()).containsExactly("1 left", "2 beat ");
+    assertThat(checks).isEmpty();
   }
 
   @Test
@@ -315,7 +338,8 @@ class LivenessReporterTest {
   void shouldReportACrashWhenTheProgramRestartsDuringTheWait() {
     exitInAPod();
     bothAlive(6);
-    assertThat(drain()).containsExactly("1 gone exited", "2 beat ");
+    assertThat(drain()).containsExactly("1 beat ", "1 gone exited", "2 beat ");
+    assertThat(checks).as("an exit is no failed check").containsExactly("1 passed", "2 passed");
   }
 
   @Test

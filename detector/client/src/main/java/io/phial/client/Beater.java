@@ -12,6 +12,7 @@ abstract sealed class Beater permits UdpBeater, TcpBeater, HttpBeater {
   final ConnectionStatusTracker tally;
   final Statements statements;
   final BeatSchedule schedule;
+  final ResultsSchedule results = new ResultsSchedule();
   String payload;
 
   Beater(BeaterOptions options, ConnectionStatusListener listener, RandomGenerator random) {
@@ -42,7 +43,17 @@ abstract sealed class Beater permits UdpBeater, TcpBeater, HttpBeater {
 
   /** Takes a result of the health check. The first one may come before {@link #start}. */
   void onHealth(Health health, long nowNanos) {
+    results.onCheck(health.results());
     statements.onHealth(health, nowNanos);
+    sendResultsIfDue(nowNanos);
+  }
+
+  /** Sends the results of the checks, unless the client may not beat either. */
+  abstract void sendResultsIfDue(long nowNanos);
+
+  /** True if the results must precede the pending statement, because they say when it began. */
+  final boolean isFailureOfChecks() {
+    return statements.isFailure() && !statements.isFailedCheck() && results.hasFailure();
   }
 
   /** Sets the payload of later beats. Empty sends none, so the cluster keeps the last one. */

@@ -1,41 +1,57 @@
 package io.phial.client;
 
+
+import io.phial.protocol.CheckResults;
+import java.time.Duration;
+
 /**
- * What the results of a program's health check add up to.
+ * What the results of a program's health check add up to. Immutable.
  *
- * @param failures how many checks in a row have failed
+ * @param results those since the first pass, because a slow start says nothing about later checks
+ * @param failuresMax how many failures in a row make the client DEAD
+ * @param startFailures how many checks have failed, as long as none has passed
  * @param why the reason for the cluster; empty while the check passes
  */
-record Health(State state, int failures, boolean hasPassed, String why) {
-  static final Health STARTING = new Health(State.WAITING, 0, false, "never came up");
-  static final Health PASSING = new Health(State.PASSING, 0, true, "");
+record Health(CheckResults results, int failuresMax, int startFailures, String why) {
+  /** That of a client without a check. */
+  static final Health UNCHECKED = starting(Duration.ofSeconds(1), 1).after("");
 
-  private static final int FAILURES_MAX = 3;
   private static final int START_FAILURES_MAX = 60;
+  private static final String NEVER_CAME_UP = "never came up";
 
-  enum State {
-    /** The client beats. */
-    PASSING,
-    /** The client sends nothing, and waits for more results. */
-    WAITING,
-    /** The client reports a failure. */
-    FAILED
+  static Health starting(Duration period, int failuresMax) {
+    return new Health(CheckResults.none((int) period.toMillis()), failuresMax, 0, NEVER_CAME_UP);
   }
 
-  /** Returns the health after another failed check. */
-  Health failed(String problem) {
-    int limit = hasPassed ? FAILURES_MAX : START_FAILURES_MAX;
-    int count = Math.min(failures + 1, limit);
-    String reason = hasPassed ? problem : STARTING.why + ": " + problem;
-    return new Health(count == limit ? State.FAILED : State.WAITING, count, hasPassed, reason);
+  /** Returns the health after another check, which has passed if the problem is empty. */
+  Health after(String problem) {
+    if (!hasPassed() && !problem.isEmpty()) {
+      int count = Math.min(startFailures + 1, START_FAILURES_MAX);
+      return new Health(results, failuresMax, count, NEVER_CAME_UP + ": " + problem);
+    }
+    CheckResults next = results.after(problem);
+    return new Health(next, failuresMax, 0, problem.isEmpty() ? "" : next.describe());
   }
 
+  boolean hasPassed() {
+    return results.count() > 0;
+  }
+
+  /** True if the latest check has passed. */
   boolean isPassing() {
-    return state == State.PASSING;
+    return why.isEmpty();
   }
 
-  /** One or two failed checks do not count, because they are usual during an orderly shutdown. */
-  boolean forbidsGoodbye() {
-    return !hasPassed || state == State.FAILED;
+  /** True if the client reports a failure. */
+  boolean isFailed() {
+    return startFailures == START_FAILURES_MAX || results.failuresInARow() >= failuresMax;
+  }
+
+  /**
+   * True if the client beats, and may say goodbye. A few failed checks change neither: phi would
+   * take missing beats for a bad network, and such checks are usual during an orderly shutdown.
+   */
+  boolean isUp() {
+    return hasPassed() && !isFailed();
   }
 }

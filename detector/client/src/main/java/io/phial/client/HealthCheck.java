@@ -23,18 +23,20 @@ final class HealthCheck {
   private final long periodNanos;
   private final ClientChannel channel;
   private final Consumer<String> log;
-  private Health health = Health.STARTING;
+  private Health health;
   private boolean isRunning;
 
   HealthCheck(
       String id,
       Callable<Boolean> check,
       Duration period,
+      int failuresMax,
       ClientChannel channel,
       Consumer<String> log) {
     this.id = id;
     this.check = check;
     this.periodNanos = period.toNanos();
+    this.health = Health.starting(period, failuresMax);
     this.channel = channel;
     this.log = log;
   }
@@ -89,17 +91,15 @@ final class HealthCheck {
   /** An empty problem is a pass. */
   private void onResult(String problem) {
     Health before = health;
-    health = problem.isEmpty() ? Health.PASSING : before.failed(problem);
+    health = before.after(problem);
     channel.beater().onHealth(health, System.nanoTime());
-    boolean isUsualStart =
-        !before.hasPassed() && before.state() == Health.State.WAITING && health.isPassing();
-    if (health.state() != before.state() && !isUsualStart) {
-      log.accept(
-          switch (health.state()) {
-            case PASSING -> id + " beats again: health check passed";
-            case WAITING -> id + " stops beating: " + problem;
-            case FAILED -> id + " reports a failure: " + health.why();
-          });
+    if (health.isFailed() && !before.isFailed()) {
+      log.accept(id + " reports a failure: " + health.why());
+    } else if (before.isFailed() && !health.isFailed()) {
+      log.accept(id + " beats again: health check passed");
+    } else if (health.results().failed() == 1) {
+      // Only the first of 64, or a check that fails every other time would flood the log.
+      log.accept(id + " " + health.why());
     }
   }
 }

@@ -5,10 +5,13 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.client.Statement.Kind;
 import io.phial.common.Bounds;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.LineParser;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
@@ -43,7 +46,12 @@ final class HttpBeater extends Beater {
 
   private final Consumer<Request> network;
   private boolean isWaiting;
+  private boolean isWaitingForResults;
   private @Nullable Statement sent;
+
+  /** The latest failure whose results were sent. */
+  private @Nullable Statement explained;
+
   private long sentNanos;
   private boolean isBeatDue;
   private long beatNanos;
@@ -116,10 +124,16 @@ final class HttpBeater extends Beater {
         !statements.forbidsBeats()
             && !statements.isIdle()
             && nowNanos - beatNanos <= schedule.intervalNanos();
-    if (isWaiting
-        || isDone()
-        || nowNanos - notBeforeNanos < 0
-        || !(isBeatDue || statements.isPending())) {
+    if (isWaiting || isDone() || nowNanos - notBeforeNanos < 0) {
+      return;
+    }
+    if (isFailureOfChecks() && !Objects.equals(explained, statements.pending())) {
+      explained = statements.pending();
+      sendResults();
+      return;
+    }
+    if (!isBeatDue && !statements.isPending()) {
+      sendResultsIfDue(nowNanos);
       return;
     }
     sent = statements.pending();
@@ -132,6 +146,7 @@ final class HttpBeater extends Beater {
     if (sent == null) {
       isBeatDue = false;
       tally.beat();
+      results.onBeat();
       long millis =
           Math.max(
               ANSWER_MILLIS_MIN, Math.min(schedule.intervalNanos() / MILLI, ANSWER_MILLIS_MAX));
@@ -139,6 +154,30 @@ final class HttpBeater extends Beater {
     } else {
       network.accept(request(sent));
     }
+  }
+
+  @Override
+  void sendResultsIfDue(long nowNanos) {
+    boolean isFree = !isWaiting && tally.isRegistered();
+    if (isFree && statements.permitsResults() && results.isDue(nowNanos)) {
+      sendResults();
+    }
+  }
+
+  private void sendResults() {
+    isWaiting = true;
+    isWaitingForResults = true;
+    CheckResults latest = results.take();
+    String target =
+        String.format(
+            Locale.ROOT,
+            "/v1/checks/%s?count=%d&failed=%x&period=%dms&reason=%s",
+            encoded(options.id()),
+            latest.count(),
+            latest.failed(),
+            latest.periodMillis(),
+            encoded(LineParser.reason(latest.cause())));
+    network.accept(new Request(tally.node(), "PUT", target, "", ANSWER_MILLIS_MIN));
   }
 
   private Request request(Statement statement) {
@@ -149,7 +188,10 @@ final class HttpBeater extends Beater {
           case QUIET, HANDOVER ->
               service() + "&quiet=" + Math.max(10, statement.silenceMillis()) + "ms";
           case GOODBYE -> "";
-          case FAILURE, UNHEALTHY -> service() + failure(how.isEmpty() ? "failed" : how);
+          case FAILURE, UNHEALTHY ->
+              service()
+                  + (statements.isFailedCheck() ? "&check=failed" : "")
+                  + failure(how.isEmpty() ? "failed" : how);
           case FAILED_CHECK -> service() + failedCheck(how);
           // A failure needs DELETE, and only an exit code makes that the end of a run.
           case RUN_START, RUN_END ->
@@ -207,17 +249,31 @@ final class HttpBeater extends Beater {
 
   void onAnswer(Answer answer, long nowNanos) {
     isWaiting = false;
+    if (isWaitingForResults) {
+      isWaitingForResults = false;
+      if (answer.status == 0) {
+        // The next beat must not wait for this node too.
+        onFailed(answer, false, nowNanos);
+      }
+      sendIfDue(nowNanos);
+      return;
+    }
     isJob = answer.status == 409 || (isJob && answer.status != 200);
     boolean isCurrent = sent != null && sent.equals(statements.pending());
     // Nobody needs to leave who was never listed.
     if (answer.status == 200 || (answer.status == 404 && answer.problem.startsWith("no client "))) {
       failures = 0;
       if (isCurrent) {
+        // The check may have passed while its failure was on the way.
+        isBeatDue |= statements.is(Kind.UNHEALTHY);
         statements.confirm();
       } else if (sent == null) {
         onAcknowledged(answer, nowNanos);
+        // Even if the next beat is due, or a slow network would hide all results.
+        sendResultsIfDue(nowNanos);
       }
     } else {
+      isBeatDue |= sent == null;
       onFailed(answer, isCurrent, nowNanos);
     }
     sendIfDue(nowNanos);
@@ -244,7 +300,6 @@ final class HttpBeater extends Beater {
     // A longer pause would keep a program silent after the cluster is back.
     pauseNanos = Math.min(pauseNanos, statements.isPending() ? SECOND : schedule.intervalNanos());
     notBeforeNanos = nowNanos + pauseNanos;
-    isBeatDue |= sent == null;
     tally.unregistered();
     if (answer.status / 100 == 4) {
       tally.refused(tally.node(), answer.problem, pauseNanos);

@@ -10,6 +10,7 @@ import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
 import io.phial.common.DurationText;
 import io.phial.protocol.BeatLine;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.ClientTraits;
 import java.nio.channels.DatagramChannel;
@@ -286,6 +287,10 @@ public final class Phial implements AutoCloseable {
     channel.submit(() -> channel.beater().state(statement, System.nanoTime()));
   }
 
+  void submit(Health health) {
+    channel.submit(() -> channel.beater().onHealth(health, System.nanoTime()));
+  }
+
   boolean state(Statement statement) {
     submit(statement);
     if (channel.loop().isLoopThread()) {
@@ -331,6 +336,7 @@ public final class Phial implements AutoCloseable {
     private String payload = "";
     private @Nullable Callable<Boolean> healthCheck;
     private Duration healthPeriod = Duration.ofSeconds(1);
+    private int failures = CheckResults.FAILURES;
     private int answerEvery = 1;
     private long graceMillis;
     private String cron = "";
@@ -558,13 +564,15 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sends beats only while the check passes. It runs once a second on a thread of its own, and
-     * fails if it returns false, throws, or has not returned when the next run is due. It is never
-     * interrupted and never runs twice at once. Let it use what may block, such as a thread pool.
+     * Reports the results of a check. It runs once a second on a thread of its own, and fails if it
+     * returns false, throws, or has not returned when the next run is due. It is never interrupted
+     * and never runs twice at once. Let it use what may block, such as a thread pool.
      *
-     * <p>Three failures in a row make the client DEAD with their reason. It is ALIVE again once the
-     * check passes. The client registers at the first pass, and reports that it never came up if 60
-     * checks fail before that. {@link Phial#quietUntil} returns false unless the last check passed.
+     * <p>Four {@linkplain #failures failures} in a row make the client DEAD with their reason. It
+     * is ALIVE again once the check passes. A client that keeps failing between passes stays ALIVE,
+     * but causes an alert. The client registers at the first pass, and reports that it never came
+     * up if 60 checks fail before that. {@link Phial#quietUntil} returns false unless the last
+     * check passed.
      */
     public Builder healthyWhen(Callable<Boolean> check) {
       healthCheck = Objects.requireNonNull(check, "check");
@@ -580,6 +588,19 @@ public final class Phial implements AutoCloseable {
       BeaterOptions.checkInterval("period", nanos(period));
       healthPeriod = period;
       return healthyWhen(check);
+    }
+
+    /**
+     * Sets how many {@linkplain #healthyWhen health checks} must fail in a row to make the client
+     * DEAD. The default is 4. Fewer find an outage sooner, and more ride out a longer hiccup.
+     *
+     * @throws IllegalArgumentException when it is not 1 to 60
+     */
+    public Builder failures(int value) {
+      int max = CheckResults.FAILURES_MAX;
+      check(value >= 1 && value <= max, "failures", "1 to " + max, value);
+      failures = value;
+      return this;
     }
 
     /**
@@ -624,7 +645,8 @@ public final class Phial implements AutoCloseable {
       credentials().useUntil(channel.ended());
       if (healthCheck != null) {
         channel.submit(
-            new HealthCheck(id, healthCheck, healthPeriod, channel, credentials()::warn)::start);
+            new HealthCheck(id, healthCheck, healthPeriod, failures, channel, credentials()::warn)
+                ::start);
       }
       loop.execute(() -> channel.start(System.nanoTime()));
       return new Phial(id, channel, options);

@@ -23,9 +23,12 @@ final class Statements {
   private @Nullable Statement silence;
   private @Nullable Statement goodbye;
   private boolean done;
-  private Health health = Health.PASSING;
+  private Health health = Health.UNCHECKED;
   // The cluster has confirmed a failure, and the health check has not passed since.
   private boolean isReportedDead;
+
+  // It was so when the pending statement began. A pass does not make a repeat a new failure.
+  private boolean isRepeat;
 
   /** {@code send} gets the time, and sends the pending statement or else a plain beat. */
   Statements(ConnectionStatusTracker tally, LongConsumer send) {
@@ -45,7 +48,7 @@ final class Statements {
     } else if (next.isLast() && isReportedDead) {
       next.confirmed().complete(true);
       done = true;
-    } else if (next.kind() == Kind.GOODBYE && health.forbidsGoodbye()) {
+    } else if (next.kind() == Kind.GOODBYE && !health.isUp()) {
       add(new Statement(Kind.FAILURE, health.why(), () -> 0, next.confirmed(), ""), nowNanos);
     } else if (!health.isPassing() && next.kind() == Kind.QUIET) {
       // It counts as a beat.
@@ -61,25 +64,30 @@ final class Statements {
     }
   }
 
-  /** Takes each result of the health check, and repeats a failure that a node may have lost. */
+  /** Takes each result of the health check. */
   void onHealth(Health next, long nowNanos) {
-    boolean recovers = next.isPassing() && !health.isPassing();
+    boolean recovers = next.isUp() && !health.isUp();
     health = next;
-    isReportedDead &= !next.isPassing();
-    if (done || isSilent() || isPending()) {
-      return;
-    }
-
-    boolean isDue = !isReportedDead || nowNanos - begunNanos >= REPEAT_NANOS;
-    if (next.state() == Health.State.FAILED && isDue) {
+    isReportedDead &= next.isFailed();
+    if (isFailureOwed() && !isReportedDead) {
       add(Statement.of(Kind.UNHEALTHY, next.why()), nowNanos);
-    } else if (recovers) {
+    } else if (recovers && isFree()) {
       send.accept(nowNanos);
     }
   }
 
+  private boolean isFree() {
+    return !done && !isSilent() && !isPending();
+  }
+
+  /** Even a confirmed failure is repeated, because that shows that the program is still there. */
+  private boolean isFailureOwed() {
+    return health.isFailed() && isFree();
+  }
+
   private void begin(Statement next, long nowNanos) {
     pending = next;
+    isRepeat = isReportedDead;
     begunNanos = nowNanos;
     unreachable = false;
     silence = null;
@@ -95,7 +103,7 @@ final class Statements {
 
   void confirm() {
     silence = is(Kind.QUIET) ? pending : null;
-    isReportedDead = is(Kind.UNHEALTHY) && !health.isPassing();
+    isReportedDead = isRepeat ? isReportedDead : is(Kind.UNHEALTHY) && health.isFailed();
     settle(true);
     if (goodbye != null) {
       goodbye.confirmed().complete(true);
@@ -131,12 +139,17 @@ final class Statements {
     if (pending != null && (isOver || nowNanos - wakeAtNanos(nowNanos + 1) >= 0)) {
       fail(tally.problem(), nowNanos);
     }
+    if (isFailureOwed() && nowNanos - begunNanos >= REPEAT_NANOS) {
+      add(Statement.of(Kind.UNHEALTHY, health.why()), nowNanos);
+    }
   }
 
-  /** Returns the earlier of the given time and the pending statement's deadline. */
+  /** Returns the earlier of the given time and that of the next deadline or repetition. */
   long wakeAtNanos(long otherNanos) {
     long dueNanos = begunNanos + (unreachable ? UNREACHABLE_NANOS : REPEAT_NANOS);
-    return pending != null && dueNanos - otherNanos < 0 ? dueNanos : otherNanos;
+    return (pending != null || isFailureOwed()) && dueNanos - otherNanos < 0
+        ? dueNanos
+        : otherNanos;
   }
 
   @Nullable Statement pending() {
@@ -157,7 +170,7 @@ final class Statements {
 
   /** True for an agent's failed check, and for the repetition of a confirmed failure. */
   boolean isFailedCheck() {
-    return is(Kind.FAILED_CHECK) || (is(Kind.UNHEALTHY) && isReportedDead);
+    return is(Kind.FAILED_CHECK) || (is(Kind.UNHEALTHY) && isRepeat);
   }
 
   boolean isRun() {
@@ -168,14 +181,18 @@ final class Statements {
     return is(Kind.FAILURE) || is(Kind.UNHEALTHY);
   }
 
-  /** True if a beat would undo the pending statement, or hide a failing health check. */
+  /** True if a beat would undo the pending statement, or hide a failed health check. */
   boolean forbidsBeats() {
-    return !health.isPassing() || pending != null;
+    return !health.isUp() || pending != null;
   }
 
   /** True if the client must send nothing, because of a silence or its health check. */
   boolean isIdle() {
-    return pending == null && (isSilent() || !health.isPassing());
+    return pending == null && (isSilent() || !health.isUp());
+  }
+
+  boolean permitsResults() {
+    return health.isUp() && isFree();
   }
 
   String how() {

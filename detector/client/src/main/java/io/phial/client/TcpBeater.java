@@ -6,6 +6,7 @@ import static io.phial.common.Nanos.MILLI;
 import io.phial.Endpoint;
 import io.phial.client.Statement.Kind;
 import io.phial.client.access.AccessProblems;
+import io.phial.protocol.ChecksLine;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.IntervalLine;
 import io.phial.protocol.RegistrationMessage.Refused;
@@ -29,6 +30,7 @@ final class TcpBeater extends Beater {
 
   private static final long NEVER_NANOS = 365L * 24 * 3_600_000 * MILLI;
   private static final int LINE_BYTES_MAX = 512;
+  private static final long REVIVAL_NANOS = 100 * MILLI;
 
   private final TcpBeaterActions out;
   private final Backoff backoff;
@@ -52,6 +54,10 @@ final class TcpBeater extends Beater {
   private boolean known;
 
   private int quietMillisMax = Integer.MAX_VALUE;
+
+  // After a failure, a node takes a connection's first line for the start of a repeat. Only the
+  // second beat makes the client ALIVE, so that one comes early.
+  private boolean isReviving;
   // Consecutive attempts at which the connection or the credentials were refused.
   private int refusals;
   private String closeReason = ""; // Set by a refusal or a line outside the protocol.
@@ -119,6 +125,9 @@ final class TcpBeater extends Beater {
 
   /** Sends the pending goodbye, failure or failed check. Returns false if there is none. */
   private boolean sendEnd(long nowNanos) {
+    if (isFailureOfChecks()) {
+      sendResults(nowNanos);
+    }
     if (isEnding()) {
       waiting.add(nowNanos);
       String how = statements.how();
@@ -154,6 +163,9 @@ final class TcpBeater extends Beater {
     state = State.PAUSING;
     // Check once per interval for the end of the silence. Jitter spreads out returning clients.
     dueNanos = nowNanos + 1 + random.nextLong(schedule.intervalNanos());
+    if (isReviving && !statements.isIdle()) {
+      dueNanos = nowNanos; // The check has passed meanwhile.
+    }
   }
 
   /** Applies an interval from the cluster, unless a pending declaration will supersede it. */
@@ -187,14 +199,15 @@ final class TcpBeater extends Beater {
 
   @Override
   void beat(String text, long nowNanos) {
-    if (statements.forbidsBeats()) {
-      return;
-    }
-
-    known = true;
+    // Even a forbidden beat is noted, so that the client connects as soon as its check passes.
     payload = text.isEmpty() ? payload : text;
     wanted = true;
     wantedNanos = nowNanos;
+    if (statements.forbidsBeats()) {
+      return;
+    }
+    known = true;
+
     if (state == State.OPEN && !waiting.isFull()) {
       send(ClientLines.beat(payload), nowNanos);
     } else if (state == State.PAUSING && nowNanos - dueNanos >= 0) {
@@ -231,6 +244,9 @@ final class TcpBeater extends Beater {
     pace.connected(out.network());
     schedule.interval(pace.intervalNanos(), nowNanos);
     schedule.startAtRandom(random, nowNanos);
+    if (isReviving) {
+      schedule.start(nowNanos + Math.min(REVIVAL_NANOS, schedule.intervalNanos()));
+    }
     writtenNanos = nowNanos;
     known = true;
     statements.unreachable(false);
@@ -250,6 +266,20 @@ final class TcpBeater extends Beater {
     writtenNanos = nowNanos;
     waiting.add(nowNanos);
     out.write(bytes);
+    results.onBeat();
+    sendResultsIfDue(nowNanos);
+  }
+
+  @Override
+  void sendResultsIfDue(long nowNanos) {
+    if (state == State.OPEN && statements.permitsResults() && results.isDue(nowNanos)) {
+      sendResults(nowNanos);
+    }
+  }
+
+  private void sendResults(long nowNanos) {
+    writtenNanos = nowNanos;
+    out.write(ClientLines.of(ChecksLine.encode(results.take())));
   }
 
   void onBytes(byte[] data, int length, long nowNanos) {
@@ -268,6 +298,7 @@ final class TcpBeater extends Beater {
 
   private void onLine(String text, long nowNanos) {
     if (text.equals("OK") && statements.is(Kind.UNHEALTHY)) {
+      isReviving = true;
       onSilenceConfirmed(nowNanos);
     } else if (text.equals("OK") && isEnding()) {
       statements.confirm();
@@ -431,7 +462,8 @@ final class TcpBeater extends Beater {
     }
     if (nowNanos - schedule.nextNanos() >= 0) {
       schedule.advance(nowNanos);
-      if (!options.manual() && !statements.forbidsBeats() && !waiting.isFull()) {
+      if ((isReviving || !options.manual()) && !statements.forbidsBeats() && !waiting.isFull()) {
+        isReviving = false;
         send(declaration.next(payload, 0), nowNanos);
       }
     }
@@ -462,7 +494,7 @@ final class TcpBeater extends Beater {
   long wakeAtNanos() {
     if (state == State.PAUSING && options.manual() && !wanted && !statements.isPending()) {
       // The next beat wakes it.
-      return dueNanos + NEVER_NANOS;
+      return statements.wakeAtNanos(dueNanos + NEVER_NANOS);
     }
     if (state != State.OPEN) {
       return statements.wakeAtNanos(dueNanos);

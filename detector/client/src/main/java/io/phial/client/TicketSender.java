@@ -46,6 +46,11 @@ final class TicketSender {
     out.send(node, Tickets.attach(ticket, datagram));
   }
 
+  /** Sends a datagram that gets no ack, and so must not take the place of the newest beat. */
+  void sendAside(int node, byte[] datagram) {
+    out.send(node, Tickets.attach(ticket, datagram));
+  }
+
   void onAck(int node) {
     informed |= 1L << node;
   }

@@ -95,8 +95,19 @@ final class UdpBeater extends Beater {
 
   @Override
   void onHealth(Health health, long nowNanos) {
-    resting |= !health.isPassing();
+    resting |= !health.isUp();
     super.onHealth(health, nowNanos);
+  }
+
+  @Override
+  void sendResultsIfDue(long nowNanos) {
+    if (session != 0 && !resting && statements.permitsResults() && results.isDue(nowNanos)) {
+      sendResults(tally.node());
+    }
+  }
+
+  private void sendResults(int node) {
+    tickets.sendAside(node, BeatCodec.checks(key, session, counter, results.take()));
   }
 
   /** Returns the index of the current node. */
@@ -353,6 +364,9 @@ final class UdpBeater extends Beater {
     pendingNode = next;
     asked = counter;
     ackDueNanos = nowNanos + ackTimeoutNanos();
+    if (isFailureOfChecks()) {
+      sendResults(next);
+    }
     tickets.sendWithTicket(next, latest());
   }
 
@@ -378,7 +392,12 @@ final class UdpBeater extends Beater {
       tally.beat();
     }
     beatsSinceWelcome++;
+    if (isFailureOfChecks()) {
+      sendResults(tally.node());
+    }
     send(nowNanos);
+    results.onBeat();
+    sendResultsIfDue(nowNanos);
   }
 
   private void send(long nowNanos) {

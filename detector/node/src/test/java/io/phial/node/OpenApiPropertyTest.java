@@ -145,6 +145,9 @@ class OpenApiPropertyTest {
     if (operation.matches(".*Beat|sayGoodbye|openSession")) {
       all.put("id", BeatUrlParameters.isRun(parameters) ? "example/job" : SERVICE);
     }
+    if (operation.equals("putChecks")) {
+      Map.of("count", "64", "failed", "1", "period", "1s").forEach(all::putIfAbsent);
+    }
     if (parameters.containsKey("post-only")) {
       all.putAll(Map.of("id", "example/pinged", "interval", "1h"));
     }

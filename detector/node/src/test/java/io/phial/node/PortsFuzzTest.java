@@ -20,6 +20,7 @@ import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.logging.Logging;
 import io.phial.protocol.BeatCodec;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionKey;
@@ -163,6 +164,7 @@ class PortsFuzzTest {
         BeatCodec.beat(key, 0x12345678, 7),
         BeatCodec.beat(key, 0x12345678, 7, new byte[] {1, 2, 3, 4}),
         BeatCodec.announcement(key, 0x12345678, 7, 60_000),
+        BeatCodec.checks(key, 0x12345678, 7, new CheckResults(120, 5, 1_000, "503")),
         BeatCodec.goodbye(key, 0x12345678, 8));
   }
 

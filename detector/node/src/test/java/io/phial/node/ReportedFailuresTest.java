@@ -41,18 +41,21 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a failure reaches a real node with its reason, from the SDK and on each protocol. */
 @Timeout(120)
 class ReportedFailuresTest {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final Duration INTERVAL = Duration.ofMillis(200);
+  private static final String FOUR_CHECKS = "failed its last 4 checks: ";
   private static PhialNode node;
 
   /** A program in the form that the README shows, with a shutdown hook. */
@@ -149,8 +152,8 @@ class ReportedFailuresTest {
   @Test
   void shouldReportAProgramWhoseThreadsAreBlocked() throws Exception {
     try (Program program = java(Worker.class, "blocked", node.info().udp().toString())) {
-      untilDead("blocked", "health check did not return within 1s");
-      until("the log line", () -> program.output().contains("blocked reports a failure: health"));
+      untilDead("blocked", FOUR_CHECKS + "health check did not return within 1s");
+      until("the log line", () -> program.output().contains("blocked reports a failure: failed"));
     }
   }
 
@@ -218,7 +221,7 @@ class ReportedFailuresTest {
       healthy.set(true);
       untilLast(node, id, "ALIVE");
       healthy.set(false);
-      untilDead(id, "health check returned false");
+      untilDead(id, FOUR_CHECKS + "health check returned false");
     }
     int verdicts = told(node, id).size();
     long beats = phial.status().beats();
@@ -231,9 +234,61 @@ class ReportedFailuresTest {
     assertThat(told(node, id)).hasSize(verdicts);
     assertThat(log)
         .containsSubsequence(
-            id + " stops beating: health check returned false",
-            id + " reports a failure: health check returned false",
+            id + " failed its last check: health check returned false",
+            id + " reports a failure: " + FOUR_CHECKS + "health check returned false",
             id + " beats again: health check passed");
+  }
+
+  private static Phial.Builder quietClient(String id, String protocol) {
+    Phial.Builder builder =
+        protocol.equals("HTTP")
+            ? Phial.builder().id(id).nodes(node.info().url()).interval(INTERVAL)
+            : client(id, Transport.valueOf(protocol));
+    return Credentials.warningTo(ignored -> {}).applyTo(builder);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UDP", "TCP", "HTTP"})
+  void shouldShowAProgramThatFailsEverySecondCheck(String protocol) throws Exception {
+    String id = "half-" + protocol;
+    AtomicInteger checks = new AtomicInteger();
+    try (Phial phial =
+        quietClient(id, protocol)
+            .healthyWhen(() -> checks.getAndIncrement() % 2 == 0, INTERVAL)
+            .failures(60)
+            .connect()) {
+      until(
+          "its health",
+          () -> json(node, "/v1/clients/" + id).path("health").asText().equals("KEEPS_FAILING"));
+      assertThat(json(node, "/v1/clients/" + id).toString()).contains("health check");
+      assertThat(phial.status().problem()).doesNotContain("refused");
+    }
+  }
+
+  /** Plays an agent, which reports the results itself. */
+  @ParameterizedTest
+  @ValueSource(strings = {"TCP", "HTTP"})
+  void shouldBeDeadOnlyAtTheLastAllowedFailureAndThenRecover(String protocol) throws Exception {
+    String id = "watched-" + protocol;
+    Duration interval = Duration.ofMinutes(1);
+    Phial agent = quietClient(id, protocol).interval(interval).manual().connect();
+    Consumer<String> results = FailedChecks.resultsOf(agent, interval, 3);
+    agent.beat();
+    results.accept("");
+    untilLast(node, id, "ALIVE");
+
+    List.of("503", "503", "").forEach(results);
+    until(
+        "its health",
+        () -> json(node, "/v1/clients/" + id).path("health").asText().equals("UNSTEADY"));
+    assertThat(told(node, id)).hasSize(1);
+
+    List.of("503", "503", "503", "").forEach(results);
+    until("DEAD and ALIVE", () -> told(node, id).size() == 3);
+    untilLast(node, id, "ALIVE");
+    assertThat(events(node).filter(event -> event.id().equals(id)).map(event -> event.reason()))
+        .contains("reported a failure: failed its last 3 checks: 503");
+    agent.close();
   }
 
   @ParameterizedTest

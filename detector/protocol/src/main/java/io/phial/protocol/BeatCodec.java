@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * beat, payload  session 4, counter 2, MAC 8, payload 1 to 64  15 to 78 bytes
  * announcement   session 4, counter 2, MAC 8, silence in ms 4  18 bytes, distinct MAC
  * failure        session 4, counter 2, MAC 8, reason 100       114 bytes
+ * checks         session 4, counter 2, MAC 8, results 120      134 bytes
  * ack            session 4, info 2, MAC 4                      10 bytes
  * </pre>
  *
@@ -38,6 +39,10 @@ public final class BeatCodec {
 
   /** Length of a failure: {@value}. Spaces fill up its reason. */
   public static final int FAILURE_BYTES = GOODBYE_BYTES + LineParser.GONE_CHARACTERS_MAX;
+
+  // The results of checks: count 8, failed 8, period in ms 4, and the cause as in a failure.
+  private static final int CAUSE_AT = GOODBYE_BYTES + 20;
+  private static final int CHECKS_BYTES = CAUSE_AT + LineParser.GONE_CHARACTERS_MAX;
 
   /** The longest silence that can be announced, in milliseconds: {@value}. */
   public static final int SILENCE_MILLIS_MAX = 86_400_000;
@@ -67,6 +72,7 @@ public final class BeatCodec {
   private static final int DOMAIN_QUIET = 0x04;
   private static final int DOMAIN_ANNOUNCEMENT = 0x05;
   private static final int DOMAIN_FAILURE = 0x06;
+  private static final int DOMAIN_CHECKS = 0x07;
   private static final byte DOMAIN_ACK = 0x11;
 
   /** A datagram's type, inferred from its length and first bytes before authentication. */
@@ -77,6 +83,8 @@ public final class BeatCodec {
     GOODBYE,
     /** A failure with its reason. */
     FAILURE,
+    /** The results of a client's checks. */
+    CHECKS,
     /** A beat with a payload. */
     PAYLOAD_BEAT,
     /** A registration message, marked by the reserved session 0. */
@@ -103,6 +111,9 @@ public final class BeatCodec {
     }
     if (length == FAILURE_BYTES) {
       return Kind.FAILURE;
+    }
+    if (length == CHECKS_BYTES) {
+      return Kind.CHECKS;
     }
     boolean payload = length > GOODBYE_BYTES && length <= GOODBYE_BYTES + PAYLOAD_BYTES_MAX;
     return payload ? Kind.PAYLOAD_BEAT : Kind.MALFORMED;
@@ -131,6 +142,7 @@ public final class BeatCodec {
           longMac(key, DOMAIN_PAYLOAD, data, length) == SipHash.littleEndian(data, 6, 8);
       case FAILURE ->
           longMac(key, DOMAIN_FAILURE, data, length) == SipHash.littleEndian(data, 6, 8);
+      case CHECKS -> longMac(key, DOMAIN_CHECKS, data, length) == SipHash.littleEndian(data, 6, 8);
       case REGISTRATION, MALFORMED -> false;
     };
   }
@@ -205,11 +217,33 @@ public final class BeatCodec {
 
   /** Encodes a failure, which is counted like a goodbye. The reason may be any text. */
   public static byte[] failure(SessionKey key, int session, int counter, String reason) {
-    byte[] data = head(session, counter, FAILURE_BYTES);
+    return signed(key, DOMAIN_FAILURE, endingWith(reason, head(session, counter, FAILURE_BYTES)));
+  }
+
+  /** Encodes the results of checks. They repeat the latest counter, so no beat seems lost. */
+  public static byte[] checks(SessionKey key, int session, int counter, CheckResults results) {
+    byte[] data = head(session, counter, CHECKS_BYTES);
+    ByteArrayNumbers.put(data, GOODBYE_BYTES, results.count(), 8);
+    ByteArrayNumbers.put(data, GOODBYE_BYTES + 8, results.failed(), 8);
+    ByteArrayNumbers.put(data, GOODBYE_BYTES + 16, results.periodMillis(), 4);
+    return signed(key, DOMAIN_CHECKS, endingWith(results.cause(), data));
+  }
+
+  /** Returns the results in a datagram of the kind CHECKS, or null if they are invalid. */
+  public static @Nullable CheckResults results(byte[] data) {
+    return ChecksLine.validated(
+        ByteArrayNumbers.get(data, GOODBYE_BYTES, 8),
+        ByteArrayNumbers.get(data, GOODBYE_BYTES + 8, 8),
+        ByteArrayNumbers.get(data, GOODBYE_BYTES + 16, 4),
+        new String(data, CAUSE_AT, LineParser.GONE_CHARACTERS_MAX, US_ASCII));
+  }
+
+  private static byte[] endingWith(String reason, byte[] data) {
+    int from = data.length - LineParser.GONE_CHARACTERS_MAX;
     byte[] text = LineParser.reason(reason).getBytes(US_ASCII);
-    Arrays.fill(data, GOODBYE_BYTES, FAILURE_BYTES, (byte) ' ');
-    System.arraycopy(text, 0, data, GOODBYE_BYTES, text.length);
-    return signed(key, DOMAIN_FAILURE, data);
+    Arrays.fill(data, from, data.length, (byte) ' ');
+    System.arraycopy(text, 0, data, from, text.length);
+    return data;
   }
 
   /** Returns the printable reason of a failure. */

@@ -215,6 +215,8 @@ public final class LineParser {
       run(text.split(" ", -1), sink);
     } else if (text.startsWith("DOWN ")) {
       down(text, sink);
+    } else if (text.startsWith("CHECKS ")) {
+      checks(text, sink);
     } else if (text.regionMatches(true, 0, "Host:", 0, 5)) {
       // Any web page can make a browser post lines to this port. Browsers send this header first.
       errors = errorsMax - 1;
@@ -268,6 +270,15 @@ public final class LineParser {
       ended = true;
       var state = FailedCheck.State.valueOf(parts.group(2).toUpperCase(Locale.ROOT));
       sink.onDown(line, new FailedCheck(state, (int) waitMillis, parts.group(4)));
+    }
+  }
+
+  private void checks(String text, LineParserListener sink) {
+    CheckResults results = ChecksLine.decode(text);
+    if (results == null) {
+      fail("expected CHECKS count=NUMBER failed=HEX period=TIME [reason=TEXT]", false, sink);
+    } else {
+      sink.onChecks(results);
     }
   }
 

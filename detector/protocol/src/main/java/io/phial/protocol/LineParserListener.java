@@ -43,6 +43,9 @@ public interface LineParserListener {
   /** Handles {@code DOWN}, an agent's report that its program fails its check. Ends the stream. */
   default void onDown(BeatLine client, FailedCheck check) {}
 
+  /** Handles {@code CHECKS}, the results of a client's checks. It is no beat, and has no reply. */
+  default void onChecks(CheckResults results) {}
+
   /** Handles {@code RUN}, a step of a job's run with the query of an HTTP beat. Ends the stream. */
   default void onRun(String id, String query) {}
 

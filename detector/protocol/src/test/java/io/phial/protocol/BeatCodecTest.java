@@ -76,6 +76,23 @@ class BeatCodecTest {
   }
 
   @Test
+  void shouldAuthenticateEveryByteOfResults() {
+    var results = new CheckResults(1L << 40, Long.MIN_VALUE | 5, 86_400_000, "answers 503");
+    byte[] data = BeatCodec.checks(KEY, SESSION, 7, results);
+
+    assertThat(kind(data)).isEqualTo(BeatCodec.Kind.CHECKS);
+    assertThat(BeatCodec.results(data)).isEqualTo(results);
+    assertThat(BeatCodec.isAuthentic(kind(data), KEY, data, 134)).isTrue();
+    for (int i = 0; i < data.length; i++) {
+      byte[] altered = data.clone();
+      altered[i] ^= 1;
+      assertThat(BeatCodec.isAuthentic(kind(data), KEY, altered, 134)).isFalse();
+    }
+    data[14] = -1;
+    assertThat(BeatCodec.results(data)).as("with a negative count").isNull();
+  }
+
+  @Test
   void shouldBoundPayloads() {
     assertThatThrownBy(() -> BeatCodec.beat(KEY, SESSION, 1, new byte[65]))
         .hasMessage("payload must be 1 to 64 bytes, was 65");

@@ -70,9 +70,45 @@ class LineParserTest {
     }
 
     @Override
+    public void onChecks(CheckResults results) {
+      calls.add(ChecksLine.encode(results));
+    }
+
+    @Override
     public void onError(String reason, boolean oversized) {
       calls.add(oversized ? "oversized" : "error");
       answers.append("ERR ").append(reason).append('\n');
+    }
+  }
+
+  @Test
+  void shouldReadResultsWithoutAReplyAndGoOn() {
+    List<String> lines =
+        List.of(
+            "CHECKS count=120 failed=8000000000000005 period=1000ms reason=port 80 answers 503",
+            "CHECKS count=0 failed=0 period=1ms");
+    Recorder recorder = new Recorder();
+    byte[] bytes = (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII);
+
+    assertThat(new LineParser(8).accept(bytes, 0, bytes.length, recorder)).isTrue();
+    assertThat(recorder.calls).isEqualTo(lines);
+    assertThat(recorder.answers).isEmpty();
+  }
+
+  @Test
+  void shouldRefuseImpossibleResults() {
+    for (String arguments :
+        List.of(
+            "count=2 failed=4 period=1s",
+            "count=-1 failed=0 period=1s",
+            "count=99 failed=10000000000000000 period=1s",
+            "count=1 failed=1 period=0s",
+            "count=1 failed=1 period=25h",
+            "count=1 failed=1")) {
+      Recorder recorder = new Recorder();
+      byte[] bytes = ("CHECKS " + arguments + "\n").getBytes(StandardCharsets.US_ASCII);
+      new LineParser(8).accept(bytes, 0, bytes.length, recorder);
+      assertThat(recorder.answers).as(arguments).startsWith("ERR expected CHECKS");
     }
   }
 

@@ -51,6 +51,13 @@ class ProtocolDocumentTest {
   }
 
   @Test
+  void shouldShowResults() {
+    var results = new CheckResults(120, 5, 1_000, "port 9000 answers 503");
+    assertThat(document.lines()).contains(ChecksLine.encode(results));
+    assertShown("results", BeatCodec.checks(key, SESSION, 7, results));
+  }
+
+  @Test
   void shouldShowASessionUnderAccessControl() {
     SessionKey own = secret.keyOfId("sensor-1");
     long ticket = secret.ticket("sensor-1", SESSION);

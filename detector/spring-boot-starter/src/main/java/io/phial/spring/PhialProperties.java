@@ -14,6 +14,7 @@ record PhialProperties(
     @DefaultValue List<String> nodes,
     @Nullable String id,
     @DefaultValue("10s") @DurationUnit(ChronoUnit.SECONDS) Duration busyLimit,
+    @Nullable Integer failures,
     @Nullable String checkPath,
     @Nullable String watch,
     @DefaultValue List<String> watchNodes,

@@ -60,7 +60,9 @@ final class Reporter {
     var availability = context.getBeanProvider(ApplicationAvailability.class).getIfUnique();
     boolean isReactive = application.getWebApplicationType() == WebApplicationType.REACTIVE;
     var check = new LivenessCheck(environment, availability, properties, isReactive);
-    Phial phial = builder(properties, "").healthyWhen(check).connect();
+    Phial.Builder builder = builder(properties, "").healthyWhen(check);
+    Integer failures = properties.failures();
+    Phial phial = (failures == null ? builder : builder.failures(failures)).connect();
     client = phial;
     LOG.info("Reporting to Phial as " + phial.id() + ", " + properties);
     monitor("phial.nodes (the heartbeat port, usually 7070)", () -> phial.status().problem());

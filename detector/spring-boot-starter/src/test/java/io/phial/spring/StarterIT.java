@@ -173,12 +173,13 @@ class StarterIT {
     killed.signal("KILL");
     killed.awaitVerdict("DEAD.*silent");
 
-    Program broken = application(boot, "broken", "worker.Worker", List.of(nodes));
+    Program broken =
+        application(boot, "broken", "worker.Worker", List.of(nodes, "--phial.failures=2"));
     broken.awaitVerdict("ALIVE");
     broken.process.getOutputStream().write(0);
     broken.process.getOutputStream().flush();
-    broken.awaitVerdict("DEAD");
-    broken.awaitLog("liveness is BROKEN");
+    broken.awaitVerdict("DEAD.*failed its last \\d+ checks");
+    broken.awaitLog("failure: failed its last 2 checks: .*liveness is BROKEN");
 
     application(boot, "exits", "worker.Worker", List.of(nodes, "--exit=true"))
         .awaitVerdict("DEAD.*exit code 3");

@@ -22,6 +22,7 @@ final class Conversations {
             "HEARTBEAT quiet=1s\r\n",
             "..",
             "PING\nPONG\n",
+            "CHECKS count=120 failed=5 period=1s reason=503\n",
             "GONE exit code 1\n",
             "BYE\n")
         .map(Conversations::ascii)

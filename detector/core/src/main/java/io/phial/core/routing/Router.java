@@ -448,7 +448,7 @@ public final class Router {
       connections.remove(connection);
     } else if (report instanceof Report.Quiet) {
       connection.forgetBeat();
-    } else if (!(report instanceof Report.Payload)) {
+    } else if (!(report instanceof Report.Payload || report instanceof Report.Checks)) {
       connection.onBeat(earliestNanos);
     }
   }

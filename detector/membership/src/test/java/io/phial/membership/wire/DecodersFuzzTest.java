@@ -4,6 +4,7 @@ import io.phial.Endpoint;
 import io.phial.common.MalformedFrameException;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.BeatLine;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.ClientTraitsText;
 import io.phial.protocol.LineParser;
@@ -119,6 +120,7 @@ class DecodersFuzzTest {
             BeatCodec.beat(KEY, 0x12345678, 7, new byte[] {1, 2, 3, 4}),
             BeatCodec.announcement(KEY, 0x12345678, 7, 60_000),
             BeatCodec.goodbye(KEY, 0x12345678, 8),
+            BeatCodec.checks(KEY, 0x12345678, 7, new CheckResults(120, 5, 1_000, "503")),
             BeatCodec.ack(KEY, 0x12345678, 7, 3, 5_000));
     Fuzz.check(new Fuzz(seed).bytes(valid), DecodersFuzzTest::readDatagram);
   }
@@ -129,6 +131,9 @@ class DecodersFuzzTest {
       RegistrationMessage.decode(bytes, bytes.length);
     } else if (kind != BeatCodec.Kind.MALFORMED) {
       BeatCodec.isAuthentic(kind, KEY, bytes, bytes.length);
+      if (kind == BeatCodec.Kind.CHECKS) {
+        BeatCodec.results(bytes);
+      }
       BeatCodec.isQuietBeat(KEY, bytes);
       BeatCodec.silenceMillis(KEY, bytes, bytes.length);
       BeatCodec.readAck(KEY, BeatCodec.counter(bytes), bytes, bytes.length);
@@ -144,6 +149,7 @@ class DecodersFuzzTest {
             "HEARTBEAT quiet=5m profile=im mode=background nat=240s\n",
             "HEARTBEATHEARTBEAT\r\n...",
             "PING\nPONG\n\n",
+            "CHECKS count=120 failed=5 period=1s reason=503\n",
             "GONE exit code 1\n",
             "BYE\n")) {
       valid.add(line.getBytes(StandardCharsets.US_ASCII));

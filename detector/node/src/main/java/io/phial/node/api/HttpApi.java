@@ -136,6 +136,10 @@ public final class HttpApi {
           },
           ingress::refuseInvalid);
     }
+    routes.add(
+        "putChecks",
+        () -> (request, parameters, rights) -> ingress.takeChecks(request, parameters),
+        ingress::refuseInvalid);
   }
 
   /** Serves the endpoints for administrators too. Call before starting. */

@@ -557,6 +557,45 @@ paths:
         '409': {$ref: '#/components/responses/OtherKind'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/checks/{id}:
+    put:
+      operationId: putChecks
+      security: [{token: [beat]}, {certificate: [beat]}]
+      tags: [beats]
+      summary: Send the results of a service's last 64 checks
+      description: >-
+        This is no beat, and registers nobody. It may be lost, so repeat it after each beat while
+        any of these checks has failed.
+      parameters:
+        - {name: id, in: path, required: true, description: "The client's id, percent-encoded.", schema: *idText}
+        - name: count
+          in: query
+          required: true
+          description: How many checks this incarnation has had.
+          schema: {type: string, pattern: '^[0-9]{1,18}$', examples: ['120'], x-must-be: 1 to 18 digits}
+        - name: failed
+          in: query
+          required: true
+          description: One bit for each check, set if it failed, in hexadecimal. The lowest bit is the latest check.
+          schema: {type: string, pattern: '^[0-9a-f]{1,16}$', examples: ['5'], x-must-be: 1 to 16 of 0-9 a-f}
+        - name: period
+          in: query
+          required: true
+          description: The time between two checks, 1ms to 24h.
+          schema: {type: string, pattern: *duration, examples: [1s], x-must-be: 1ms to 24h (such as 500ms or 2h30m)}
+        - name: reason
+          in: query
+          description: Why the latest failed check failed, cut to 100 ASCII characters.
+          schema: {type: string, examples: [timeout]}
+      responses:
+        '200':
+          description: The node has passed the results on. It does not say whether the client is listed.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/GoodbyeReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/sessions:
     post:
       operationId: openSession

@@ -330,7 +330,7 @@ Session:
     quietMaxMs: {type: integer, description: 'The longest silence to announce, if below 24 h.'}
 
 GoodbyeReply:
-  description: Confirms a goodbye or a failure.
+  description: Answers a goodbye, a failure or the results of checks.
   type: object
   required: [id]
   properties:

@@ -23,6 +23,8 @@ import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.BeatLine;
+import io.phial.protocol.CheckResults;
+import io.phial.protocol.ChecksLine;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.LineParser;
@@ -144,6 +146,31 @@ public final class HttpIngress {
             report(request, id, beat, sinceNanos);
           }
         });
+  }
+
+  /**
+   * Handles the results of a client's checks. The answer does not wait for the owner, because the
+   * client's next beat may be waiting for it.
+   *
+   * @throws Unreadable if the id is reserved or the results are invalid
+   */
+  public void takeChecks(HttpServerRequest request, Map<String, String> parameters)
+      throws Unreadable {
+    String id = BeatUrlParameters.id(Objects.requireNonNull(parameters.get("id")));
+    CheckResults results =
+        ChecksLine.decode(
+            ChecksLine.encode(
+                parameters.getOrDefault("count", ""),
+                parameters.getOrDefault("failed", ""),
+                parameters.getOrDefault("period", ""),
+                parameters.getOrDefault("reason", "")));
+    if (results == null) {
+      throw new Unreadable(
+          "count, failed and a period of 1ms to 24h are required, and failed must have at most"
+              + " count bits");
+    }
+    sink.send(new Report.Checks(new Sender.Named(id), results));
+    body(request, 0, ignored -> send(request, 200, startOfReply(id).append('}').toString(), 0));
   }
 
   private static FailedCheck failedCheck(Map<String, String> parameters, String failure) {
@@ -292,10 +319,7 @@ public final class HttpIngress {
 
   private void answer(HttpServerRequest request, String id, Report report, Reply reply) {
     if (reply instanceof Reply.Applied applied) {
-      // By hand, because a JSON generator costs more than judging the beat.
-      StringBuilder body = new StringBuilder(64).append("{\"id\":\"");
-      JsonStringEncoder.getInstance().quoteAsString(id, body);
-      body.append('"');
+      StringBuilder body = startOfReply(id);
       if (report instanceof Report.Declaring beat) {
         counters.beats.increment();
         int chosen = applied.intervalMillis();
@@ -323,6 +347,13 @@ public final class HttpIngress {
       int seconds = Math.max(1, (refusal.retryAfterMillis() + 999) / 1000);
       send(request, 503, Problem.of(503, refusal.reason() + ", try again").encode(), seconds);
     }
+  }
+
+  /** Writes by hand, because a JSON generator costs more than judging the beat. */
+  private static StringBuilder startOfReply(String id) {
+    StringBuilder body = new StringBuilder(64).append("{\"id\":\"");
+    JsonStringEncoder.getInstance().quoteAsString(id, body);
+    return body.append('"');
   }
 
   /** A client that names a profile is expected to follow the interval in each response. */

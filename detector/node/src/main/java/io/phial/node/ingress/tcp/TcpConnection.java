@@ -18,6 +18,7 @@ import io.phial.node.ingress.ConnectionTimingWheel;
 import io.phial.node.ingress.Denial;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.protocol.BeatLine;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.FailedCheck;
 import io.phial.protocol.IntervalLine;
@@ -52,6 +53,9 @@ final class TcpConnection extends ClientConnection
   private @Nullable StringBuilder answer;
   // True if the current chunk had a beat.
   private boolean beaten;
+
+  // The latest results in the current chunk.
+  private @Nullable CheckResults results;
 
   private boolean ended;
   // The client's capabilities.
@@ -89,12 +93,16 @@ final class TcpConnection extends ClientConnection
       return;
     }
     try {
+      long beforeNanos = heardNanos;
       heardNanos = System.nanoTime();
       boolean goesOn = read(bytes);
       if (beaten && !ended) {
         beaten = false;
         passBeatOn();
+      } else if (results != null) {
+        heardNanos = beforeNanos; // Results are no beat, so they must not replace a ping.
       }
+      passResultsOn();
       send(goesOn);
     } catch (RuntimeException e) {
       // A bug in the node must affect only this connection.
@@ -121,6 +129,14 @@ final class TcpConnection extends ClientConnection
       }
     } else {
       reportBeat(NO_PAYLOAD, heardNanos, ingress.options().beatGapNanosMin());
+    }
+  }
+
+  private void passResultsOn() {
+    CheckResults latest = results;
+    results = null;
+    if (latest != null) {
+      report(from -> new Report.Checks(from, latest));
     }
   }
 
@@ -485,6 +501,15 @@ final class TcpConnection extends ClientConnection
   }
 
   @Override
+  public void onChecks(CheckResults latest) {
+    if (spec != null && !spec.anonymous()) {
+      results = latest;
+    } else if (!ended) {
+      onError("CHECKS must follow a HEARTBEAT with an id", false);
+    }
+  }
+
+  @Override
   public void onRun(String id, String query) {
     beaten = false;
     if (spec != null) {
@@ -507,6 +532,7 @@ final class TcpConnection extends ClientConnection
 
   private void finish(Function<Sender, Report> last) {
     beaten = false;
+    passResultsOn();
     writeAnswer();
     reportLast(last);
     say("OK\n");

@@ -7,6 +7,7 @@ import io.phial.node.datagram.DatagramPort;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.BeatCodec;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.SignedRegistration;
@@ -98,7 +99,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
       }
       BeatCodec.Kind kind = BeatCodec.kindOf(data, length);
       switch (kind) {
-        case BEAT, PAYLOAD_BEAT, GOODBYE, FAILURE -> onSession(from, kind, data, length);
+        case BEAT, PAYLOAD_BEAT, GOODBYE, FAILURE, CHECKS -> onSession(from, kind, data, length);
         case REGISTRATION -> onHeader(from, data, length);
         case MALFORMED -> counters.malformed.increment();
       }
@@ -185,6 +186,10 @@ final class DatagramHandler implements DatagramPort.Receiver {
       counters.throttled.increment();
       return true;
     }
+    if (kind == BeatCodec.Kind.CHECKS) {
+      onChecks(new Sender.Datagram(session, ticket, counter), BeatCodec.results(data));
+      return true;
+    }
     int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;
     // Skip announcements, because registering would end the silence.
     if (isOldKey
@@ -216,6 +221,16 @@ final class DatagramHandler implements DatagramPort.Receiver {
       from.answer(BeatCodec.ack(key, session, counter, flags, intervalMillis));
     }
     return true;
+  }
+
+  /** Results get no ack, because the client repeats them with its next beat. */
+  private void onChecks(Sender from, @Nullable CheckResults results) {
+    if (results == null) {
+      counters.malformed.increment();
+    } else {
+      datagrams.flush();
+      sink.send(new Report.Checks(from, results));
+    }
   }
 
   private SessionKey key(SessionMasterSecret secret, int session, long ticket) {
