@@ -18,12 +18,14 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.SavedChecks;
 import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.events.EventService;
+import io.phial.node.events.FailedCheckRows;
 import io.phial.node.events.VerdictEvent;
 import io.phial.protocol.SessionMasterSecret;
 import java.util.BitSet;
@@ -171,7 +173,7 @@ final class SimShard implements Owner.Actions {
       health.onVerdict(change, incarnation, nowNanos);
       boolean isViaBroker = row != Shard.NONE && owner.shard().spec(row).terms().viaBroker();
       return VerdictEvent.of(change, atMillis, incarnation)
-          .withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker));
+          .withBasis(VerdictEvent.Basis.of(change, isViaBroker, atMillis));
     }
     return null;
   }
@@ -254,6 +256,11 @@ final class SimShard implements Owner.Actions {
     health.onRegistering(spec, nowNanos);
     int row = owner.shard().register(spec, nowNanos);
     return row == Shard.NONE ? new Reply.Refused("full", 1_000) : null;
+  }
+
+  @Override
+  public void publishFailedChecks(String id, SavedChecks checks) {
+    FailedCheckRows.append(process.memory, id, checks);
   }
 
   @Override

@@ -21,6 +21,7 @@ import io.phial.node.config.Settings;
 import io.phial.node.config.ViewStoreKind;
 import io.phial.node.disk.Database;
 import io.phial.node.disk.SavedNodeState;
+import io.phial.node.events.AvailabilityQuery;
 import io.phial.node.events.EventService;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.UptimeRecorder;
@@ -31,6 +32,7 @@ import io.phial.node.expect.ExpectedClients;
 import io.phial.node.expect.GoneNodes;
 import io.phial.node.expect.Mutes;
 import io.phial.node.gossip.GossipService;
+import io.phial.node.ingress.probe.ProbeCalls;
 import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
@@ -44,6 +46,7 @@ import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
 import io.phial.node.query.ExpectationCounts;
 import io.phial.node.routing.Routing;
+import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.Reloader;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.NodeBus;
@@ -55,6 +58,7 @@ import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -89,6 +93,7 @@ final class ClientMonitor {
   private final ExpectationCounts expectationCounts;
   private final Certificates certificates;
   private final Prober prober;
+  private final AvailabilityQuery availability;
   private final AlertService alerts;
   private final UptimeRecorder uptime;
   private final DarkMachineService machines;
@@ -154,14 +159,33 @@ final class ClientMonitor {
             this::problemTexts);
     mutes = new Mutes(memory);
     certificates = new Certificates(memory, expectations);
+    var probePort =
+        new ProbePort(
+            new ProbeCalls(vertx, config.get(Settings.PROBE_LINK_LOCAL)),
+            bus,
+            queries,
+            memory,
+            routing,
+            certificates);
     prober =
         new Prober(
-            vertx,
+            config.node().id(),
+            new ContextLoop(DedicatedEventLoop.of(vertx)),
+            probePort,
             DerivedLimits.CONCURRENT_PROBES,
-            config.get(Settings.PROBE_LINK_LOCAL),
-            routing,
-            certificates::onSeen,
             meters);
+    probePort.serve(prober, expectations);
+    availability =
+        new AvailabilityQuery(
+            nodeMemory.history,
+            uptime,
+            expectations,
+            new AvailabilityQuery.Worker() {
+              @Override
+              public <T> Future<T> compute(Callable<T> work) {
+                return vertx.executeBlocking(work, false);
+              }
+            });
     delivery.notes(expectations::notesOf);
     expectationCounts =
         new ExpectationCounts(expectations, certificates, shards, queries, bus, meters);
@@ -182,7 +206,16 @@ final class ClientMonitor {
             this::problems);
     alerts =
         new AlertService(
-            vertx, config, cluster, survey, mutes, memory, delivery, events.journal()::end, meters);
+            vertx,
+            config,
+            cluster,
+            survey,
+            mutes,
+            memory,
+            delivery,
+            availability,
+            events.journal()::end,
+            meters);
   }
 
   ExpectationsApi expectationsApi() {
@@ -203,6 +236,10 @@ final class ClientMonitor {
 
   AlertService alerts() {
     return alerts;
+  }
+
+  AvailabilityQuery availability() {
+    return availability;
   }
 
   UptimeRecorder uptime() {
@@ -506,8 +543,9 @@ final class ClientMonitor {
 
     @Override
     public List<Row> save(ServiceState state, @Nullable VerdictEvent event, boolean isPartial) {
-      if (!database.isOnDisk() && config.cluster().view() == ViewStoreKind.EMBEDDED) {
-        // Nobody could ever load the state.
+      boolean isNeeded = state.record() == null || state.record().checks() != null;
+      if (!database.isOnDisk() && config.cluster().view() == ViewStoreKind.EMBEDDED && !isNeeded) {
+        // Nobody could ever load the state. Only the availability reads its failed checks.
         Stream.ofNullable(event).forEach(it -> publish(it, isPartial));
         return List.of();
       }

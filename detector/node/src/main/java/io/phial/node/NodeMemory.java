@@ -15,7 +15,6 @@ import io.phial.node.disk.SavedHistory;
 import io.phial.node.disk.SavedMemory;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Peers;
 import io.phial.node.memory.StatePage;
@@ -29,11 +28,10 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /** Connects a {@link Memory} with an event loop, the database and the event bus. Thread-safe. */
-final class NodeMemory implements Loop, Peers {
+final class NodeMemory implements Peers {
   private static final String ROWS = "rows";
   private static final String STORE = "rows-store";
   private static final String ASK = "rows-ask";
@@ -76,14 +74,14 @@ final class NodeMemory implements Loop, Peers {
             config.get(Settings.HISTORY_RETENTION),
             1_000_000L
                 * (database.isOnDisk() ? megabytes : Math.min(megabytes, MEGABYTES_IN_MEMORY_MAX)));
-    history = new SavedHistory(database);
+    history = new SavedHistory(database, disk::keptSinceMillis);
     var options =
         new Memory.Options(
             selfId,
             config.cluster().view() != ViewStoreKind.EMBEDDED,
             Runtime.getRuntime().maxMemory() / 4,
             new SecureRandom().nextLong());
-    memory = new Memory(options, this, disk, this);
+    memory = new Memory(options, new ContextLoop(context), disk, this);
     Gauge.builder("phial.facts.memory.used", memory, Memory::shareUsed).register(meters);
     Gauge.builder("phial.disk.behind", memory, it -> it.unsavedMillis() / 1e3)
         .baseUnit("seconds")
@@ -119,7 +117,11 @@ final class NodeMemory implements Loop, Peers {
     cluster
         .bus()
         .listen(
-            ROWS, body -> later(0, () -> memory.onRows(Json.decode(body.getBytes(), Batch.class))));
+            ROWS,
+            body ->
+                memory
+                    .loop()
+                    .later(0, () -> memory.onRows(Json.decode(body.getBytes(), Batch.class))));
     serve(STORE, Batch.class, batch -> memory.onStore(batch).map(true));
     serve(ASK, Question.class, question -> Future.succeededFuture(memory.onQuestion(question)));
     serve(FETCH, Span.class, memory::onFetch);
@@ -132,22 +134,26 @@ final class NodeMemory implements Loop, Peers {
         .serve(
             operation,
             body ->
-                call(
-                    () ->
-                        handler.apply(Json.decode(body.getBytes(), type)).map(NodeMemory::encode)));
+                memory
+                    .loop()
+                    .call(
+                        () ->
+                            handler
+                                .apply(Json.decode(body.getBytes(), type))
+                                .map(NodeMemory::encode)));
   }
 
   /** Begins to share. Call it once the store has started. */
   void start() {
     SavedMemory.LastProcess previous = disk.previous();
     memory.start(previous == null ? selfId : previous.node());
-    later(PRUNE_MILLIS, this::prune);
+    memory.loop().later(PRUNE_MILLIS, this::prune);
   }
 
   private void prune() {
     disk.prune(pruner, memory.runningMillis())
         .otherwise(false)
-        .onSuccess(hasMore -> later(hasMore ? 0 : PRUNE_MILLIS, this::prune));
+        .onSuccess(hasMore -> memory.loop().later(hasMore ? 0 : PRUNE_MILLIS, this::prune));
   }
 
   /** Returns what is wrong with the disk. Who runs without one has not asked for a long history. */
@@ -160,32 +166,6 @@ final class NodeMemory implements Loop, Peers {
   /** Hands this node's rows over. Never fails. */
   Future<?> leave() {
     return onCaller(memory.leave());
-  }
-
-  @Override
-  public long nowNanos() {
-    return System.nanoTime();
-  }
-
-  @Override
-  public long epochMillis() {
-    return System.currentTimeMillis();
-  }
-
-  @Override
-  public void later(long millis, Runnable task) {
-    try {
-      context.runOnContext(
-          onLoop -> {
-            if (millis == 0) {
-              task.run();
-            } else {
-              vertx.setTimer(millis, timer -> task.run());
-            }
-          });
-    } catch (RejectedExecutionException stopped) {
-      // The node has stopped.
-    }
   }
 
   @Override

@@ -154,9 +154,7 @@ public final class PhialNode implements NodeHandle {
       api.signIn(new SignIn(vertx, config, access, memory.memory));
     }
     api.revocations(new Revocations(memory.memory, authenticator::revoke));
-    api.history(
-        new HistoryApi(
-            vertx, memory.memory, memory.history, clients.uptime(), memory.disk::keptSinceMillis));
+    api.history(new HistoryApi(vertx, memory.memory, memory.history, clients.availability()));
   }
 
   @Override
@@ -222,6 +220,8 @@ public final class PhialNode implements NodeHandle {
     clients.saveNodes();
     // A timer of Vert.x would bind these steps to a loop that the last of them closes.
     return memory
+        .memory
+        .loop()
         .timer(DRAIN_NOTICE_MILLIS)
         .eventually(ingresses::leaveBroker)
         .eventually(view::drain)

@@ -3,8 +3,8 @@ package io.phial.protocol;
 import java.util.Locale;
 
 /**
- * Says that a program does not pass the check of a node's probe or of its agent. It is never a
- * beat, so it can list a client but cannot make one ALIVE. Immutable.
+ * Says that a program does not pass the check of its agent. It is never a beat, so it can list a
+ * client but cannot make one ALIVE. Immutable.
  *
  * @param state what the checker concludes
  * @param waitMillis how much longer a STARTING program may take, 0 to 24 h
@@ -13,8 +13,7 @@ import java.util.Locale;
 public record FailedCheck(State state, int waitMillis, String cause) {
   /** What the checker concludes. The order gives the codes between nodes, so only append. */
   public enum State {
-    /** A node's probe failed. The client's silence decides. */
-    PROBED,
+
     /** The program has not answered yet, and still has time. */
     STARTING,
     /** The program has stopped answering. Its silence decides. */

@@ -42,6 +42,11 @@ public final class AlertTable {
 
   static final long GATHER_MILLIS_MAX = 15_000;
 
+  /** An alert closes after this much health, unless its subject has relapsed. */
+  static final long FIRST_STEADY_MILLIS = 30_000;
+
+  private static final long CLOCK_NOISE_MILLIS = 5;
+
   /** A fold takes single clients only this soon after its last. Later ones are another failure. */
   private static final long JOIN_MILLIS_MAX = 60_000;
 
@@ -151,6 +156,9 @@ public final class AlertTable {
    * @param beganAtMillis when its subject first missed a beat, or else was first found failing
    * @param doubtedAtMillis since when it waits for the cluster to confirm it
    * @param isWitnessed true if it is hidden, and no other node can refute it
+   * @param hasRelapsed true if its subject has failed again soon after a recovery
+   * @param hasOtherCause true if its subject has also failed without being down, as in a crash loop
+   * @param incident null unless it has been measured since its subject was last found well
    */
   public record Row(
       Alert alert,
@@ -161,7 +169,23 @@ public final class AlertTable {
       boolean isRetired,
       long beganAtMillis,
       long doubtedAtMillis,
-      boolean isWitnessed) {
+      boolean isWitnessed,
+      boolean hasRelapsed,
+      boolean hasOtherCause,
+      @Nullable Incident incident) {
+    /** Returns when its subject recovered, or else when it closed; 0 if neither has happened. */
+    public long recoveredAtMillis() {
+      if (incident != null && !hasOtherCause) {
+        return incident.toMillis();
+      }
+      return steadyAtMillis == 0 ? alert.closedAtMillis() : steadyAtMillis;
+    }
+
+    /** Returns when it will close if its subject stays well, given the wait after a relapse. */
+    public long closesAtMillis(long steadyMillis) {
+      return steadyAtMillis + waitMillis(hasRelapsed, steadyMillis);
+    }
+
     /** Returns whether the receivers must hear of it, however soon it ends. */
     public boolean isCertain() {
       return isWitnessed || (alert.openedAtMillis() != 0 && alert.basis() == Basis.CONFIRMED);
@@ -220,6 +244,10 @@ public final class AlertTable {
     long doubtedAtMillis;
     boolean isRetired;
     boolean isWitnessed;
+    boolean hasRelapsed;
+    boolean hasOtherCause;
+    boolean hasBeenWell;
+    @Nullable Incident incident;
     boolean mayFold;
 
     /** Whether its cause was found after its patience had run out. */
@@ -266,6 +294,10 @@ public final class AlertTable {
       beganAtMillis = row.beganAtMillis;
       doubtedAtMillis = row.doubtedAtMillis;
       isWitnessed = row.isWitnessed;
+      hasRelapsed = row.hasRelapsed;
+      hasOtherCause = row.hasOtherCause;
+      hasBeenWell = row.steadyAtMillis != 0;
+      incident = row.incident;
     }
 
     boolean isHidden() {
@@ -306,6 +338,16 @@ public final class AlertTable {
     boolean isToldByGroup(long nowMillis) {
       boolean goesOn = isFailing && nowMillis - namedAtMillis > QUIET_MILLIS;
       return isHidden() && isWarning && namedAtMillis != 0 && !goesOn;
+    }
+
+    /** Returns whether its one client has recovered, so that any failed check renews the wait. */
+    boolean awaitsSteadyClient() {
+      return kind == Kind.CLIENT
+          && !isHidden()
+          && !isRetired
+          && clients.isEmpty()
+          && ending == Ending.RECOVERED
+          && basis == Basis.CONFIRMED;
     }
 
     void endsAs(Ending other) {
@@ -353,7 +395,10 @@ public final class AlertTable {
           isRetired,
           beganAtMillis,
           doubtedAtMillis,
-          isWitnessed && isHidden());
+          isWitnessed && isHidden(),
+          hasRelapsed,
+          hasOtherCause,
+          incident);
     }
   }
 
@@ -368,13 +413,17 @@ public final class AlertTable {
 
   private final List<Row> closed = new ArrayList<>();
 
+  /** When the alerts closed that would count as a relapse if they opened again, by key. */
+  private final Map<String, Long> closedAtMillis = new HashMap<>();
+
   /** When this table first saw the whole cluster since it was last in a minority, or 0. */
   private long wholeAtMillis;
 
   /**
    * Continues from saved rows.
    *
-   * @param steadyMillis how long an alert's subject must be well before it closes
+   * @param steadyMillis how long an alert's subject must be well before it closes, once it has
+   *     relapsed. A new alert within this time of the last one is a relapse too.
    * @param areTenantsApart true if a new alert waits only for further ones of its own tenant
    */
   public AlertTable(long steadyMillis, boolean areTenantsApart, List<Row> rows) {
@@ -416,8 +465,12 @@ public final class AlertTable {
             .filter(entry -> entry.kind == Kind.GROUP)
             .map(entry -> entry.key.substring(Alert.GROUP.length()))
             .toList();
+    Set<String> watched = watched();
+    entries.values().stream()
+        .filter(Entry::awaitsSteadyClient)
+        .forEach(entry -> watched.add(entry.subject));
     return new Interest(
-        watched(),
+        watched,
         toExplain,
         new HashSet<>(FairShares.keep(groups, Tenants::shareOf, NAMING_GROUPS_MAX)));
   }
@@ -445,6 +498,27 @@ public final class AlertTable {
     }
   }
 
+  /** Takes the incident that the history shows for a row, unless its alert has moved on. */
+  public void onMeasured(Row row, Incident incident) {
+    Entry entry = entries.get(row.alert.key());
+    if (entry == null || entry.openedAtMillis != row.alert.openedAtMillis()) {
+      return;
+    }
+    // The two clocks are compared anew each time. Each change of an alert is saved.
+    long movedMillis = incident.fromMillis() - entry.beganAtMillis;
+    Incident same =
+        Math.abs(movedMillis) <= CLOCK_NOISE_MILLIS ? incident.plus(-movedMillis) : incident;
+    entry.beganAtMillis =
+        entry.hasOtherCause ? Math.min(entry.beganAtMillis, same.fromMillis()) : same.fromMillis();
+    if (entry.steadyAtMillis != 0 && entry.steadyAtMillis == row.steadyAtMillis) {
+      entry.incident = same;
+    }
+  }
+
+  private static long waitMillis(boolean hasRelapsed, long steadyMillis) {
+    return hasRelapsed ? steadyMillis : Math.min(steadyMillis, FIRST_STEADY_MILLIS);
+  }
+
   /** Drops the closed alerts that nobody needs to hear about any more. */
   public void dropClosed(Predicate<Alert> isSettled, long nowMillis) {
     closed.removeIf(
@@ -461,16 +535,19 @@ public final class AlertTable {
     Map<String, Condition> metGroups = new HashMap<>();
     present.metGroups.forEach(met -> metGroups.put(met.key, met));
     noteCoverage(present, nowMillis);
+    forEach(entry -> resume(entry, present, nowMillis));
     forEach(entry -> follow(entry, present));
     admit(present.clients.failing(), nowMillis);
     admitConditions(present, nowMillis);
     inhibit(nowMillis);
     forEach(entry -> weigh(entry, present, nowMillis));
     forEach(entry -> describe(entry, present.clients, nowMillis));
+    forEach(entry -> noteRelapse(entry, metGroups.containsKey(entry.key)));
     forEach(entry -> closeIfSteady(entry, present, metGroups.get(entry.key), nowMillis));
     forEach(entry -> dropIfPassed(entry, present, metGroups.containsKey(entry.key), nowMillis));
     openTogether(nowMillis);
     trimClosed(present);
+    closedAtMillis.values().removeIf(atMillis -> Math.abs(nowMillis - atMillis) >= steadyMillis);
   }
 
   private void forEach(Consumer<Entry> stage) {
@@ -489,6 +566,10 @@ public final class AlertTable {
   private void admitConditions(Present present, long nowMillis) {
     for (Condition condition : present.conditions) {
       Entry entry = entry(condition.key, condition.kind, condition.subject);
+      if (entry.kind == Kind.GROUP && entry.steadyAtMillis != 0 && present.isPartial()) {
+        // Nodes that are still loading miss members. The alert cannot close meanwhile.
+        continue;
+      }
       entry.isFound = true;
       entry.isFailing = true;
       entry.count = condition.count;
@@ -559,6 +640,24 @@ public final class AlertTable {
     return beforeMillis == 0 ? nowMillis : Math.min(beforeMillis, nowMillis);
   }
 
+  /**
+   * Watches a client again that has failed, or has failed a check, before its alert could close.
+   */
+  private void resume(Entry entry, Present present, long nowMillis) {
+    Health health =
+        entry.awaitsSteadyClient() ? present.clients.watched().get(entry.subject) : null;
+    if (health != null && (health.isFailing() || health == Health.UNSTEADY)) {
+      watch(entry, entry.subject, nowMillis);
+    }
+  }
+
+  /** Notes what decides how long an alert waits before it closes, and how long its incident was. */
+  private void noteRelapse(Entry entry, boolean isMet) {
+    entry.hasOtherCause |= entry.isFailing && isMet;
+    entry.hasRelapsed |=
+        entry.isFailing && (entry.hasBeenWell || entry.repeats(closedAtMillis.keySet()));
+  }
+
   /** Lets go of the clients that are well, or that nobody waits for. */
   private void follow(Entry entry, Present present) {
     entry.isFound = false;
@@ -578,8 +677,11 @@ public final class AlertTable {
         if (health.isFailing()) {
           entry.isFailing = true;
           entry.isWitnessed |= health.isWitnessed();
+          entry.hasOtherCause |= health.isCrashLoop() || health == Health.STAYS_AWAY;
           areAllMembers &=
-              (health == Health.CHECKS_FAIL || (health == Health.DEAD && entry.isWarning))
+              (health == Health.CHECKS_FAIL
+                      || health == Health.KEEPS_FAILING
+                      || (health == Health.DEAD && entry.isWarning))
                   && present.hasMinimum.test(id);
         }
       }
@@ -760,11 +862,13 @@ public final class AlertTable {
     entry.unlistedAtMillis =
         since(entry.unlistedAtMillis, !isFound && isMissed, present, nowMillis);
     entry.steadyAtMillis = since(entry.steadyAtMillis, !isFound && !isMissed, present, nowMillis);
+    entry.hasBeenWell |= entry.steadyAtMillis != 0;
+    entry.incident = entry.steadyAtMillis == 0 ? null : entry.incident;
     boolean isSteady =
         entry.steadyAtMillis != 0
             && (entry.isRetired
                 || entry.ending == Ending.OUTDATED
-                || nowMillis - entry.steadyAtMillis >= steadyMillis);
+                || nowMillis - entry.steadyAtMillis >= waitMillis(entry.hasRelapsed, steadyMillis));
     boolean isGivenUp =
         entry.unlistedAtMillis != 0 && nowMillis - entry.unlistedAtMillis >= UNLISTED_MILLIS_MAX;
     if (!present.isPartial() && (isSteady || isGivenUp)) {
@@ -775,6 +879,7 @@ public final class AlertTable {
       }
       remove(entry);
       closed.add(entry.row(nowMillis));
+      closedAtMillis.put(entry.key, nowMillis);
     }
   }
 

@@ -9,6 +9,7 @@ import io.phial.core.alert.Findings.Members;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.health.Health;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.shard.CheckWindow;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.protocol.ClientIds;
@@ -179,6 +180,7 @@ public final class FailureScan {
     return state == Health.NEVER_STARTED
         || state.isCrashLoop()
         || (health.hasReportedFailure(id)
+            && shard.checks().of(shard.rowOf(id)) == null
             && last != null
             && last.atEpochMillis() - last.firstEpochMillis() < START_MILLIS_MAX);
   }
@@ -191,6 +193,15 @@ public final class FailureScan {
             && !health.hasReportedFailure(id);
     long overdueNanos =
         isSilent ? Math.max(0, client.silenceNanos() - client.spec().intervalNanos()) : 0;
+    CheckWindow window = shard.checks().of(row);
+    if (window != null) {
+      overdueNanos =
+          Math.max(
+              overdueNanos,
+              window.isFailing() || window.keepsFailing()
+                  ? nowNanos - window.troubleSinceNanos()
+                  : 0);
+    }
     return Explanation.of(
         client.spec(),
         cut(reason(row, client, nowNanos), PastVerdict.REASON_CHARS_MAX),
@@ -202,6 +213,10 @@ public final class FailureScan {
   private String reason(int row, ClientSnapshot client, long nowNanos) {
     String id = client.spec().id();
     Health state = health.of(row, id, nowNanos);
+    CheckWindow window = shard.checks().of(row);
+    if (window != null && window.keepsFailing() && state == Health.KEEPS_FAILING) {
+      return window.summary();
+    }
     return state.isCrashLoop() && client.verdict() != Verdict.DEAD
         ? health.describeCrashLoop(id)
         : health.reason(client, state);

@@ -146,9 +146,10 @@ public record Survey(
       Condition failure = group.managed == null ? null : failure(group, group.managed, clients);
       if (failure != null) {
         conditions.add(failure);
-      } else if (group.live >= group.min) {
+      }
+      if (group.live >= group.min) {
         metGroups.add(condition(group, "has its minimum again", clients, 0));
-      } else if (silent.isEmpty() || coverage == Coverage.WHOLE) {
+      } else if (failure == null && (silent.isEmpty() || coverage == Coverage.WHOLE)) {
         // A live node that does not answer still has its members.
         conditions.add(shortage(group, clients));
       }

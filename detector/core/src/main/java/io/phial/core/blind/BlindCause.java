@@ -25,7 +25,9 @@ public enum BlindCause {
   /** This node has started, and a majority has yet to tell it which runs it has missed. */
   CATCHING_UP("this node had not caught up with most nodes since its start"),
   /** The wall clock has passed the deadlines of some jobs in one step, as after a sleep. */
-  CLOCK_JUMP("this node slept through a run, or its clock jumped over one");
+  CLOCK_JUMP("this node slept through a run, or its clock jumped over one"),
+  /** A probe has no result, because no node could make its call. */
+  NOT_PROBED("no node could call them");
 
   private final String text;
 

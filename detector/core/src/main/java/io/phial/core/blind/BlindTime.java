@@ -96,6 +96,18 @@ public final class BlindTime {
     return nanos;
   }
 
+  /** Returns the first instant from this one on that is not blind. */
+  public long firstSeen(long fromNanos) {
+    long nanos = fromNanos;
+    for (int i = 0; i < periods.size() && periods.get(i).fromNanos() - nanos <= 0; i++) {
+      nanos =
+          later(
+              nanos,
+              periods.get(i).scope() == Scope.RETURNING ? nanos : periods.get(i).untilNanos());
+    }
+    return nanos;
+  }
+
   /** Returns a job's deadline, or the instant shortly after the periods that cover it. */
   public long postponed(long deadlineNanos) {
     long dueNanos = deadlineNanos;

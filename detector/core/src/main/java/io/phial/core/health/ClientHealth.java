@@ -5,6 +5,7 @@ import io.phial.common.Nanos;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.shard.CheckWindow;
 import io.phial.core.shard.ClientSnapshot;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.VerdictChange;
@@ -84,6 +85,12 @@ public final class ClientHealth {
     } else if (isLooping) {
       return Health.RESTARTING;
     }
+    CheckWindow window = shard.checks().of(row);
+    if (window != null && window.keepsFailing()) {
+      return Health.KEEPS_FAILING;
+    } else if (window != null && window.isUnsteady()) {
+      return Health.UNSTEADY;
+    }
     boolean isWell = verdict == Verdict.ALIVE && !shard.isPastDeadline(row, nowNanos);
     return isWell ? Health.WELL : Health.UNCERTAIN;
   }
@@ -101,7 +108,10 @@ public final class ClientHealth {
     }
     FailedChecks checks = failedChecks.get(id);
     boolean isStillThere = checks != null && checks.lastNanos - checks.firstNanos >= CHECKS_NANOS;
-    return isStillThere ? Health.CHECKS_FAIL : Health.DEAD;
+    CheckWindow window = shard.checks().of(row);
+    return isStillThere || (window != null && window.keepsFailing())
+        ? Health.CHECKS_FAIL
+        : Health.DEAD;
   }
 
   private Health ofAway(String id, long nowNanos) {
@@ -166,7 +176,10 @@ public final class ClientHealth {
 
   /** Returns the ids of all clients that may be failing without being DEAD. */
   public Stream<String> failingCandidates() {
-    return Stream.concat(crashLoops.looping(), awaySinceNanos.keySet().stream()).distinct();
+    return Stream.of(
+            crashLoops.looping(), awaySinceNanos.keySet().stream(), shard.checks().keepFailing())
+        .flatMap(ids -> ids)
+        .distinct();
   }
 
   /** Returns some clients that kept restarting at the last {@link #sweep}. Thread-safe. */

@@ -11,6 +11,8 @@ public enum Health {
   LEFT(Level.WELL, false),
   /** It is SUSPECT, UNKNOWN after it has answered, or ALIVE only because of a blind period. */
   UNCERTAIN(Level.UNSURE, true),
+  /** Its last check has failed, or it has failed twice of late. */
+  UNSTEADY(Level.UNSURE, true),
   /** It has never answered, and still has time. */
   STARTING(Level.UNSURE, false),
   /** It is expected and has said goodbye, and still has time to come back. */
@@ -19,10 +21,12 @@ public enum Health {
   MACHINE_SILENT(Level.UNSURE, false),
   /** It is a service and DEAD, and none of the following says more. */
   DEAD(Level.FAILING, false),
-  /** It is DEAD but still there, since its agent keeps reporting failed checks. */
+  /** It is DEAD but still there, since its agent reports failed checks, or it passes some. */
   CHECKS_FAIL(Level.FAILING, false),
   /** It is DEAD and has never answered a check. */
   NEVER_STARTED(Level.FAILING, false),
+  /** It passes some checks, but fails many in between. See {@code CheckWindow}. */
+  KEEPS_FAILING(Level.FAILING, true),
   /** It keeps restarting, and runs at the moment. */
   RESTARTING(Level.FAILING, true),
   /** It keeps restarting, and does not run at the moment. */

@@ -19,6 +19,7 @@ import io.phial.core.routing.Router;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.SavedChecks;
 import io.phial.core.saved.ServiceState;
 import io.phial.core.saved.Timing;
 import io.phial.core.shard.Shard;
@@ -185,6 +186,9 @@ public final class Owner {
     /** The agent of a listed client has reported a failed check. It repeats the report. */
     default void onFailedCheck(String id, long nowNanos) {}
 
+    /** Adds the unlisted failed checks of a service to the history. */
+    default void publishFailedChecks(String id, SavedChecks checks) {}
+
     /** A client has announced a silence. */
     default void onQuiet(String id) {}
 
@@ -291,6 +295,11 @@ public final class Owner {
           @Override
           public void onForgotten(int row) {
             forget(row);
+          }
+
+          @Override
+          public void onFailedChecks(String id, SavedChecks checks) {
+            actions.publishFailedChecks(id, checks);
           }
         };
     this.shard = new Shard(options, capacity, sink, nowNanos);
@@ -545,6 +554,8 @@ public final class Owner {
         && !isFenced(nowNanos)) {
       roundNanos = nowNanos;
       checkpoint(nowNanos);
+      shard.checks().sweep(changed);
+      saveChanges(nowNanos);
     }
   }
 
@@ -928,6 +939,7 @@ public final class Owner {
 
   /** Saves the timings of lost slots, and drops their clients without an event. */
   void release(BitSet lost, long nowNanos) {
+    shard.checks().takeUnsaved(changed);
     saveChanges(nowNanos);
     // What is left waits behind the fence. The next owner may have heard more meanwhile.
     verdicts.removeIf(change -> isIn(lost, change.id()));

@@ -77,7 +77,11 @@ final class ReportHandler {
   Reply apply(Delivery delivery, int row, boolean mayBeKnown, long nowNanos) {
     Report report = delivery.report();
     boolean isJob = isJob(report.from(), row);
-    if (report instanceof Report.Open open) {
+    if (!isJob && isKeptFromProbe(report, row)) {
+      return report instanceof Report.BrokerMessage || report instanceof Report.Will
+          ? Status.REPLACED
+          : Reply.Refused.IS_PROBED;
+    } else if (report instanceof Report.Open open) {
       return isJob && !isOneRun(open)
           ? Reply.Refused.IS_JOB
           : connections.onOpen(delivery, open, row, isJob, mayBeKnown, nowNanos);
@@ -95,6 +99,8 @@ final class ReportHandler {
       return beats.onRegister(delivery, register, row, mayBeKnown, nowNanos);
     } else if (report instanceof Report.BrokerMessage message) {
       return witnesses.onBrokerMessage(delivery, message, row, mayBeKnown, nowNanos);
+    } else if (report instanceof Report.Probed probed) {
+      return witnesses.onProbed(delivery, probed, row, nowNanos);
     } else if (report instanceof Report.ProbeFailed probe) {
       return witnesses.onProbeFailed(probe, row, mayBeKnown, nowNanos);
     } else if (row == Shard.NONE) {
@@ -113,10 +119,23 @@ final class ReportHandler {
       return Status.UNKNOWN;
     } else if (report instanceof Report.Failure) {
       return statements.onEnd(delivery, report, row, nowNanos);
+    } else if (report instanceof Report.Checks checks) {
+      return witnesses.onChecks(delivery, checks, row, nowNanos);
     } else if (report instanceof Report.Quiet quiet) {
       return statements.onQuiet(delivery, quiet, row, nowNanos);
     }
     return beats.onSignOfLife(delivery, row, nowNanos);
+  }
+
+  /** Whether a client is saying something about an id of which only its probe may speak. */
+  private boolean isKeptFromProbe(Report report, int row) {
+    boolean isProbed =
+        report.from() instanceof Sender.Named named
+            ? shard.probed().isExpected(named.id())
+            : report.from() instanceof Sender.Connected by
+                ? shard.probed().isExpected(by.id())
+                : row != Shard.NONE && shard.probed().contains(row);
+    return isProbed && !(report instanceof Report.Probed) && !Owner.isRetirement(report);
   }
 
   /** Whether a report is about a job. An expected one may not be listed yet. */
@@ -187,13 +206,14 @@ final class ReportHandler {
 
   private boolean isOnlyForServices(Report report) {
     if (report instanceof Report.DeclaredBeat beat) {
-      return beat.quietMillis() > 0
-          || beat.protocol().equals(Report.DeclaredBeat.PROBE)
-          || beat.protocol().equals(Report.DeclaredBeat.HTTP_SERVICE);
+      return beat.quietMillis() > 0 || beat.protocol().equals(Report.DeclaredBeat.HTTP_SERVICE);
+
     } else if (report instanceof Report.ProbeFailed probe) {
       // The agent of one run may report that its program is starting, or has failed.
       return probe.spec().incarnation() == 0 || !shard.runs().isExpected(probe.spec().id());
     }
-    return report instanceof Report.Register || report instanceof Report.Quiet;
+    return report instanceof Report.Probed
+        || report instanceof Report.Register
+        || report instanceof Report.Quiet;
   }
 }

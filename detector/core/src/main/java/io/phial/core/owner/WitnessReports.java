@@ -1,15 +1,17 @@
 package io.phial.core.owner;
 
+import static io.phial.common.Nanos.MILLI;
+
 import io.phial.Verdict;
 import io.phial.core.owner.Precedence.Gravity;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
-import io.phial.protocol.FailedCheck;
 
 /**
  * Applies what probes, agents and the MQTT broker have seen. The broker yields to any other sender.
@@ -20,20 +22,38 @@ final class WitnessReports extends ReportRules {
     super(senders);
   }
 
+  /** The operator chose the targets of probes, so no quota applies. */
+  Reply onProbed(Delivery delivery, Report.Probed probed, int row, long nowNanos) {
+    ClientSpec spec = probed.spec();
+    if (row != Shard.NONE) {
+      // A client that has beaten until now must register again, and is then refused.
+      senders.replace(senders.holder(row), shard.spec(row), Caller.UNKNOWN, spec, nowNanos);
+      if (probed.result().outcome() == ProbeResult.Outcome.PORT_CLOSED) {
+        actions.onPortClosed(spec.id(), shard.snapshot(row, nowNanos).beats(), nowNanos);
+      }
+    }
+    long beganNanos = delivery.readNanos() - probed.ageMillis() * MILLI;
+    if (shard.probed().onResult(spec, probed.result(), probed.failures(), beganNanos, nowNanos)) {
+      changed.add(spec.id());
+    }
+    actions.onPayload(spec.id(), Report.Probed.PROTOCOL, new byte[0], nowNanos);
+    return Reply.APPLIED;
+  }
+
+  /** Results count only from the sender that speaks for the client. Its next ones repeat them. */
+  Reply onChecks(Delivery delivery, Report.Checks checks, int row, long nowNanos) {
+    if (senders.isFromReplaced(delivery, row) || shard.verdict(row) == Verdict.LEFT) {
+      return Status.OUTDATED;
+    }
+    shard.onChecks(row, checks.results(), delivery.readNanos(), nowNanos);
+    return Reply.APPLIED;
+  }
+
   Reply onProbeFailed(Report.ProbeFailed probe, int row, boolean mayBeKnown, long nowNanos) {
     ClientSpec spec = probe.spec();
     Runnable list = () -> shard.onProbeFailed(spec, probe.check(), nowNanos);
     if (senders.isViaBroker(row)) {
       changed.add(spec.id());
-    }
-    if (probe.check().state() == FailedCheck.State.PROBED) {
-      if (row != Shard.NONE && probe.isPortClosed()) {
-        actions.onPortClosed(spec.id(), shard.snapshot(row, nowNanos).beats(), nowNanos);
-      }
-      // The operator chose the targets of probes, so no quota applies.
-      list.run();
-      actions.onPayload(spec.id(), Report.DeclaredBeat.PROBE, new byte[0], nowNanos);
-      return Reply.APPLIED;
     }
     if (precedence.statementAgeNanos(spec.id(), nowNanos) >= 0
         && row != Shard.NONE

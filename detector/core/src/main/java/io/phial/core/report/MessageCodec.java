@@ -47,7 +47,7 @@ public final class MessageCodec {
   private static final int CLOSED = 9;
   private static final int GOODBYE = 10;
   private static final int FAILURE = 11;
-  private static final int PROBE_FAILED = 12;
+
   private static final int BROKER_MESSAGE = 13;
   private static final int WILL = 14;
   private static final int BROKER_STATE = 15;
@@ -163,18 +163,10 @@ public final class MessageCodec {
     } else if (report instanceof Report.Failure failure) {
       writeString(failure.reason(), head(FAILURE, failure, out));
     } else if (report instanceof Report.ProbeFailed probe) {
-      // A node that does not know an agent's report must skip it, not take it for a probe.
-      boolean isProbe = probe.check().state() == FailedCheck.State.PROBED;
-      head(isProbe ? PROBE_FAILED : AGENT_CHECK_FAILED, probe, out);
-      if (!isProbe) {
-        write(probe.caller(), out);
-        writeNumber(STATES.indexOf(probe.check().state()), out);
-        writeNumber(probe.check().waitMillis(), out);
-      }
+      write(probe.caller(), head(AGENT_CHECK_FAILED, probe, out));
+      writeNumber(STATES.indexOf(probe.check().state()), out);
+      writeNumber(probe.check().waitMillis(), out);
       writeString(probe.check().cause(), out);
-      if (isProbe) {
-        write(probe.isPortClosed(), out);
-      }
     } else if (report instanceof Report.Checks checks) {
       writeNumber(checks.results().count(), head(CHECKS, checks, out));
       writeNumber(checks.results().periodMillis(), out.putLong(checks.results().failed()));
@@ -224,8 +216,7 @@ public final class MessageCodec {
       case GOODBYE -> new Report.Goodbye(sender(in), readString(in));
       case RETIREMENT -> new Report.Goodbye(sender(in), readString(in), true);
       case FAILURE -> new Report.Failure(sender(in), readString(in));
-      case PROBE_FAILED ->
-          new Report.ProbeFailed(ClientSpecCodec.read(in), readString(in), readByte(in) != 0);
+
       case AGENT_CHECK_FAILED ->
           new Report.ProbeFailed(ClientSpecCodec.read(in), caller(in), check(in));
       case CHECKS ->

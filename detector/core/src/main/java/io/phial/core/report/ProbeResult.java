@@ -1,6 +1,9 @@
 package io.phial.core.report;
 
+import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * What became of one call of a probe. Immutable.
@@ -34,5 +37,30 @@ public record ProbeResult(Outcome outcome, String cause) {
   public ProbeResult {
     Objects.requireNonNull(outcome, "outcome");
     Objects.requireNonNull(cause, "cause");
+  }
+
+  /**
+   * Returns what counts once other nodes have repeated this call, which got no answer. A bad answer
+   * comes before a good one, any answer before none, and any call before one that was not made.
+   */
+  public ProbeResult with(List<ProbeResult> witnesses) {
+    return Stream.concat(Stream.of(this), witnesses.stream())
+        .min(
+            Comparator.comparingInt(
+                it ->
+                    switch (it.outcome) {
+                      case BAD_ANSWER -> 0;
+                      case PASSED -> 1;
+                      case NO_ANSWER, PORT_CLOSED -> 2;
+                      case NOT_MADE -> 3;
+                    }))
+        .orElse(this);
+  }
+
+  /** Returns a copy whose cause, if it has one, names the address. */
+  public ProbeResult at(String address) {
+    return outcome == Outcome.PASSED
+        ? PASSED
+        : new ProbeResult(outcome, cause + " (" + address + ")");
   }
 }

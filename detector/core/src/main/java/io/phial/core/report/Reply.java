@@ -24,6 +24,10 @@ public sealed interface Reply {
     public static final Refused IS_JOB =
         new Refused(Cause.KIND, "this id is a job, which takes only runs", 60_000);
 
+    /** Answers any report of a client about an id that has a probe. */
+    public static final Refused IS_PROBED =
+        new Refused(Cause.KIND, "this id has a probe, which alone decides; use another id", 60_000);
+
     /** Answers a step of a run. */
     public static final Refused IS_SERVICE =
         new Refused(

@@ -87,8 +87,8 @@ public sealed interface Report {
   record Beat(Sender from, byte[] payload) implements Report {}
 
   /**
-   * A beat that registers its client if necessary, as over HTTP or from a probe. For a job, an HTTP
-   * beat is a successful run.
+   * A beat that registers its client if necessary, as over HTTP. For a job, an HTTP beat is a
+   * successful run.
    *
    * @param spec an interval of 0 keeps what was declared before
    * @param protocol one lower-case word
@@ -98,10 +98,8 @@ public sealed interface Report {
   record DeclaredBeat(
       ClientSpec spec, Caller caller, String protocol, byte[] payload, int quietMillis)
       implements Declaring {
-    /** The protocol of a node's own probe. */
-    public static final String PROBE = "probe";
 
-    /** That of an HTTP beat whose sender is a service, so that it never counts as a run. */
+    /** The protocol of an HTTP beat whose sender is a service, so that it never counts as a run. */
     public static final String HTTP_SERVICE = "http-service";
 
     /** Returns the protocol that users see. */
@@ -205,22 +203,8 @@ public sealed interface Report {
   /** The client or its agent says that the program has failed. The reason may be empty. */
   record Failure(Sender from, String reason) implements Report {}
 
-  /**
-   * A node's probe or an agent's check failed. Lists the client if it is new. Not a beat.
-   *
-   * @param isPortClosed true if a node's probe found that nothing listens on the port
-   */
-  record ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check, boolean isPortClosed)
-      implements Declaring {
-    /** An agent's check failed. */
-    public ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check) {
-      this(spec, caller, check, false);
-    }
-
-    /** A node's own probe failed. */
-    public ProbeFailed(ClientSpec spec, String cause, boolean isPortClosed) {
-      this(spec, Caller.UNKNOWN, new FailedCheck(FailedCheck.State.PROBED, 0, cause), isPortClosed);
-    }
+  /** An agent's check failed. Lists the client if it is new. Not a beat. */
+  record ProbeFailed(ClientSpec spec, Caller caller, FailedCheck check) implements Declaring {
 
     /** The next check repeats it. */
     @Override

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *     service whose verdict has waited for too long, or that which a job had before the wall clock
  *     jumped; otherwise 0
  * @param log the payload of a job that is DEAD; otherwise empty
+ * @param checks null unless a check of this service has failed lately
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -48,7 +49,8 @@ public record ClientRecord(
     long startedEpochMillis,
     long missedBeforeRun,
     long unwatchedEpochMillis,
-    byte[] log) {
+    byte[] log,
+    @Nullable SavedChecks checks) {
 
   /** The log of most records. */
   public static final byte[] NO_LOG = {};
@@ -75,7 +77,8 @@ public record ClientRecord(
         0,
         -1,
         0,
-        NO_LOG);
+        NO_LOG,
+        null);
   }
 
   /** Returns a copy with the given last verdict. */
@@ -110,7 +113,8 @@ public record ClientRecord(
         startedEpochMillis,
         missedBeforeRun,
         unwatchedEpochMillis,
-        newLog);
+        newLog,
+        checks);
   }
 
   /** Returns whether the client is DEAD or LEFT. */

@@ -21,10 +21,11 @@ public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
   private static final int LOG_BYTES_MAX = 4096;
   private static final int FIXED_BYTES_MAX =
-      111 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
+      115 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
-  public static final int BYTES_MAX = FIXED_BYTES_MAX + PastVerdictCodec.BYTES_MAX + LOG_BYTES_MAX;
+  public static final int BYTES_MAX =
+      FIXED_BYTES_MAX + PastVerdictCodec.BYTES_MAX + LOG_BYTES_MAX + SavedChecks.BYTES_MAX;
 
   private static final byte VERSION = 1;
   private static final int ESTIMATOR = 1;
@@ -39,6 +40,7 @@ public final class ClientRecordCodec {
   private static final int MISSED_BEFORE_RUN = 10;
   private static final int EXCUSED = 11;
   private static final int UNWATCHED = 12;
+  private static final int CHECKS = 13;
 
   private ClientRecordCodec() {}
 
@@ -52,7 +54,9 @@ public final class ClientRecordCodec {
     PastVerdictCodec.atMost("estimator", record.estimator().length, PhiModel.EXPORT_BYTES_MAX);
     byte[] last = PastVerdictCodec.encode(record.last());
     int logBytes = PastVerdictCodec.atMost("log", record.log().length, LOG_BYTES_MAX);
-    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES_MAX + last.length + logBytes).put(VERSION);
+    byte[] checks = SavedChecks.encode(record.checks());
+    ByteBuffer out =
+        ByteBuffer.allocate(FIXED_BYTES_MAX + last.length + logBytes + checks.length).put(VERSION);
     ClientSpecCodec.write(record.spec(), out);
     WirePrimitives.writeString(record.home(), out);
     out.put((byte) EnumCodes.of(record.verdict())).putLong(record.lastSeenEpochMillis());
@@ -68,6 +72,7 @@ public final class ClientRecordCodec {
     OptionalFields.write(MISSED_BEFORE_RUN, record.missedBeforeRun() + 1, out);
     OptionalFields.write(EXCUSED, record.isExcused() ? 1 : 0, out);
     OptionalFields.write(UNWATCHED, record.unwatchedEpochMillis(), out);
+    OptionalFields.write(CHECKS, checks, out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -114,7 +119,8 @@ public final class ClientRecordCodec {
         fields.number(STARTED, Long.MAX_VALUE),
         fields.number(MISSED_BEFORE_RUN, Long.MAX_VALUE) - 1,
         fields.number(UNWATCHED, Long.MAX_VALUE),
-        bytes("log", fields.bytes(LOG), LOG_BYTES_MAX));
+        bytes("log", fields.bytes(LOG), LOG_BYTES_MAX),
+        SavedChecks.read(fields.bytes(CHECKS)));
   }
 
   private static byte[] bytes(String name, ByteBuffer field, int bytesMax) {

@@ -88,7 +88,8 @@ public record Timing(
         0,
         -1,
         unwatchedEpochMillis,
-        ClientRecord.NO_LOG);
+        ClientRecord.NO_LOG,
+        state.checks());
   }
 
   /**

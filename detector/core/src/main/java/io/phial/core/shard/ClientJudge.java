@@ -1,6 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
+import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod;
@@ -10,6 +11,7 @@ import io.phial.core.rows.RowStorage;
 import io.phial.core.rows.TimingWheel;
 import io.phial.core.saved.EnumCodes;
 import io.phial.core.saved.Evidence;
+import io.phial.core.shard.VerdictChange.Onset;
 import io.phial.core.spec.Profiles;
 import io.phial.phi.PhiModel;
 import io.phial.protocol.FailedCheck;
@@ -46,6 +48,7 @@ final class ClientJudge {
   private final ShardClock clock;
   private final Profiles profiles;
   private final ProbeFailures probes;
+  private final CheckTable checks;
   private final BlindPeriods blind;
   private final Deadlines deadlines;
   private final ClientTraces traces;
@@ -71,6 +74,7 @@ final class ClientJudge {
     this.clock = clock;
     this.profiles = options.allProfiles();
     this.probes = new ProbeFailures(clients, clients::lastArrivalNanos);
+    this.checks = new CheckTable(clients, clock, sink);
     this.deadlines = new Deadlines(clients, blind, clock, options.reconnectGraceNanos());
     this.traces = new ClientTraces(clock, clients, deadlines);
   }
@@ -93,6 +97,10 @@ final class ClientJudge {
 
   ProbeFailures probes() {
     return probes;
+  }
+
+  CheckTable checks() {
+    return checks;
   }
 
   RowMarks marks() {
@@ -136,6 +144,26 @@ final class ClientJudge {
         absence.period = BlindPeriod.ofOne(BlindCause.RESTART, fromNanos, clock.nowNanos(), 0);
       }
       absence.isReturning = false;
+      arm(row);
+    }
+  }
+
+  /** Notes that a probe has no result. That is Phial's own trouble, so it makes nobody DEAD. */
+  void onUnprobed(int row, String why) {
+    Probe probe = Objects.requireNonNull(clients.probe(row));
+    if (!probe.isBlind()) {
+      Absence absence = clients.absenceIfAny(row);
+      boolean hasWaited = absence != null && absence.wasPostponed;
+      probe.blindSinceNanos = clock.nowNanos() - (hasWaited ? BlindPeriods.PATIENCE_NANOS : 0);
+    }
+    probe.trouble = why;
+    Verdict verdict = verdict(row);
+    if (verdict.isOver()) {
+      return;
+    } else if (verdict != Verdict.UNKNOWN
+        || RowFlags.evidence(records.flags(row)) == Evidence.TAKEOVER) {
+      change(row, Verdict.UNKNOWN, Evidence.SILENCE, explainProbed(row, probe));
+    } else {
       arm(row);
     }
   }
@@ -214,6 +242,7 @@ final class ClientJudge {
   /** A row is about to be freed. */
   void freed(int row) {
     probes.remove(row);
+    checks.remove(row);
     count(row, -1);
     marks.freed(row);
     versions.clear(row);
@@ -320,6 +349,9 @@ final class ClientJudge {
     if (isLate && deadlines.dueNanos(row, next) - nowNanos <= 0) {
       if (verdict == Verdict.DEAD) {
         onRunTooLong(row);
+      } else if (clients.isProbed(row)) {
+        String trouble = Objects.requireNonNull(clients.probe(row)).trouble;
+        onUnprobed(row, trouble.isEmpty() ? "its last call has not ended" : trouble);
       } else {
         worsen(row, next);
       }
@@ -481,7 +513,12 @@ final class ClientJudge {
     Verdict verdict = verdict(row);
     long lookNanos = deadlines.deadlineNanos(row, next(verdict));
     BlindCause cause = null;
-    if (lookNanos - nowNanos <= 0) {
+    Probe probe = clients.probe(row);
+    if (probe != null && probe.isBlind()) {
+      lookNanos = nowNanos + POSTPONED_NANOS;
+      boolean isLong = nowNanos - probe.blindSinceNanos >= BlindPeriods.PATIENCE_NANOS;
+      cause = isLong ? BlindCause.NOT_PROBED : null;
+    } else if (lookNanos - nowNanos <= 0) {
       long againNanos = Math.max(POSTPONED_NANOS, records.size() * POSTPONED_NANOS_PER_CLIENT);
       lookNanos = Nanos.earlier(deadlines.dueNanos(row, next(verdict)), nowNanos + againNanos);
       cause = deadlines.isPostponedTooLong(row) ? mainCause(row) : null;
@@ -516,18 +553,48 @@ final class ClientJudge {
     Evidence before = RowFlags.evidence(records.flags(row));
     boolean isNextRun =
         from == to && (evidence == Evidence.REPORTED || to == Verdict.DEAD) && isJob(row);
-    if (!mayChange(from, to) && !isNextRun) {
+    if (!mayChange(from, to)
+        && !isNextRun
+        && !(before == Evidence.TAKEOVER && clients.isProbed(row))) {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
     double phi = deadlines.phi(row, nowNanos);
+    Onset onset = onset(row, to, nowNanos);
     become(row, to, evidence);
     if (to.isOver()) {
+      checks.onEnd(row, onset.sinceNanos());
       retire(row, nowNanos);
     } else {
       arm(row);
     }
     sink.onVerdict(
-        row, new VerdictChange(clients.id(row), from, to, evidence, before, phi, reason, nowNanos));
+        row,
+        new VerdictChange(
+            clients.id(row), from, to, evidence, before, phi, reason, nowNanos, onset));
+  }
+
+  /** Dates the change of state that a verdict is about to tell of. */
+  private Onset onset(int row, Verdict to, long nowNanos) {
+    Probe probe = clients.probe(row);
+    CheckWindow window = to == Verdict.DEAD ? checks.of(row) : null;
+    long missedNanos =
+        Nanos.earlier(nowNanos, clients.lastArrivalNanos(row) + clients.intervalNanos(row));
+    if (window != null && window.isFailing()) {
+      long sinceNanos =
+          probe == null
+              ? window.failingSinceNanos()
+              : Nanos.later(window.failingSinceNanos(), probe.blindUntilNanos);
+      return new Onset(sinceNanos, sinceNanos);
+    } else if (probe != null && probe.isBlind()) {
+      return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
+    } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
+      return new Onset(nowNanos, nowNanos);
+    } else if (clients.is(row, RowFlags.CLOSED)) {
+      missedNanos = Nanos.earlier(missedNanos, clients.absence(row).closedNanos);
+    }
+    // A beat that was due while this node was blind may have come.
+    long seenNanos = deadlines.blindTime(row).withoutCrowds().firstSeen(missedNanos);
+    return new Onset(missedNanos, Nanos.earlier(nowNanos, seenNanos));
   }
 
   ClientReasonText.Numbers numbers(int row) {
@@ -552,6 +619,29 @@ final class ClientJudge {
 
   /** Returns the reason for the current verdict. */
   String explain(int row, ClientReasonText.Numbers numbers) {
+    Probe probe = clients.probe(row);
+    if (probe != null && verdict(row) != Verdict.LEFT) {
+      return explainProbed(row, probe);
+    }
+    CheckWindow window = verdict(row).isOver() ? null : checks.of(row);
+    boolean isNews = window != null && (window.isUnsteady() || window.keepsFailing());
+    return (window != null && isNews ? window.describe() + "; " : "") + explainBeats(row, numbers);
+  }
+
+  private String explainProbed(int row, Probe probe) {
+    CheckWindow window = checks.of(row);
+    if (probe.isBlind()) {
+      return "Phial cannot call it: " + probe.trouble;
+    } else if (window != null && (window.isUnsteady() || window.keepsFailing())) {
+      return window.describe();
+    } else if (verdict(row) != Verdict.ALIVE) {
+      return "waits for its next check";
+    }
+    long agoNanos = Math.max(0, clock.nowNanos() - clients.lastArrivalNanos(row));
+    return "passed its last check " + DurationText.rounded(agoNanos) + " ago";
+  }
+
+  private String explainBeats(int row, ClientReasonText.Numbers numbers) {
     if (hasNeverCome(row)) {
       return probes.explain(row, ClientReasonText.neverCame());
     }

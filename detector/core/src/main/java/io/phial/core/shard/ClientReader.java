@@ -36,7 +36,7 @@ final class ClientReader {
     ClientReasonText.Numbers numbers = judge.numbers(row);
     Verdict verdict = judge.verdict(row);
     Job job = clients.jobs().of(row);
-    boolean hasDeadline = job == null || job.hasDeadline();
+    boolean hasDeadline = job == null ? !clients.isProbed(row) : job.hasDeadline();
     long deadlineNanos = deadlines.deadlineNanos(row, Verdict.DEAD);
     long deadNanos = verdict.isOver() ? deadlineNanos : deadlines.dueNanos(row, Verdict.DEAD);
     long suspectIn =
@@ -99,7 +99,8 @@ final class ClientReader {
             : 0,
         judge.awaitsEndOfRun(row) && job != null ? job.missedBeforeRun : -1,
         job != null ? job.deadlineBeforeJumpMillis : postponedMillis,
-        ClientRecord.NO_LOG);
+        ClientRecord.NO_LOG,
+        judge.checks().saved(row));
   }
 
   /** Implements {@link Shard#isPastDeadline}. */

@@ -50,8 +50,9 @@ final class ClientTable {
   /** The grace of each service that has a fixed timeout. */
   private final RowValues<Long> timeoutGraceNanos = new RowValues<>();
 
+  private final RowValues<Probe> probes = new RowValues<>();
   private final List<RowValues<?>> optionalValues =
-      List.of(attachments, absences, machines, zones, overruledNanos, timeoutGraceNanos);
+      List.of(attachments, absences, machines, zones, overruledNanos, timeoutGraceNanos, probes);
 
   // Never read. Stops the JIT from eliminating the prefetching reads.
   @SuppressWarnings("UnusedVariable")
@@ -124,6 +125,18 @@ final class ClientTable {
 
   void endAbsence(int row) {
     absences.set(row, null);
+  }
+
+  @Nullable Probe probe(int row) {
+    return probes.get(row);
+  }
+
+  void probe(int row, @Nullable Probe probe) {
+    probes.set(row, probe);
+  }
+
+  boolean isProbed(int row) {
+    return probes.get(row) != null;
   }
 
   /** Returns a client's machine; empty if it has named none. */

@@ -34,6 +34,9 @@ final class Deadlines {
   /** A minority may not know how many nodes it lacks. This allows for a cluster of five. */
   private static final int SILENT_NODES_OF_A_MINORITY = 4;
 
+  /** A probe and its repeats from other nodes end in less, so a later result is overdue. */
+  private static final int RESULT_INTERVALS_MAX = 4;
+
   /** How long a restored client may stay unheard before that is worth an alert. */
   private static final long FIRST_REPORTS_NANOS = 10 * SECOND;
 
@@ -76,6 +79,10 @@ final class Deadlines {
     long lastNanos = clients.lastArrivalNanos(row);
     long intervalNanos = clients.intervalNanos(row);
     long graceNanos = clients.timeoutGraceNanos(row);
+    if (clients.isProbed(row)) {
+      long lateNanos = lastNanos + RESULT_INTERVALS_MAX * intervalNanos + SETTLED_NANOS;
+      return blind.plusBlindSince(lateNanos, lastNanos + intervalNanos);
+    }
     long silenceNanos;
     if (graceNanos > 0) {
       silenceNanos = intervalNanos + (isDead ? graceNanos : graceNanos / 2);
@@ -288,6 +295,8 @@ final class Deadlines {
     double deadPhi = clients.profile(row).deadPhi();
     if (job != null) {
       return job.phi(deadPhi, atNanos, clock);
+    } else if (clients.isProbed(row)) {
+      return 0;
     }
     long dueNanos = clients.lastArrivalNanos(row) + clients.intervalNanos(row);
     long countedNanos = atNanos;

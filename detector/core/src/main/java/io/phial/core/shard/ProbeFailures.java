@@ -9,11 +9,11 @@ import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers why the latest probe or agent's check of a client failed, for the reasons of its
- * verdicts. Holds at most one entry per checked client, and none for other clients.
+ * Remembers why an agent sends no beats for its program, for the reasons of its verdicts. Holds at
+ * most one entry per checked client, and none for other clients.
  */
 final class ProbeFailures {
-  /** Stands in for the check of a restored client that has never answered. */
+  /** Stands in for the check of a restored or probed client that has never answered. */
   static final FailedCheck RESTORED =
       new FailedCheck(State.STARTING, 0, "no check has succeeded yet");
 
@@ -63,9 +63,7 @@ final class ProbeFailures {
     String cause = failure.check().cause();
     boolean never = failure.neverAnswered();
     State state = failure.check().state();
-    if (state == State.PROBED) {
-      return cause + "; " + (never ? VerdictChange.NEVER_ANSWERED : reason);
-    } else if (!never) {
+    if (!never) {
       return reason + "; last check: " + cause;
     } else if (state == State.STARTING) {
       boolean waits = RowFlags.verdict(clients.records().flags(row)) == Verdict.UNKNOWN;

@@ -92,6 +92,20 @@ final class RegistrationHandler {
     return sameSession && spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row);
   }
 
+  /** Lists a service or changes what it declares, without a beat. Returns its row, or none. */
+  int declare(ClientSpec spec) {
+    int row = clients.rowOf(spec.id());
+    if (row != NONE) {
+      declareAgain(row, spec);
+      return row;
+    }
+    row = add(spec);
+    if (row != NONE) {
+      start(row, spec);
+    }
+    return row;
+  }
+
   /** Implements {@link Shard#onProbeFailed} for a validated spec. */
   void probeFailed(ClientSpec spec, FailedCheck check) {
     int known = clients.rowOf(spec.id());
@@ -101,8 +115,8 @@ final class RegistrationHandler {
     }
     boolean isNextRun =
         judge.verdict(row) == Verdict.LEFT
-            && (check.state() == FailedCheck.State.PROBED
-                || (spec.incarnation() != 0 && spec.incarnation() != clients.incarnation(row)));
+            && spec.incarnation() != 0
+            && spec.incarnation() != clients.incarnation(row);
     if (isNextRun) {
       declareAgain(row, spec);
       judge.endAbsence(row);
@@ -270,6 +284,9 @@ final class RegistrationHandler {
     } else {
       restoreEstimate(row, record);
       restoreSilence(row, record, returnNanos, nowEpochMillis);
+    }
+    if (record.checks() != null) {
+      judge.checks().restore(row, record.checks(), nowEpochMillis);
     }
     if (record.neverAnswered()) {
       judge.probes().put(row, ProbeFailures.RESTORED, true);

@@ -13,6 +13,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.core.spec.SpecBounds;
 import io.phial.phi.PhiModel;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -66,6 +67,7 @@ public final class Shard {
   private final RegistrationHandler registrations;
   private final ClientReader reader;
   private final JobRuns runs;
+  private final ProbedClients probed;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
   private boolean hasClockStepped;
@@ -90,6 +92,7 @@ public final class Shard {
     this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
     this.broker = new BrokerClients(clock, clients, judge, beats);
     this.reader = new ClientReader(clock, clients, judge, pacing);
+    this.probed = new ProbedClients(clock, clients, judge, beats, registrations);
     this.onMoved = judge::moved;
     this.runs = new JobRuns(clock, clients, judge, beats);
   }
@@ -140,6 +143,23 @@ public final class Shard {
     SpecBounds.check(spec);
     clock.input(nowNanos);
     registrations.probeFailed(spec, check);
+  }
+
+  /** Records the results of a service's own checks, of which the latest was at an instant. */
+  public void onChecks(int row, CheckResults results, long atNanos, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    judge.checks().put(row, results, atNanos);
+  }
+
+  /** Returns the failed checks of the services. */
+  public CheckTable checks() {
+    return judge.checks();
+  }
+
+  /** Returns the input for the services that Phial probes. */
+  public ProbedClients probed() {
+    return probed;
   }
 
   /** Keeps these clients listed while they are DEAD or LEFT. Replaces the previous set. */
@@ -408,7 +428,11 @@ public final class Shard {
       // A forgotten client would register to repeat its failure, and be ALIVE for a moment.
       judge.restored(row, Verdict.DEAD, Evidence.REPORTED);
     } else if (verdict != Verdict.LEFT) {
-      String reason = ClientReasonText.gone(how);
+      CheckWindow window = judge.checks().of(row);
+      String checks = window != null && window.isFailing() ? window.results().describe() : "";
+      // A failure that only repeats the results needs no introduction.
+      String reason =
+          !how.isEmpty() && checks.startsWith(how) ? checks : ClientReasonText.gone(how);
       judge.change(row, Verdict.DEAD, Evidence.REPORTED, reason);
     }
   }

@@ -8,12 +8,14 @@ import io.phial.core.saved.Evidence;
  *
  * @param id the client
  * @param from the previous verdict
- * @param to the new verdict; equals {@code from} only if a job's run ends or takes too long
+ * @param to the new verdict; equals {@code from} only if a job's run ends or takes too long, or a
+ *     probe cannot call after a takeover
  * @param evidence the evidence for the new verdict
  * @param before the evidence for the previous verdict
  * @param phi suspicion at this moment, finite, 0 or more
  * @param reason a human-readable explanation
  * @param atNanos time of the change on the shard's monotonic clock
+ * @param onset when the client's state changed, which may be long before the verdict
  */
 public record VerdictChange(
     String id,
@@ -23,10 +25,17 @@ public record VerdictChange(
     Evidence before,
     double phi,
     String reason,
-    long atNanos) {
+    long atNanos,
+    Onset onset) {
 
-  /** Begins every reason of a probed client that has never answered. */
-  static final String NEVER_ANSWERED = "no probe has succeeded yet";
+  /**
+   * When the state of a client changed. Nobody knows what it was between the two instants.
+   *
+   * @param knownUntilNanos the previous state held until then
+   * @param sinceNanos the new one has held since then. An outage begins with the first missed beat
+   *     or failed check.
+   */
+  public record Onset(long knownUntilNanos, long sinceNanos) {}
 
   /** Returns whether a healthy job has had another good run. Only its history shows that. */
   public boolean isRoutine() {
@@ -40,6 +49,6 @@ public record VerdictChange(
   public boolean isHandover() {
     return from == Verdict.UNKNOWN
         ? to == Verdict.ALIVE && before == Evidence.TAKEOVER
-        : from == Verdict.ALIVE && to == Verdict.UNKNOWN && evidence != Evidence.BROKER_AWAY;
+        : from == Verdict.ALIVE && to == Verdict.UNKNOWN && evidence == Evidence.TAKEOVER;
   }
 }

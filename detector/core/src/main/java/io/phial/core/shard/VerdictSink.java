@@ -1,5 +1,7 @@
 package io.phial.core.shard;
 
+import io.phial.core.saved.SavedChecks;
+
 /** Receives a shard's verdict changes synchronously on the shard's thread. */
 @FunctionalInterface
 public interface VerdictSink {
@@ -15,4 +17,7 @@ public interface VerdictSink {
 
   /** A DEAD or LEFT client is about to go, because its time is over or the shard is full. */
   default void onForgotten(int row) {}
+
+  /** The unlisted failed checks of a service must now go into the history. */
+  default void onFailedChecks(String id, SavedChecks checks) {}
 }

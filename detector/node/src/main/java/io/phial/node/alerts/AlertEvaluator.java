@@ -5,12 +5,15 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertClock;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Incident;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
+import io.phial.node.events.AvailabilityQuery;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Notices;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -69,6 +72,11 @@ public final class AlertEvaluator {
     /** Returns which of these alerts the receivers must not hear about. */
     Predicate<Alert> muted(List<Row> rows);
 
+    /** See {@link AvailabilityQuery#incident}. */
+    default Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
+      return Future.succeededFuture(Optional.empty());
+    }
+
     /** Runs work that is too long for an event loop. */
     <T> Future<T> compute(Callable<T> work);
   }
@@ -88,6 +96,7 @@ public final class AlertEvaluator {
   private final Queue<Retirement> retirements = new ArrayBlockingQueue<>(1_024);
   private final Memory memory;
   private final AlertFacts facts;
+  private final IncidentMeter incidents;
   private volatile List<Row> rows = List.of();
   private volatile Sign evaluator = new Sign("", true, 0);
   private volatile List<Problem> wrongClocks = List.of();
@@ -116,7 +125,7 @@ public final class AlertEvaluator {
   /**
    * Creates the evaluator without starting it.
    *
-   * @param steadyMillis how long an alert's subject must be well before it closes
+   * @param steadyMillis see {@link AlertTable#AlertTable}
    * @param areTenantsApart true if a new alert waits only for further ones of its own tenant
    */
   public AlertEvaluator(
@@ -126,6 +135,7 @@ public final class AlertEvaluator {
       Delivery delivery,
       Memory memory,
       Port port) {
+    this.incidents = new IncidentMeter(port);
     this.memory = memory;
     this.selfId = selfId;
     this.steadyMillis = steadyMillis;
@@ -327,6 +337,7 @@ public final class AlertEvaluator {
       table.retire(next.keys, next.client, nowMillis);
     }
     AlertTable.Present present = survey.present(facts.failedRuns());
+    incidents.apply(table);
     table.step(present, nowMillis);
     List<Row> next = table.rows();
     facts.record(rows, next, toEpochMillis());
@@ -339,6 +350,7 @@ public final class AlertEvaluator {
       }
       delivery.step(next, port.muted(next), survey.canTell(), nowMillis, toEpochMillis());
     }
+    incidents.measure(next, nowMillis, toEpochMillis());
     table.dropClosed(delivery::isSettled, nowMillis);
     last = survey;
     wasCalm = !present.isPartial() && present.conditions().isEmpty();

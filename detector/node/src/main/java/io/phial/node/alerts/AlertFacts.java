@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertClock;
 import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.Incident;
 import io.phial.core.alert.Notifier;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
@@ -456,9 +457,14 @@ final class AlertFacts {
       if (!alert.isOpen()) {
         details.put("ending", alert.ending().name());
         // An alert closes some time after its subject has recovered.
-        atMillis =
-            toEpochMillis
-                + (row.steadyAtMillis() == 0 ? alert.closedAtMillis() : row.steadyAtMillis());
+        atMillis = toEpochMillis + row.recoveredAtMillis();
+        Incident incident = row.incident();
+        if (incident != null) {
+          details
+              .put("downMs", incident.downMillis())
+              .put("outages", incident.outages())
+              .put("unknownMs", incident.unknownMillis());
+        }
       }
       String state = alert.isOpen() ? "open" : "closed";
       memory.append(

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Incident;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
 import io.phial.node.alerts.AlertEvaluator.Retirement;
@@ -12,6 +13,7 @@ import io.phial.node.api.Json;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
+import io.phial.node.events.AvailabilityQuery;
 import io.phial.node.expect.Mutes;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.memory.Memory;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +50,7 @@ public final class AlertService {
   private final ClusterBackend cluster;
   private final ClusterSurvey survey;
   private final Delivery delivery;
+  private final AvailabilityQuery availability;
   private final Mutes mutes;
   private final LongSupplier eventCount;
   private final AlertEvaluator evaluator;
@@ -63,6 +67,7 @@ public final class AlertService {
       Mutes mutes,
       Memory memory,
       Delivery delivery,
+      AvailabilityQuery availability,
       LongSupplier eventCount,
       MeterRegistry meters) {
     this.vertx = vertx;
@@ -72,6 +77,7 @@ public final class AlertService {
     this.survey = survey;
     this.mutes = mutes;
     this.delivery = delivery;
+    this.availability = availability;
     this.eventCount = eventCount;
     evaluator =
         new AlertEvaluator(
@@ -162,9 +168,8 @@ public final class AlertService {
             AlertsAnswer.Row.of(
                 alert,
                 delivery.notesOf(alert),
-                row.beganAtMillis() + toEpochMillis,
-                alert.openedAtMillis() + toEpochMillis,
-                row.steadyAtMillis() == 0 ? null : (Long) (row.steadyAtMillis() + toEpochMillis),
+                row,
+                toEpochMillis,
                 steadyMillis,
                 mutes.covering(row, mutes.epochMillis())));
       }
@@ -255,6 +260,11 @@ public final class AlertService {
     @Override
     public Predicate<Alert> muted(List<Row> rows) {
       return mutes.apply(rows, mutes.epochMillis());
+    }
+
+    @Override
+    public Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
+      return availability.incident(alert, foundMillis, nowMillis);
     }
 
     @Override

@@ -248,7 +248,7 @@ public final class Delivery {
                 toEpochMillis,
                 this::notesOf,
                 alert ->
-                    outageMillis(
+                    Messages.length(
                         Objects.requireNonNull(byEpisode.get(Notifier.episode(alert))), nowMillis));
         lastRequests.put(
             receiver.name(),
@@ -272,14 +272,6 @@ public final class Delivery {
   /**
    * An alert opens a moment after its subject has failed, and closes minutes after its recovery.
    */
-  private static long outageMillis(Row own, long nowMillis) {
-    Alert alert = own.alert();
-    long endMillis =
-        own.steadyAtMillis() != 0
-            ? own.steadyAtMillis()
-            : alert.isOpen() ? nowMillis : alert.closedAtMillis();
-    return endMillis - (own.beganAtMillis() == 0 ? alert.openedAtMillis() : own.beganAtMillis());
-  }
 
   /** Returns what a receiver may hear of an alert, if anything. */
   private Stream<Alert> shown(Receiver receiver, Row row) {

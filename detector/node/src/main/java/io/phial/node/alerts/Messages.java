@@ -3,6 +3,8 @@ package io.phial.node.alerts;
 import io.phial.common.DurationText;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Ending;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.Incident;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
 import io.phial.node.config.Notes;
@@ -21,7 +23,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -31,14 +32,14 @@ import java.util.stream.Collectors;
  * @param page the URL of the live page, without a final slash
  * @param toEpochMillis what turns a time of the alerts into one of the wall clock
  * @param notes finds what an alert repeats of its expectation
- * @param outageMillis finds for how long an alert's subject has failed
+ * @param lengths finds the {@link #length} of an alert's incident
  */
 record Messages(
     String cluster,
     String page,
     long toEpochMillis,
     Function<Alert, Notes> notes,
-    ToLongFunction<Alert> outageMillis) {
+    Function<Alert, String> lengths) {
   /** With the last lines, a message stays below the 4096 bytes that ntfy shows as text. */
   private static final int CHAT_BYTES_MAX = 3_400;
 
@@ -70,7 +71,35 @@ record Messages(
         page,
         toEpochMillis,
         alert -> Notes.NONE,
-        alert -> alert.closedAtMillis() - alert.openedAtMillis());
+        alert -> seconds(alert.closedAtMillis() - alert.openedAtMillis()));
+  }
+
+  /** Says how long an incident has lasted, and how much of that was down if it was not all. */
+  static String length(AlertTable.Row row, long nowMillis) {
+    Alert alert = row.alert();
+    long endMillis =
+        alert.isOpen() && row.steadyAtMillis() == 0 ? nowMillis : row.recoveredAtMillis();
+    String whole =
+        seconds(
+            endMillis - (row.beganAtMillis() == 0 ? alert.openedAtMillis() : row.beganAtMillis()));
+    Incident incident = row.incident();
+    if (incident == null
+        || (incident.outages() <= 1 && whole.equals(seconds(incident.downMillis())))) {
+      return whole;
+    }
+    return whole
+        + " (down for "
+        + seconds(incident.downMillis())
+        + (incident.outages() > 1 ? " in " + incident.outages() + " outages" : "")
+        + (incident.unknownMillis() >= 1_000
+            ? ", unknown for " + seconds(incident.unknownMillis())
+            : "")
+        + ")";
+  }
+
+  private static String seconds(long millis) {
+    return DurationText.rounded(
+        TimeUnit.SECONDS.toNanos(Math.max(1, Math.round(millis / 1_000.0))));
   }
 
   String of(Format format, List<Notice> notices, long nowMillis) {
@@ -249,8 +278,7 @@ record Messages(
 
   private String head(Notice notice, String quote) {
     Alert alert = notice.alert();
-    long millis = outageMillis.applyAsLong(alert);
-    String age = DurationText.rounded(TimeUnit.SECONDS.toNanos(Math.max(1, millis / 1000)));
+    String age = lengths.apply(alert);
     String words =
         switch (notice.news()) {
           case MISSED -> "OPENED AND " + closed(alert) + " within " + age;

@@ -1,6 +1,8 @@
 package io.phial.node.api;
 
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.Incident;
 import io.phial.node.config.Notes;
 import io.phial.node.expect.Mutes;
 import io.phial.node.memory.Notices;
@@ -35,17 +37,21 @@ public record AlertsAnswer(boolean partial, List<Row> alerts) {
       String episode,
       long since,
       @Nullable Long recoveredAt,
+      @Nullable Long downMs,
+      @Nullable Integer outages,
+      @Nullable Long unknownMs,
       String description,
       String runbook) {
-    /** Converts an alert. The times are those of the wall clock. */
+    /** Converts what a caller may see of an alert, with the times of its row. */
     public static Row of(
         Alert a,
         Notes notes,
-        long since,
-        long openedAt,
-        @Nullable Long recoveredAt,
+        AlertTable.Row row,
+        long toEpochMillis,
         long steadyMillis,
         Mutes.@Nullable Mute mute) {
+      boolean isSteady = row.steadyAtMillis() != 0;
+      Incident incident = row.incident();
       return new Row(
           a.key(),
           a.kind(),
@@ -59,13 +65,16 @@ public record AlertsAnswer(boolean partial, List<Row> alerts) {
           a.details(),
           a.zone(),
           a.machine(),
-          openedAt,
-          recoveredAt == null ? null : (Long) (recoveredAt + steadyMillis),
+          a.openedAtMillis() + toEpochMillis,
+          isSteady ? (Long) (row.closesAtMillis(steadyMillis) + toEpochMillis) : null,
           mute == null ? null : (Long) mute.until(),
           mute == null ? "" : mute.author(),
           Notices.episodeOf(a),
-          since,
-          recoveredAt,
+          row.beganAtMillis() + toEpochMillis,
+          isSteady ? (Long) (row.recoveredAtMillis() + toEpochMillis) : null,
+          incident == null ? null : (Long) incident.downMillis(),
+          incident == null ? null : (Integer) incident.outages(),
+          incident == null ? null : (Long) incident.unknownMillis(),
           notes.description(),
           notes.runbook());
     }

@@ -2,14 +2,13 @@ package io.phial.node.api;
 
 import io.phial.core.memory.Row;
 import io.phial.node.auth.Rights;
+import io.phial.node.disk.Past;
 import io.phial.node.disk.SavedHistory;
 import io.phial.node.disk.SavedHistory.Page;
 import io.phial.node.disk.SavedHistory.Position;
 import io.phial.node.disk.SavedHistory.Search;
-import io.phial.node.disk.SavedHistory.Step;
 import io.phial.node.disk.Subjects;
-import io.phial.node.events.Availability;
-import io.phial.node.events.UnknownTimes;
+import io.phial.node.events.AvailabilityQuery;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.memory.Memory;
@@ -27,18 +26,16 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Answers questions about the past from this node's database. Thread-safe; no method blocks. */
 public final class HistoryApi {
   private static final List<String> KINDS_OF_CLIENTS =
-      List.of("client", "run", "alert", Notices.KIND, "change");
+      List.of("client", "run", Past.CHECKS, "alert", Notices.KIND, "change");
 
   /** Any read right shows these, as it shows the events about nodes. */
   private static final List<String> KINDS_OF_NODES = List.of("node", UptimeRecorder.KIND);
 
-  private static final int OWN_ROWS_MAX = 20_000;
   private static final int LAST_VERDICTS = 5;
   private static final int LOOK_UPS_MAX = 64;
 
@@ -48,22 +45,16 @@ public final class HistoryApi {
   private final Vertx vertx;
   private final Memory memory;
   private final SavedHistory saved;
-  private final UptimeRecorder uptime;
-  private final LongSupplier keptSinceMillis;
+  private final AvailabilityQuery availability;
   private final Semaphore lookUps = new Semaphore(LOOK_UPS_MAX);
 
-  /** Takes the Unix time before which rows may have been pruned, which is 0 if none were. */
+  /** Creates the endpoints. */
   public HistoryApi(
-      Vertx vertx,
-      Memory memory,
-      SavedHistory saved,
-      UptimeRecorder uptime,
-      LongSupplier keptSinceMillis) {
+      Vertx vertx, Memory memory, SavedHistory saved, AvailabilityQuery availability) {
     this.vertx = vertx;
     this.memory = memory;
     this.saved = saved;
-    this.uptime = uptime;
-    this.keptSinceMillis = keptSinceMillis;
+    this.availability = availability;
   }
 
   /** Checks a request for {@code /v1/history}, and returns the work that answers it. */
@@ -101,7 +92,7 @@ public final class HistoryApi {
   }
 
   private Future<Buffer> encode(Page page, boolean isPartial) {
-    return encode(() -> HistoryAnswers.history(page, keptSinceMillis.getAsLong(), isPartial));
+    return encode(() -> HistoryAnswers.history(page, saved.keptSinceMillis(), isPartial));
   }
 
   private Future<Buffer> encode(Callable<Object> answer) {
@@ -116,36 +107,27 @@ public final class HistoryApi {
     long toMillis = Math.min(nowMillis, time(parameters, "to", nowMillis));
     long fromMillis = time(parameters, "from", Math.max(0, toMillis - TimeUnit.DAYS.toMillis(1)));
     checkOrder(fromMillis, toMillis);
-    int upMin = Integer.parseInt(parameters.get("min"));
+    int minimum = Integer.parseInt(parameters.getOrDefault("min", "0"));
     int parts = Integer.parseInt(parameters.get("parts"));
+    // The members that a caller cannot see would count as missing.
+    String prefix = parameters.getOrDefault("prefix", "");
+    String group = rights.mayRead(prefix) || rights.mayRead(prefix + "/") ? prefix : "";
     return () ->
         isPartial()
             .compose(
-                isPartial -> availability(clients, fromMillis, toMillis, upMin, parts, isPartial));
-  }
-
-  private Future<Buffer> availability(
-      Subjects clients, long fromMillis, long toMillis, int upMin, int parts, boolean isPartial) {
-    long keptMillis = keptSinceMillis.getAsLong();
-    List<Row> unwritten = uptime.unwritten();
-    // The proof that a node was running comes afterwards.
-    long lastMillis = toMillis + 2 * UptimeRecorder.PROOF_MILLIS;
-    Future<List<Row>> own =
-        saved.between(UptimeRecorder.KIND, fromMillis, lastMillis, OWN_ROWS_MAX);
-    Future<Map<String, List<Step>>> verdicts =
-        saved.verdicts(clients, fromMillis, toMillis, keptMillis > 0);
-    Callable<Object> answer =
-        () -> {
-          List<Row> rows = new ArrayList<>(own.result());
-          long readMillis = rows.size() < OWN_ROWS_MAX ? 0 : rows.get(OWN_ROWS_MAX - 1).atMillis();
-          rows.addAll(unwritten);
-          var unknown =
-              new UnknownTimes(rows, fromMillis, toMillis, Math.max(keptMillis, readMillis));
-          var found =
-              Availability.of(verdicts.result(), unknown, fromMillis, toMillis, upMin, parts);
-          return HistoryAnswers.availability(found, unknown, fromMillis, toMillis, isPartial);
-        };
-    return Future.all(own, verdicts).compose(read -> encode(answer));
+                isPartial ->
+                    availability
+                        .of(clients, group, minimum, fromMillis, toMillis, parts)
+                        .compose(
+                            found ->
+                                encode(
+                                    () ->
+                                        HistoryAnswers.availability(
+                                            found.availability(),
+                                            found.unknown(),
+                                            fromMillis,
+                                            toMillis,
+                                            isPartial))));
   }
 
   /** Waits briefly for the newest rows to reach the disk, and tells whether any may be missing. */

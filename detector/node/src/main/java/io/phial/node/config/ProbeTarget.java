@@ -107,6 +107,11 @@ public record ProbeTarget(
     return one.compareTo(other) < 0 ? one : other;
   }
 
+  /** Returns how many failures in a row make it DEAD. */
+  public int failures() {
+    return 4;
+  }
+
   /** Returns the protocol. */
   public Kind kind() {
     return url.isHttp() ? Kind.HTTP : "tcp".equals(url.uri().getScheme()) ? Kind.TCP : Kind.GRPC;

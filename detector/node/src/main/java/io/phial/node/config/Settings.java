@@ -329,9 +329,8 @@ public final class Settings {
   public static final Setting<Duration> ALERTS_CLOSE_AFTER =
       option("alerts.close-after", ValueTypes.duration("0s", "1d"), "5m")
           .help(
-              "How long a client, group or node must be healthy before its alert closes. A "
-                  + "longer time turns repeated crashes into one alert, but reports the recovery "
-                  + "later.");
+              "An alert closes after 30s of health. If its subject fails again before that, or within this time afterwards, "
+                  + "it must stay healthy for this long. A longer time turns repeated crashes into one alert, but reports their end later.");
   static final Setting<List<Receiver>> ALERTS_RECEIVERS =
       option("alerts.receivers", ValueTypes.receivers(), "")
           .alias("--alert-to")

@@ -1,6 +1,7 @@
 package io.phial.node.disk;
 
 import io.phial.core.memory.Row;
+import io.phial.core.saved.SavedChecks;
 import io.phial.node.disk.Statements.Question;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,17 +22,29 @@ import org.jspecify.annotations.Nullable;
  * does bounded work, and a write waits for at most one large question. Thread-safe; no method
  * blocks. Times are Unix milliseconds, and results complete on any thread.
  */
-public final class SavedHistory {
+public final class SavedHistory implements Past {
   /** The most clients whose verdicts one question may read. */
   public static final int CLIENTS_MAX = 10_000;
 
   /** The most verdicts that one question may read. */
   public static final int VERDICTS_MAX = 200_000;
 
+  /** A row of failed checks counts as this many verdicts. */
+  private static final int VERDICTS_PER_CHECKS = 16;
+
+  /** A DEAD may date an outage back to before the suspicion and the blind time that precede it. */
+  private static final int VERDICTS_AFTER = 3;
+
+  private static final String FAILED_CHECKS =
+      "SELECT * FROM history INDEXED BY history_by_subject WHERE kind = '"
+          + CHECKS
+          + "' AND subject = ? AND ";
+
   private static final int WAITING_MAX = 32;
 
   private static final String VERDICTS =
-      "SELECT happened_at, clock, state FROM history INDEXED BY history_by_subject"
+      "SELECT happened_at, clock, state, iif(json_valid(details), details ->> 'knownUntil', 0),"
+          + " iif(json_valid(details), details ->> 'since', 0) FROM history INDEXED BY history_by_subject"
           + " WHERE kind = 'client' AND subject = ? AND ";
 
   /** A place in the order of time. It means the same on every node. */
@@ -72,9 +86,6 @@ public final class SavedHistory {
    */
   public record Page(List<Row> rows, @Nullable Position next) {}
 
-  /** A client got a verdict. The clock gives the order. */
-  public record Step(long atMillis, long clock, String verdict) {}
-
   /** A question needs more rows than the limits allow. The message is for the caller. */
   public static final class TooLargeException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -85,14 +96,21 @@ public final class SavedHistory {
   }
 
   private final Database database;
+  private final LongSupplier keptSinceMillis;
 
   // This object's lock guards these two.
   private Future<?> lastQuestion = Future.succeededFuture();
   private int waiting;
 
-  /** Creates a reader of a database. */
-  public SavedHistory(Database database) {
+  /** Creates a reader of a database, given what returns the {@link #keptSinceMillis}. */
+  public SavedHistory(Database database, LongSupplier keptSinceMillis) {
     this.database = database;
+    this.keptSinceMillis = keptSinceMillis;
+  }
+
+  @Override
+  public long keptSinceMillis() {
+    return keptSinceMillis.getAsLong();
   }
 
   /** Returns one page of rows. */
@@ -101,7 +119,8 @@ public final class SavedHistory {
         () -> read(asked -> new HistorySearch(asked, search).run(), new Page(List.of(), null)));
   }
 
-  /** Returns a subject's last few rows of a kind, newest first. It waits for no other question. */
+  /** It waits for no other question. */
+  @Override
   public Future<List<Row>> latest(String kind, String subject, int count) {
     String query =
         "SELECT * FROM history WHERE kind = ? AND subject = ?"
@@ -109,7 +128,7 @@ public final class SavedHistory {
     return read(asked -> asked.list(SavedMemory::row, query, kind, subject, count), List.of());
   }
 
-  /** Returns the newest rows of a kind between two times, newest first. */
+  @Override
   public Future<List<Row>> between(String kind, long fromMillis, long toMillis, int countMax) {
     String query =
         "SELECT * FROM history WHERE kind = ? AND happened_at BETWEEN ? AND ?"
@@ -119,54 +138,66 @@ public final class SavedHistory {
     return inTurn(() -> read(rows, List.of()));
   }
 
-  /**
-   * Returns for each client the verdict that it had at one time, and those that it got until a
-   * later one, in order. Fails with {@link TooLargeException} if they are too many.
-   *
-   * @param isPruned whether rows from before the first time may be missing
-   */
-  public Future<Map<String, List<Step>>> verdicts(
-      Subjects clients, long fromMillis, long toMillis, boolean isPruned) {
-    return inTurn(
-        () -> read(asked -> verdicts(asked, clients, fromMillis, toMillis, isPruned), Map.of()));
+  /** Fails with {@link TooLargeException} if that is too much. */
+  @Override
+  public Future<Map<String, Timeline>> timelines(Subjects clients, long fromMillis, long toMillis) {
+    return inTurn(() -> read(asked -> timelines(asked, clients, fromMillis, toMillis), Map.of()));
   }
 
-  private static Map<String, List<Step>> verdicts(
-      Statements asked, Subjects clients, long fromMillis, long toMillis, boolean isPruned)
-      throws SQLException {
+  private Map<String, Timeline> timelines(
+      Statements asked, Subjects clients, long fromMillis, long toMillis) throws SQLException {
     Set<String> ids = HistorySearch.subjects(asked, "client", clients, CLIENTS_MAX);
     if (ids.size() > CLIENTS_MAX) {
       throw new TooLargeException("choose a prefix with at most " + CLIENTS_MAX + " clients");
     }
     Statements.Reader<Step> step =
-        row -> new Step(row.getLong(1), row.getLong(2), row.getString(3).intern());
+        row ->
+            new Step(
+                row.getLong(1),
+                row.getLong(2),
+                row.getString(3).intern(),
+                row.getLong(4),
+                row.getLong(5));
     String lastBefore = VERDICTS + "happened_at < ? ORDER BY happened_at DESC, clock DESC LIMIT 1";
     String within = VERDICTS + "happened_at >= ? AND happened_at < ? LIMIT ?";
-    Map<String, List<Step>> all = new TreeMap<>();
+    String after = VERDICTS + "happened_at >= ? ORDER BY happened_at LIMIT " + VERDICTS_AFTER;
+    Map<String, Timeline> all = new TreeMap<>();
     int room = VERDICTS_MAX;
     for (String id : ids) {
       List<Step> steps = new ArrayList<>(asked.list(step, lastBefore, id, fromMillis));
-      if (steps.isEmpty() && isPruned) {
+      if (steps.isEmpty() && keptSinceMillis() > 0) {
         steps.addAll(pruned(asked, id));
       }
       steps.addAll(asked.list(step, within, id, fromMillis, toMillis, room + 1));
-      room -= steps.size();
+      List<Row> failed =
+          failedChecks(asked, id, fromMillis, toMillis, room / VERDICTS_PER_CHECKS + 1);
+      room -= steps.size() + VERDICTS_PER_CHECKS * failed.size();
       if (room < 0) {
         throw new TooLargeException(
             "choose a time or a prefix with at most " + VERDICTS_MAX + " verdicts");
       }
+      steps.addAll(asked.list(step, after, id, toMillis));
       steps.sort(Comparator.comparingLong(Step::clock));
-      if (!steps.isEmpty()) {
-        all.put(id, steps);
-      }
+      all.put(id, new Timeline(steps, failed, SavedServices.checksOf(asked, id)));
     }
     return all;
+  }
+
+  private static List<Row> failedChecks(
+      Statements asked, String id, long fromMillis, long toMillis, int countMax)
+      throws SQLException {
+    String lastBefore = FAILED_CHECKS + "happened_at < ? ORDER BY happened_at DESC LIMIT 1";
+    String within = FAILED_CHECKS + "happened_at >= ? AND happened_at < ? LIMIT ?";
+    long lastMillis = toMillis + SavedChecks.UNLISTED_MILLIS_MAX;
+    List<Row> rows = new ArrayList<>(asked.list(SavedMemory::row, lastBefore, id, fromMillis));
+    rows.addAll(asked.list(SavedMemory::row, within, id, fromMillis, lastMillis, countMax));
+    return rows;
   }
 
   /** A client's oldest row names the verdict before it, whose own row may have been pruned. */
   private static List<Step> pruned(Statements asked, String id) throws SQLException {
     return asked.list(
-        row -> new Step(0, Long.MIN_VALUE, row.getString(1)),
+        row -> new Step(0, Long.MIN_VALUE, row.getString(1), 0, 0),
         "SELECT details ->> 'from' AS verdict FROM (SELECT details FROM history"
             + " WHERE kind = 'client' AND subject = ? ORDER BY happened_at, clock LIMIT 1)"
             + " WHERE json_valid(details) AND verdict <> 'UNKNOWN'",

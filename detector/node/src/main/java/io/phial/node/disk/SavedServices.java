@@ -10,6 +10,7 @@ import io.phial.core.saved.ClientRecordCodec;
 import io.phial.core.saved.Evidence;
 import io.phial.core.saved.MalformedRecordException;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.SavedChecks;
 import io.phial.core.saved.ServiceState;
 import io.phial.node.memory.StatePage;
 import java.security.SecureRandom;
@@ -18,6 +19,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The table {@code services}. Use it only on the database's thread. */
 final class SavedServices {
@@ -85,6 +87,18 @@ final class SavedServices {
       rows.addAll(sql.list(SavedServices::row, SELECT + " WHERE slot = ?", slots[count++]));
     }
     return new StatePage(rows, count, true);
+  }
+
+  /** Returns what the state of a service has of its checks, or null. */
+  static @Nullable SavedChecks checksOf(Statements sql, String id) throws SQLException {
+    String query =
+        "SELECT record FROM services WHERE slot = ? AND id = ? AND is_failure = 0 AND record NOT NULL";
+    List<byte[]> found = sql.list(at -> at.getBytes(1), query, Slots.slotOf(id), id);
+    try {
+      return found.isEmpty() ? null : ClientRecordCodec.decode(found.get(0)).checks();
+    } catch (MalformedRecordException reportedByItsOwner) {
+      return null;
+    }
   }
 
   private static Row row(ResultSet at) throws SQLException {

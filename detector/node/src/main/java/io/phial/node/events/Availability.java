@@ -1,33 +1,42 @@
 package io.phial.node.events;
 
-import io.phial.node.disk.SavedHistory.Step;
+import io.phial.node.disk.Past.Step;
+import io.phial.node.disk.Past.Timeline;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For how long some clients were up between two times, each alone and as a group. The four lengths
- * of a {@link Shares} add up to the whole time.
+ * For how long some clients were up between two times, each alone and as a group. This is the only
+ * place that measures an outage; alerts and incidents read it too.
+ *
+ * <p>An outage lasts from the first missed beat or failed check to the recovery, and only what
+ * leads to DEAD is one. Any other failed check is down for one interval, and a missed beat is not
+ * down.
  *
  * @param group up while enough clients were up, and unknown while that cannot be told
  * @param clients by id
  * @param parts oldest first
+ * @param downtimes when the group was down, oldest first
  */
 public record Availability(
     Availability.Shares group,
     Map<String, Availability.Shares> clients,
-    List<Availability.Part> parts) {
+    List<Availability.Part> parts,
+    List<Availability.Downtime> downtimes) {
+
   /** The group's lengths in one of several equal parts of the time. The rest is unknown. */
   public record Part(long upMs, long downMs, long leftMs) {}
 
   /**
-   * Lengths of time in milliseconds.
+   * Lengths of time in milliseconds. The four add up to the whole time.
    *
-   * @param leftMs after a goodbye, which is neither up nor down
+   * @param leftMs after a goodbye, which is neither up nor down unless a minimum applies
    * @param outages how often it went down, or was down at the start
    * @param availability the share of up in up and down; null if there was neither
    */
@@ -39,131 +48,237 @@ public record Availability(
       int outages,
       @Nullable Double availability) {}
 
+  /**
+   * A time that begins and ends down. Whatever of it was not down is unknown.
+   *
+   * @param isOutage false if it has only failed checks
+   * @param unknownBeforeMillis all the unknown time of the question before it
+   */
+  public record Downtime(
+      long fromMillis,
+      long toMillis,
+      long downMillis,
+      boolean isOutage,
+      long unknownBeforeMillis) {}
+
   private enum State {
     UP,
     DOWN,
+    /** Down for a failed check. */
+    FAILED,
     LEFT,
     UNKNOWN
   }
 
-  /** A client is in a state from this time on. It had no state before its first verdict. */
-  private record Change(long atMillis, @Nullable State from, State to) {}
+  /** A client goes from one state to another. It had no state before its first verdict. */
+  private record Change(long atMillis, @Nullable State from, @Nullable State to) {}
 
   /**
-   * Adds up the verdicts.
+   * Adds up the verdicts and the failed checks.
    *
-   * @param verdicts of each client, in order
-   * @param upMin how many clients the group needs
+   * @param minimums how many clients the group needs from each time on, or 0 while it has no
+   *     minimum. It is then up while any client is.
    * @param partCount into how many parts to divide the time; may be 0
    */
   public static Availability of(
-      Map<String, List<Step>> verdicts,
+      Map<String, Timeline> timelines,
       UnknownTimes unknown,
       long fromMillis,
       long toMillis,
-      int upMin,
+      NavigableMap<Long, Integer> minimums,
       int partCount) {
     Map<String, Shares> clients = new TreeMap<>();
     List<Change> all = new ArrayList<>();
-    verdicts.forEach(
-        (id, steps) -> {
-          List<Change> changes = changes(steps, fromMillis);
-          clients.put(id, add(changes, unknown, fromMillis, toMillis, 1, List.of()));
-          all.addAll(changes);
+    timelines.forEach(
+        (id, timeline) -> {
+          List<Change> changes = changes(timeline, fromMillis, toMillis);
+          if (!changes.isEmpty()) {
+            clients.put(id, new Sum(unknown, fromMillis, toMillis, 0).of(changes, new TreeMap<>()));
+            all.addAll(changes);
+          }
         });
+    minimums
+        .subMap(fromMillis, toMillis)
+        .keySet()
+        .forEach(atMillis -> all.add(new Change(atMillis, null, null)));
     all.sort(Comparator.comparingLong(Change::atMillis));
-    List<Counts> parts = Stream.generate(Counts::new).limit(partCount).toList();
-    Shares group = add(all, unknown, fromMillis, toMillis, upMin, parts);
+    Sum group = new Sum(unknown, fromMillis, toMillis, partCount);
     return new Availability(
-        group,
+        group.of(all, minimums),
         clients,
-        parts.stream()
+        group.parts.stream()
             .map(part -> new Part(part.of(State.UP), part.of(State.DOWN), part.of(State.LEFT)))
-            .toList());
+            .toList(),
+        group.downtimes);
   }
 
-  private static List<Change> changes(List<Step> steps, long fromMillis) {
+  private static List<Change> changes(Timeline timeline, long fromMillis, long toMillis) {
+    NavigableMap<Long, State> states = states(timeline.steps());
+    NavigableMap<Long, Long> failed = FailedCheckRows.stretches(timeline);
     List<Change> changes = new ArrayList<>();
-    long atMillis = fromMillis;
     State before = null;
+    for (long atMillis :
+        Stream.of(List.of(fromMillis), states.keySet(), failed.keySet(), failed.values())
+            .flatMap(times -> times.stream().filter(at -> at >= fromMillis && at < toMillis))
+            .sorted()
+            .toList()) {
+      var judged = states.floorEntry(atMillis);
+      var stretch = failed.floorEntry(atMillis);
+      State state = judged == null ? null : judged.getValue();
+      if (stretch != null
+          && atMillis < stretch.getValue()
+          && state != State.DOWN
+          && state != State.LEFT) {
+        state = State.FAILED;
+      }
+      if (state != before) {
+        changes.add(new Change(atMillis, before, state));
+        before = state;
+      }
+    }
+    return changes;
+  }
+
+  /** Returns the state of a client from each time on, as its verdicts have it. */
+  private static NavigableMap<Long, State> states(List<Step> steps) {
+    NavigableMap<Long, State> states = new TreeMap<>();
     for (int i = 0; i < steps.size(); i++) {
-      // A node whose wall clock is behind must not turn time back.
-      atMillis = Math.max(atMillis, steps.get(i).atMillis());
+      Step step = steps.get(i);
       // A suspicion counts as what came of it.
-      boolean isSuspect = steps.get(i).verdict().equals("SUSPECT") && i + 1 < steps.size();
+      boolean isSuspect = step.verdict().equals("SUSPECT") && i + 1 < steps.size();
+      Step outcome = isSuspect ? steps.get(i + 1) : step;
       State state =
-          switch (steps.get(isSuspect ? i + 1 : i).verdict()) {
+          switch (outcome.verdict()) {
             case "ALIVE" -> State.UP;
             case "DEAD" -> State.DOWN;
             case "LEFT" -> isSuspect ? State.UP : State.LEFT;
             default -> State.UNKNOWN;
           };
-      changes.add(new Change(atMillis, before, state));
-      before = state;
-    }
-    return changes;
-  }
-
-  private static Shares add(
-      List<Change> changes,
-      UnknownTimes unknown,
-      long fromMillis,
-      long toMillis,
-      int upMin,
-      List<Counts> parts) {
-    Counts clients = new Counts();
-    Counts millis = new Counts();
-    int outages = 0;
-    boolean isDown = false;
-    long atMillis = fromMillis;
-    for (int i = 0; i <= changes.size(); i++) {
-      long endMillis = i == changes.size() ? toMillis : changes.get(i).atMillis;
-      long knownMillis = unknown.knownMillis(atMillis, endMillis);
-      State state = stateOf(clients, upMin);
-      if (knownMillis > 0 && state != State.UNKNOWN) {
-        millis.add(state, knownMillis);
-        outages += state == State.DOWN && !isDown ? 1 : 0;
-        isDown = state == State.DOWN;
-        long lengthMillis = toMillis - fromMillis;
-        for (int part = (int) ((atMillis - fromMillis) * parts.size() / lengthMillis);
-            part < parts.size();
-            part++) {
-          long partFromMillis = fromMillis + lengthMillis * part / parts.size();
-          long partToMillis = fromMillis + lengthMillis * (part + 1) / parts.size();
-          if (partFromMillis >= endMillis) {
-            break;
-          }
-          parts
-              .get(part)
-              .add(
-                  state,
-                  unknown.knownMillis(
-                      Math.max(atMillis, partFromMillis), Math.min(endMillis, partToMillis)));
+      var last = states.lastEntry();
+      boolean isDatedLater = isSuspect && outcome.sinceMillis() != 0;
+      boolean isRepeat = last != null && last.getValue() == state && state != State.UP;
+      if (!isDatedLater && !isRepeat) {
+        // No verdict reaches back beyond the one before, even if a wall clock is behind.
+        long earliestMillis = last == null ? Long.MIN_VALUE : last.getKey();
+        long sinceMillis = step.sinceMillis() == 0 ? step.atMillis() : step.sinceMillis();
+        if (last != null && step.knownUntilMillis() != 0) {
+          states.put(
+              Math.max(earliestMillis, Math.min(step.knownUntilMillis(), sinceMillis)),
+              State.UNKNOWN);
         }
+        states.put(Math.max(earliestMillis, sinceMillis), state);
       }
-      if (i < changes.size()) {
-        clients.add(changes.get(i).from, -1);
-        clients.add(changes.get(i).to, 1);
-      }
-      atMillis = endMillis;
     }
-    long up = millis.of(State.UP);
-    long down = millis.of(State.DOWN);
-    long left = millis.of(State.LEFT);
-    Double share = up + down == 0 ? null : (Double) ((double) up / (up + down));
-    return new Shares(up, down, left, toMillis - fromMillis - up - down - left, outages, share);
+    return states;
   }
 
-  private static State stateOf(Counts clients, int upMin) {
-    long up = clients.of(State.UP);
-    if (up >= upMin) {
-      return State.UP;
-    } else if (up + clients.of(State.UNKNOWN) >= upMin) {
-      return State.UNKNOWN;
-    } else if (up + clients.of(State.DOWN) > 0) {
-      return State.DOWN;
+  /** Adds up the time of one client or group. */
+  private static final class Sum {
+    final List<Counts> parts;
+    final List<Downtime> downtimes = new ArrayList<>();
+    private final Counts millis = new Counts();
+    private final UnknownTimes unknown;
+    private final long fromMillis;
+    private final long toMillis;
+    private boolean isDown;
+
+    Sum(UnknownTimes unknown, long fromMillis, long toMillis, int partCount) {
+      this.unknown = unknown;
+      this.fromMillis = fromMillis;
+      this.toMillis = toMillis;
+      parts = Stream.generate(Counts::new).limit(partCount).toList();
     }
-    return clients.of(State.LEFT) > 0 ? State.LEFT : State.UNKNOWN;
+
+    Shares of(List<Change> changes, NavigableMap<Long, Integer> minimums) {
+      Counts clients = new Counts();
+      long atMillis = fromMillis;
+      for (int i = 0; i <= changes.size(); i++) {
+        long endMillis = i == changes.size() ? toMillis : changes.get(i).atMillis;
+        var minimum = minimums.floorEntry(atMillis);
+        add(stateOf(clients, minimum == null ? 0 : minimum.getValue()), atMillis, endMillis);
+        if (i < changes.size()) {
+          clients.add(changes.get(i).from, -1);
+          clients.add(changes.get(i).to, 1);
+        }
+        atMillis = endMillis;
+      }
+      long up = millis.of(State.UP);
+      long down = millis.of(State.DOWN);
+      return new Shares(
+          up,
+          down,
+          millis.of(State.LEFT),
+          unknownBefore(toMillis),
+          (int) downtimes.stream().filter(Downtime::isOutage).count(),
+          up + down == 0 ? null : (Double) ((double) up / (up + down)));
+    }
+
+    private long unknownBefore(long atMillis) {
+      return atMillis
+          - fromMillis
+          - millis.of(State.UP)
+          - millis.of(State.DOWN)
+          - millis.of(State.LEFT);
+    }
+
+    private void add(State state, long beginMillis, long endMillis) {
+      long knownMillis = unknown.knownMillis(beginMillis, endMillis);
+      if (knownMillis == 0 || state == State.UNKNOWN) {
+        return;
+      }
+      State counted = state == State.FAILED ? State.DOWN : state;
+      if (counted == State.DOWN) {
+        long firstMillis = unknown.firstKnown(beginMillis);
+        Downtime before =
+            isDown
+                ? downtimes.remove(downtimes.size() - 1)
+                : new Downtime(firstMillis, 0, 0, false, unknownBefore(firstMillis));
+        downtimes.add(
+            new Downtime(
+                before.fromMillis,
+                unknown.lastKnown(endMillis),
+                before.downMillis + knownMillis,
+                before.isOutage || state == State.DOWN,
+                before.unknownBeforeMillis));
+      }
+      isDown = counted == State.DOWN;
+      millis.add(counted, knownMillis);
+      long lengthMillis = toMillis - fromMillis;
+      for (int part = (int) ((beginMillis - fromMillis) * parts.size() / lengthMillis);
+          part < parts.size();
+          part++) {
+        long partFromMillis = fromMillis + lengthMillis * part / parts.size();
+        long partToMillis = fromMillis + lengthMillis * (part + 1) / parts.size();
+        if (partFromMillis >= endMillis) {
+          break;
+        }
+        parts
+            .get(part)
+            .add(
+                counted,
+                unknown.knownMillis(
+                    Math.max(beginMillis, partFromMillis), Math.min(endMillis, partToMillis)));
+      }
+    }
+  }
+
+  /** A group below its minimum is down, however its members went. */
+  private static State stateOf(Counts clients, int minimum) {
+    long needed = Math.max(1, minimum);
+    long up = clients.of(State.UP);
+    long perhapsUp = up + clients.of(State.UNKNOWN);
+    if (up >= needed) {
+      return State.UP;
+    } else if (perhapsUp >= needed) {
+      return State.UNKNOWN;
+    } else if (perhapsUp + clients.of(State.FAILED) >= needed) {
+      return State.FAILED;
+    } else if (up + clients.of(State.FAILED) + clients.of(State.DOWN) > 0) {
+      return State.DOWN;
+    } else if (clients.of(State.LEFT) > 0) {
+      return minimum > 0 ? State.DOWN : State.LEFT;
+    }
+    return State.UNKNOWN;
   }
 
   @SuppressWarnings("EnumOrdinal") // Each of 200,000 verdicts passes here twice.

@@ -21,6 +21,12 @@ final class EventRows {
       if (event.basis().isViaBroker()) {
         details.put("broker", true);
       }
+      if (event.basis().knownUntilMillis() != 0) {
+        details.put("knownUntil", event.basis().knownUntilMillis());
+      }
+      if (event.basis().sinceMillis() != 0) {
+        details.put("since", event.basis().sinceMillis());
+      }
     }
     return new Row.Text(event.kind().word(), event.id(), event.to(), details.encode());
   }

@@ -47,6 +47,9 @@ public final class EventService {
   /** Slots, records and events need a few seconds to reach their owners. */
   private static final int SETTLE_TICKS = 5;
 
+  /** A correction casts doubt on all the time of the verdict that it replaces. */
+  private static final long DOUBTED_SINCE_MILLIS = 1;
+
   /** The shards of this node. */
   public interface Owners {
     /** Work for a shard's thread. */
@@ -300,7 +303,9 @@ public final class EventService {
                   reason,
                   client.phi(),
                   client.spec().incarnation())
-              .withBasis(new VerdictEvent.Basis(evidence, client.spec().terms().viaBroker())),
+              .withBasis(
+                  new VerdictEvent.Basis(
+                      evidence, client.spec().terms().viaBroker(), DOUBTED_SINCE_MILLIS, 0)),
           owner.isPartial(row));
     }
   }

@@ -91,8 +91,8 @@ public final class UnknownTimes {
     }
     return switch (String.valueOf(Details.<String>read(row, it -> it.getString("cause")))) {
       case "STALL", "IMPAIRED", "PARTITION", "CATCHING_UP" -> Claim.OUT;
-      // The devices behind the broker get the verdict UNKNOWN, and no other client is affected.
-      case "BROKER_AWAY" -> null;
+      // These clients get the verdict UNKNOWN, and no other is affected.
+      case "BROKER_AWAY", "NOT_PROBED" -> null;
       default -> Claim.HALF_BLIND;
     };
   }
@@ -138,6 +138,20 @@ public final class UnknownTimes {
   /** Returns how much of the time between two others lies outside the gaps. */
   long knownMillis(long fromMillis, long toMillis) {
     return toMillis - fromMillis - (unknownBefore(toMillis) - unknownBefore(fromMillis));
+  }
+
+  /** Returns the first time from this one on that is in no gap. */
+  long firstKnown(long millis) {
+    var found = byStart.floorEntry(millis);
+    Gap gap = found == null ? null : found.getValue().getValue();
+    return gap != null && millis < gap.to ? firstKnown(gap.to) : millis;
+  }
+
+  /** Returns the end of the last time before this one that is in no gap. */
+  long lastKnown(long millis) {
+    var found = byStart.lowerEntry(millis);
+    Gap gap = found == null ? null : found.getValue().getValue();
+    return gap != null && millis <= gap.to ? lastKnown(gap.from) : millis;
   }
 
   private long unknownBefore(long millis) {

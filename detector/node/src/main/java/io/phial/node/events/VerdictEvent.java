@@ -1,5 +1,7 @@
 package io.phial.node.events;
 
+import static io.phial.common.Nanos.MILLI;
+
 import io.phial.core.saved.Evidence;
 import io.phial.core.shard.VerdictChange;
 import io.phial.membership.gossip.PeerEvent;
@@ -31,8 +33,25 @@ public record VerdictEvent(
     long incarnation,
     @Nullable EventOrigin origin,
     @Nullable Basis basis) {
-  /** The evidence for a client's verdict, and whether it comes through the MQTT broker. */
-  public record Basis(Evidence evidence, boolean isViaBroker) {}
+  /**
+   * The evidence for a client's verdict, and whether it comes through the MQTT broker.
+   *
+   * @param knownUntilMillis the previous verdict is known to have held only until then; or 0
+   * @param sinceMillis when the outage began that this verdict tells of; or 0
+   */
+  public record Basis(
+      Evidence evidence, boolean isViaBroker, long knownUntilMillis, long sinceMillis) {
+    /** Returns the basis of a change that is published at this time. */
+    public static Basis of(VerdictChange change, boolean isViaBroker, long atEpochMillis) {
+      long sinceMillis = atEpochMillis - (change.atNanos() - change.onset().sinceNanos()) / MILLI;
+      long unknownMillis = (change.onset().sinceNanos() - change.onset().knownUntilNanos()) / MILLI;
+      return new Basis(
+          change.evidence(),
+          isViaBroker,
+          unknownMillis > 0 ? sinceMillis - unknownMillis : 0,
+          change.onset().knownUntilNanos() == change.atNanos() ? 0 : sinceMillis);
+    }
+  }
 
   /** The previous verdict of a new subject. */
   public static final String UNKNOWN = "UNKNOWN";

@@ -2,6 +2,7 @@ package io.phial.node.expect;
 
 import io.phial.common.Nanos;
 import io.phial.core.memory.Row;
+import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.NotKeptException;
 import io.vertx.core.Future;
@@ -11,9 +12,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Runs operators' changes: it reads the other nodes, writes facts, and waits for the disks. */
 public final class Changes {
+  /** The kind of their rows in the history. */
+  public static final String KIND = "change";
+
+  private static final String MINIMUM_BEFORE = "minBefore";
   private static final int WAITING_MAX = 256;
   private static final int WAITING_PER_RIGHT_MAX = 8;
 
@@ -53,7 +59,18 @@ public final class Changes {
   /** Adds an operator's change to the history. The subject is empty if it concerns the cluster. */
   public static Row record(Memory memory, String subject, String text, String author) {
     String details = JsonObject.of("text", text).encode();
-    return memory.append(new Row.Text("change", subject, "", details, author));
+    return memory.append(new Row.Text(KIND, subject, "", details, author));
+  }
+
+  /** As above, for a change of an expectation. The availability needs a group's past minimums. */
+  static Row record(Memory memory, String subject, String text, String author, int minimumBefore) {
+    String details = JsonObject.of("text", text, MINIMUM_BEFORE, minimumBefore).encode();
+    return memory.append(new Row.Text(KIND, subject, "", details, author));
+  }
+
+  /** Returns the minimum that a change has replaced: 0 for none, and null if it does not say. */
+  public static @Nullable Integer minimumBefore(Row change) {
+    return Details.read(change, details -> details.getInteger(MINIMUM_BEFORE));
   }
 
   /**

@@ -346,7 +346,9 @@ public final class Expectations {
           if (isNews) {
             String text =
                 "expects " + next.describe() + (hasNewSecret ? " with a new ping URL" : "");
-            rows.add(Changes.record(memory, next.scope(), text, author.name()));
+            rows.add(
+                Changes.record(
+                    memory, next.scope(), text, author.name(), before == null ? 0 : before.min()));
           }
           onRows(rows);
           return new Stored(next, hasNewSecret, isNews);
@@ -442,7 +444,8 @@ public final class Expectations {
           rows.addAll(memory.remove(EXPECTATION, subject, author.name()));
           if (known != null) {
             rows.add(
-                Changes.record(memory, known.scope(), "forgets " + known.text(), author.name()));
+                Changes.record(
+                    memory, known.scope(), "forgets " + known.text(), author.name(), known.min()));
           }
           onRows(rows);
           return known != null;

@@ -20,9 +20,9 @@ public final class ExpectedClients {
   /** Each telling covers all expectations. With more than this, changes wait for the next tick. */
   private static final int TOLD_AT_ONCE_MAX = 200;
 
-  private record Share(Set<String> ids, Map<String, Schedule> schedules) {
+  private record Share(Set<String> ids, Map<String, Schedule> schedules, Set<String> probed) {
     Share() {
-      this(new HashSet<>(), new HashMap<>());
+      this(new HashSet<>(), new HashMap<>(), new HashSet<>());
     }
   }
 
@@ -70,6 +70,7 @@ public final class ExpectedClients {
           .accept(
               (owner, health, now) -> {
                 health.expect(all);
+                owner.shard().probed().expect(own.probed);
                 owner.expect(own.ids, own.schedules, all.withinNanos(), now);
               });
     }
@@ -85,6 +86,8 @@ public final class ExpectedClients {
         share.ids.add(one.id());
         if (one.schedule() != null) {
           share.schedules.put(one.id(), one.schedule());
+        } else if (one.probe() != null) {
+          share.probed.add(one.id());
         }
       }
     }

@@ -15,6 +15,7 @@ import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.SavedChecks;
 import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
@@ -22,6 +23,7 @@ import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.events.FailedCheckRows;
 import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.logging.RateLimitedLog;
@@ -135,7 +137,7 @@ final class ShardHost implements Owner.Actions {
     Objects.requireNonNull(published.get(change.to())).increment();
     loop.health().onVerdict(change, incarnation, nowNanos);
     boolean isViaBroker = row != Shard.NONE && loop.shard().spec(row).terms().viaBroker();
-    return event.withBasis(new VerdictEvent.Basis(change.evidence(), isViaBroker));
+    return event.withBasis(VerdictEvent.Basis.of(change, isViaBroker, atEpochMillis));
   }
 
   @Override
@@ -311,6 +313,11 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void onFailedCheck(String id, long nowNanos) {
     loop.health().onFailedCheck(id, nowNanos);
+  }
+
+  @Override
+  public void publishFailedChecks(String id, SavedChecks checks) {
+    FailedCheckRows.append(outputs.store().memory(), id, checks);
   }
 
   @Override

@@ -699,7 +699,7 @@ paths:
           schema:
             type: array
             maxItems: 7
-            items: {type: string, enum: [client, run, alert, notice, change, node, phial]}
+            items: {type: string, enum: [client, run, checks, alert, notice, change, node, phial]}
         - name: state
           in: query
           description: Only entries in this state, such as `failed` for runs.
@@ -759,8 +759,10 @@ paths:
           schema: *count
         - name: min
           in: query
-          description: The group is up while at least this many of its clients are.
-          schema: {type: integer, minimum: 1, maximum: 10000, default: 1}
+          description: >-
+            The group is down while fewer of its clients are up, also after goodbyes. By default, that is the minimum
+            that was declared for the prefix at each time. Without one, the group is up while any client is.
+          schema: {type: integer, minimum: 1, maximum: 10000}
         - name: parts
           in: query
           description: Also add up each of this many equal parts of the time, for a bar.

@@ -89,7 +89,7 @@ Client:
       description: Explains the verdict. A DEAD or LEFT client keeps the reason that decided it.
     health:
       type: string
-      enum: [WELL, LEFT, UNCERTAIN, STARTING, AWAY, MACHINE_SILENT, DEAD, CHECKS_FAIL, NEVER_STARTED, RESTARTING, CRASHED_AGAIN, STAYS_AWAY, RUN_FAILED, RUN_MISSED]
+      enum: [WELL, LEFT, UNCERTAIN, UNSTEADY, STARTING, AWAY, MACHINE_SILENT, DEAD, CHECKS_FAIL, NEVER_STARTED, KEEPS_FAILING, RESTARTING, CRASHED_AGAIN, STAYS_AWAY, RUN_FAILED, RUN_MISSED]
       description: How it is doing, and why. Groups and alerts follow this.
     failing: {type: boolean, description: 'Its health is worth an alert, as for an ALIVE client that keeps restarting.'}
     phi: {type: number, description: The suspicion. It grows with the silence.}
@@ -194,9 +194,9 @@ HistoryEntry:
     at: {$ref: '#/Time', description: 'When it happened. With `since`, when it ended.'}
     kind:
       type: string
-      enum: [client, run, alert, notice, change, node, phial]
+      enum: [client, run, checks, alert, notice, change, node, phial]
       description: >-
-        A verdict about a client, a job's run, an alert, who was told of it or muted it, an operator's change, a verdict about a
+        A verdict about a client, a job's run, many failed checks, an alert, who was told of it or muted it, an operator's change, a verdict about a
         node, or what a node says about itself.
     subject: {type: string, description: The id or prefix that it is about. Empty for the whole cluster.}
     state:
@@ -214,7 +214,10 @@ HistoryEntry:
     log: {type: string, description: What the run sent. Binary data is Base64 with the prefix `base64:`.}
     caller: {type: string, description: The address that reported the run.}
     author: {type: string, description: The operator who made the change or the mute.}
-    since: {$ref: '#/Time', description: 'When the alert, the process, the blind time or the loss began.'}
+    since: {$ref: '#/Time', description: 'When the outage, the failed checks, the incident, the process, the blind time or the loss began.'}
+    downMs: {type: integer, format: int64, description: 'For a closed alert, as in `Alert`.'}
+    outages: {type: integer, description: 'For a closed alert, as in `Alert`.'}
+    unknownMs: {type: integer, format: int64, description: 'For a closed alert, as in `Alert`.'}
     episode: {type: string, description: The same in all entries about one alert.}
     alertKind: {type: string, description: 'As `kind` in `Alert`.'}
     receiver: {type: string, description: The name of the receiver that was told.}
@@ -392,7 +395,7 @@ Alert:
   description: One open alert. Unknown texts are empty.
   type: object
   required: [key, kind, subject, group, count, examples, members, warning, reason, details, zone, machine, openedAt, closesAt, mutedUntil,
-    mutedBy, episode, since, recoveredAt, description, runbook]
+    mutedBy, episode, since, recoveredAt, downMs, outages, unknownMs, description, runbook]
   properties:
     key: {type: string, description: Stays the same while the alert is open.}
     kind:
@@ -420,11 +423,17 @@ Alert:
       description: When its mute ends, in Unix milliseconds. Null if it is not muted.
     mutedBy: {type: string, description: Who set that mute.}
     episode: {type: string, description: Names its entries in the history.}
-    since: {$ref: '#/Time', description: When its subject was first found failing.}
+    since: {$ref: '#/Time', description: 'When its subject first went down, or else was first found failing.'}
     recoveredAt:
       type: [integer, 'null']
       format: int64
       description: Since when its subject is well again, in Unix milliseconds. Null until then.
+    downMs:
+      type: [integer, 'null']
+      format: int64
+      description: How much of the time from `since` to `recoveredAt` a client or group was down, as in `Availability`. Null until it has recovered.
+    outages: {type: [integer, 'null'], description: How many outages it had in that time.}
+    unknownMs: {type: [integer, 'null'], format: int64, description: How much of that time is unknown.}
     description: {type: string, description: That of its expectation.}
     runbook: {type: string, description: That of its expectation.}
 

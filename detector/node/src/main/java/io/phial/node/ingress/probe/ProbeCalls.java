@@ -26,7 +26,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /** Calls targets, each time on a new connection, to see that they still accept one. */
-final class ProbeCalls {
+public final class ProbeCalls {
   private static final long STAY_OPEN_MILLIS_MAX = 250;
   private static final int REDIRECTS_MAX = 10;
   private static final int SEARCHED_BYTES_MAX = 1 << 20;
@@ -36,6 +36,26 @@ final class ProbeCalls {
   private final OutboundHttp http;
   private final NetClient tcp;
   private final HealthClient grpc;
+
+  public ProbeCalls(Vertx vertx, boolean allowsLinkLocal) {
+    this(vertx, 8192, allowsLinkLocal);
+  }
+
+  public Future<io.phial.core.report.ProbeResult> call(ProbeTarget t, LongConsumer c) {
+    return call0(t, c)
+        .map(io.phial.core.report.ProbeResult.PASSED)
+        .otherwise(
+            e ->
+                new io.phial.core.report.ProbeResult(
+                    io.phial.membership.net.ConnectFailures.isRefused(e)
+                        ? io.phial.core.report.ProbeResult.Outcome.PORT_CLOSED
+                        : cause(t, e).contains("nreachable")
+                            ? io.phial.core.report.ProbeResult.Outcome.NOT_MADE
+                            : Outbound.isTimeout(e)
+                                ? io.phial.core.report.ProbeResult.Outcome.NO_ANSWER
+                                : io.phial.core.report.ProbeResult.Outcome.BAD_ANSWER,
+                    cause(t, e)));
+  }
 
   /** Creates clients that give up connecting after this time. */
   ProbeCalls(Vertx vertx, int connectMillis, boolean allowsLinkLocal) {
@@ -55,7 +75,7 @@ final class ProbeCalls {
    *
    * @param onCertificate gets the end of each certificate that it meets, in Unix milliseconds
    */
-  Future<Void> call(ProbeTarget target, LongConsumer onCertificate) {
+  Future<Void> call0(ProbeTarget target, LongConsumer onCertificate) {
     long millis = target.timeout().toMillis();
     Url url = target.url();
     Future<Void> answer =

@@ -1,0 +1,18 @@
+package io.phial.core.alert;
+
+/**
+ * What the subject of an alert has been through, as the availability has it. Immutable.
+ *
+ * @param fromMillis when it first went down
+ * @param toMillis when it was last down
+ * @param downMillis how much of that time it was down
+ * @param outages how many outages it had. Failed checks that led to no DEAD are none.
+ * @param unknownMillis how much of that time nobody knows about
+ */
+public record Incident(
+    long fromMillis, long toMillis, long downMillis, int outages, long unknownMillis) {
+  /** Returns a copy for a clock that is ahead by this much. */
+  public Incident plus(long millis) {
+    return new Incident(fromMillis + millis, toMillis + millis, downMillis, outages, unknownMillis);
+  }
+}

@@ -1,0 +1,77 @@
+package io.phial.core.saved;
+
+import static io.phial.common.WirePrimitives.readNumber;
+import static io.phial.common.WirePrimitives.writeNumber;
+
+import io.phial.common.MalformedFrameException;
+import io.phial.common.WirePrimitives;
+import io.phial.protocol.BeatCodec;
+import io.phial.protocol.CheckResults;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the state of a service keeps of its checks, while one has failed lately. Times are Unix
+ * milliseconds. Immutable.
+ *
+ * @param atMillis when the latest of the results began
+ * @param failingSinceMillis when the first of the present failures in a row began
+ * @param unlistedMillis when the failed checks began that the history does not have yet. They count
+ *     against the availability all the same.
+ */
+public record SavedChecks(
+    CheckResults results,
+    long atMillis,
+    long failingSinceMillis,
+    boolean keepsFailing,
+    List<Long> unlistedMillis) {
+  /** A longer cause is cut. */
+  public static final int CAUSE_CHARS_MAX = 200;
+
+  /** The history gets one row for this many failed checks. */
+  public static final int UNLISTED_MAX = 64;
+
+  /** It gets fewer once the first of them is this old, so no row covers a longer time. */
+  public static final long UNLISTED_MILLIS_MAX = 3_600_000;
+
+  static final int BYTES_MAX = 64 + 3 * CAUSE_CHARS_MAX + 10 * UNLISTED_MAX;
+
+  /** Encodes the parts in their order. Null takes no bytes. */
+  static byte[] encode(@Nullable SavedChecks checks) {
+    if (checks == null) {
+      return ClientRecord.NO_LOG;
+    }
+    ByteBuffer out = ByteBuffer.allocate(BYTES_MAX);
+    writeNumber(checks.results.count(), out);
+    writeNumber(checks.results.periodMillis(), out.putLong(checks.results.failed()));
+    WirePrimitives.writeString(checks.results.cause(), out);
+    out.putLong(checks.atMillis).putLong(checks.failingSinceMillis);
+    out.put((byte) (checks.keepsFailing ? 1 : 0));
+    checks.unlistedMillis.forEach(millis -> writeNumber(Math.max(0, millis), out));
+    return Arrays.copyOf(out.array(), out.position());
+  }
+
+  static @Nullable SavedChecks read(ByteBuffer in) throws MalformedFrameException {
+    if (!in.hasRemaining()) {
+      return null;
+    }
+    var results =
+        new CheckResults(
+            readNumber(in, Long.MAX_VALUE),
+            in.getLong(),
+            (int) readNumber(in, BeatCodec.SILENCE_MILLIS_MAX),
+            WirePrimitives.readString(in));
+    long atMillis = in.getLong();
+    long failingSinceMillis = in.getLong();
+    boolean keepsFailing = in.get() != 0;
+    List<Long> unlisted = new ArrayList<>();
+    while (in.hasRemaining()) {
+      unlisted.add(readNumber(in, Long.MAX_VALUE));
+    }
+    PastVerdictCodec.atMost("failed checks", unlisted.size(), UNLISTED_MAX);
+    return new SavedChecks(results, atMillis, failingSinceMillis, keepsFailing, unlisted);
+  }
+}

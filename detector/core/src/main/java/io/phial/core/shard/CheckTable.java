@@ -1,0 +1,230 @@
+package io.phial.core.shard;
+
+import static io.phial.common.Nanos.MILLI;
+
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.SavedChecks;
+import io.phial.protocol.CheckResults;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The checks of those of a shard's services that have failed one lately. Use it only on the shard's
+ * thread.
+ *
+ * <p>Each failed check counts against the availability. It is first saved with the state of its
+ * service, and later moves into one row of the history with many others.
+ */
+public final class CheckTable {
+  /** Bounds the work of one {@link #sweep}, and the states that it has saved. */
+  private static final int SWEPT_MAX = 500;
+
+  private static final class Entry {
+    final CheckWindow window;
+
+    /** The count of the last results that were reported. The window may have guessed ahead. */
+    long count;
+
+    long incarnation;
+    List<Long> unlistedMillis = new ArrayList<>();
+
+    Entry(CheckWindow window, long incarnation) {
+      this.window = window;
+      this.count = window.results().count();
+      this.incarnation = incarnation;
+    }
+  }
+
+  private final ClientTable clients;
+  private final ShardClock clock;
+  private final VerdictSink sink;
+  private final Map<String, Entry> byId = new HashMap<>();
+  private final Set<String> unsaved = new LinkedHashSet<>();
+  private final ArrayDeque<String> toSweep = new ArrayDeque<>();
+
+  CheckTable(ClientTable clients, ShardClock clock, VerdictSink sink) {
+    this.clients = clients;
+    this.clock = clock;
+    this.sink = sink;
+  }
+
+  /** Returns a service's window, or null if none of its last checks has failed. */
+  public @Nullable CheckWindow of(int row) {
+    Entry entry = entry(row);
+    return entry == null || entry.window.results().failed() == 0 ? null : entry.window;
+  }
+
+  /** Returns the ids of the services that keep failing. */
+  public Stream<String> keepFailing() {
+    return byId.entrySet().stream()
+        .filter(one -> one.getValue().window.keepsFailing())
+        .map(Map.Entry::getKey);
+  }
+
+  private @Nullable Entry entry(int row) {
+    return byId.isEmpty() ? null : byId.get(clients.id(row));
+  }
+
+  /** Adds the result of one probe, whose call began at an instant. An empty problem is a pass. */
+  void add(int row, String problem, long atNanos) {
+    Entry entry = entry(row);
+    if (entry != null || !problem.isEmpty()) {
+      int periodMillis = (int) (clients.intervalNanos(row) / MILLI);
+      CheckResults known = entry == null ? CheckResults.none(1) : entry.window.results();
+      var before = new CheckResults(known.count(), known.failed(), periodMillis, known.cause());
+      update(row, before.after(cut(problem)), 1, atNanos);
+    }
+  }
+
+  /** Takes the results that a service has reported itself, unless they are old. */
+  void put(int row, CheckResults told, long atNanos) {
+    Entry entry = entry(row);
+    boolean isNext = entry != null && entry.incarnation == clients.incarnation(row);
+    long added = told.count() - (entry != null && isNext ? entry.count : 0);
+    if (added > 0 && (entry != null || told.failed() != 0)) {
+      var results =
+          new CheckResults(told.count(), told.failed(), told.periodMillis(), cut(told.cause()));
+      update(row, results, (int) Math.min(added, Long.SIZE), atNanos);
+    }
+  }
+
+  private static String cut(String cause) {
+    return cause.substring(0, Math.min(cause.length(), SavedChecks.CAUSE_CHARS_MAX));
+  }
+
+  private void update(int row, CheckResults results, int added, long atNanos) {
+    String id = clients.id(row);
+    Entry entry =
+        byId.computeIfAbsent(
+            id, first -> new Entry(new CheckWindow(CheckResults.none(1), atNanos, 0, false), 0));
+    boolean wasFailing = entry.window.isFailing();
+    boolean keptFailing = entry.window.keepsFailing();
+    entry.window.update(results, atNanos);
+    entry.count = results.count();
+    entry.incarnation = clients.incarnation(row);
+    if (wasFailing != entry.window.isFailing() || keptFailing != entry.window.keepsFailing()) {
+      unsaved.add(id);
+    }
+    // While it is DEAD, all time counts against it anyway.
+    for (int age = added - 1; age >= 0 && !isOver(row); age--) {
+      if ((results.failed() >>> age & 1) != 0) {
+        long millis = clock.epochMillisAt(atNanos) - (long) age * results.periodMillis();
+        listIfDue(id, entry, millis);
+        entry.unlistedMillis.add(millis);
+        unsaved.add(id);
+      }
+    }
+  }
+
+  private boolean isOver(int row) {
+    return RowFlags.verdict(clients.records().flags(row)).isOver();
+  }
+
+  /** Lists the failed checks of a service that is DEAD or LEFT from an instant on. */
+  void onEnd(int row, long sinceNanos) {
+    Entry entry = entry(row);
+    if (entry != null) {
+      long halfMillis = entry.window.results().periodMillis() / 2;
+      long sinceMillis = clock.epochMillisAt(sinceNanos) - halfMillis;
+      entry.unlistedMillis.removeIf(millis -> millis > sinceMillis);
+      list(clients.id(row), entry);
+    }
+  }
+
+  private void listIfDue(String id, Entry entry, long nowMillis) {
+    List<Long> unlisted = entry.unlistedMillis;
+    if (unlisted.size() >= SavedChecks.UNLISTED_MAX
+        || (!unlisted.isEmpty()
+            && Math.abs(nowMillis - unlisted.get(0)) >= SavedChecks.UNLISTED_MILLIS_MAX)) {
+      list(id, entry);
+    }
+  }
+
+  private void list(String id, Entry entry) {
+    if (!entry.unlistedMillis.isEmpty()) {
+      sink.onFailedChecks(id, saved(entry));
+      entry.unlistedMillis = new ArrayList<>();
+      unsaved.add(id);
+    }
+  }
+
+  /** Looks after some services, and adds the ids of some whose states must be saved. */
+  public void sweep(Collection<String> toSave) {
+    if (toSweep.isEmpty()) {
+      toSweep.addAll(byId.keySet());
+    }
+    for (int i = 0; i < SWEPT_MAX && !toSweep.isEmpty(); i++) {
+      sweep(toSweep.remove());
+    }
+    List<String> first = unsaved.stream().limit(SWEPT_MAX).toList();
+    first.forEach(unsaved::remove);
+    toSave.addAll(first);
+  }
+
+  private void sweep(String id) {
+    Entry entry = byId.get(id);
+    if (entry == null) {
+      return;
+    }
+    int row = clients.rowOf(id);
+    if (clients.lastArrivalNanos(row) - clock.nowNanos() <= 0 && !clients.isProbed(row)) {
+      entry.window.onBeat(clients.lastArrivalNanos(row));
+    }
+    listIfDue(id, entry, clock.epochMillisAt(clock.nowNanos()));
+    if (entry.window.results().failed() == 0 && entry.unlistedMillis.isEmpty()) {
+      byId.remove(id);
+    }
+  }
+
+  /** Adds the ids of all services whose states must be saved. */
+  public void takeUnsaved(Collection<String> toSave) {
+    toSave.addAll(unsaved);
+    unsaved.clear();
+  }
+
+  @Nullable SavedChecks saved(int row) {
+    Entry entry = entry(row);
+    return entry == null ? null : saved(entry);
+  }
+
+  private SavedChecks saved(Entry entry) {
+    CheckResults results = entry.window.results();
+    return new SavedChecks(
+        new CheckResults(entry.count, results.failed(), results.periodMillis(), results.cause()),
+        clock.epochMillisAt(entry.window.atNanos()),
+        entry.window.isFailing() ? clock.epochMillisAt(entry.window.failingSinceNanos()) : 0,
+        entry.window.keepsFailing(),
+        List.copyOf(entry.unlistedMillis));
+  }
+
+  /** Goes on from a saved state. Call it once the row has its last beat. */
+  void restore(int row, SavedChecks saved, long nowEpochMillis) {
+    var window =
+        new CheckWindow(
+            saved.results(),
+            clock.nowNanos() - ClientRecord.nanosSince(saved.atMillis(), nowEpochMillis),
+            clock.nowNanos() - ClientRecord.nanosSince(saved.failingSinceMillis(), nowEpochMillis),
+            saved.keepsFailing());
+    Entry entry = new Entry(window, clients.incarnation(row));
+    entry.unlistedMillis.addAll(saved.unlistedMillis());
+    if (!window.isFailing() && clients.lastArrivalNanos(row) - clock.nowNanos() <= 0) {
+      window.onBeat(clients.lastArrivalNanos(row));
+    }
+    byId.put(clients.id(row), entry);
+  }
+
+  void remove(int row) {
+    if (!byId.isEmpty()) {
+      byId.remove(clients.id(row));
+      unsaved.remove(clients.id(row));
+    }
+  }
+}

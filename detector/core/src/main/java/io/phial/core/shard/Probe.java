@@ -1,0 +1,21 @@
+package io.phial.core.shard;
+
+/** Marks a service that Phial probes, and says whether it can at present. */
+final class Probe {
+  /** Why there is no result of late; empty if there is one. */
+  String trouble = "";
+
+  /** When the trouble began. Valid while there is any. */
+  long blindSinceNanos;
+
+  /** When the last trouble ended, or long ago. */
+  long blindUntilNanos;
+
+  Probe(long nowNanos) {
+    blindUntilNanos = nowNanos - Long.MAX_VALUE / 4;
+  }
+
+  boolean isBlind() {
+    return !trouble.isEmpty();
+  }
+}

@@ -1,0 +1,147 @@
+package io.phial.core.shard;
+
+import io.phial.Verdict;
+import io.phial.core.report.ProbeResult;
+import io.phial.core.saved.Evidence;
+import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.SpecBounds;
+import io.phial.phi.PhiModel;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Judges the services that Phial probes. Only their results count: a pass makes one ALIVE, and
+ * enough failures in a row make it DEAD. Phial keeps their interval itself, so phi learns nothing
+ * from them, and their silence is blind time. Use it only on the shard's thread.
+ */
+public final class ProbedClients {
+  private final ShardClock clock;
+  private final ClientTable clients;
+  private final ClientJudge judge;
+  private final BeatHandler beats;
+  private final RegistrationHandler registrations;
+  private Set<String> expected = Set.of();
+
+  /** A result may come before its expectation, or after the end of that. */
+  private final Set<String> marked = new HashSet<>();
+
+  ProbedClients(
+      ShardClock clock,
+      ClientTable clients,
+      ClientJudge judge,
+      BeatHandler beats,
+      RegistrationHandler registrations) {
+    this.clock = clock;
+    this.clients = clients;
+    this.judge = judge;
+    this.beats = beats;
+    this.registrations = registrations;
+  }
+
+  /** Sets the ids that have a probe, on whichever node. Call about once a second. */
+  public void expect(Set<String> ids) {
+    expected = ids;
+    marked.addAll(ids);
+    marked.forEach(id -> mark(clients.rowOf(id), ids.contains(id)));
+    marked.retainAll(ids);
+  }
+
+  /** Returns whether an operator has given this id a probe. */
+  public boolean isExpected(String id) {
+    return expected.contains(id);
+  }
+
+  /** Returns whether results alone judge a listed client. */
+  public boolean contains(int row) {
+    return clients.isProbed(row);
+  }
+
+  private void mark(int row, boolean isProbed) {
+    if (row != ClientTable.NONE && clients.isProbed(row) != (isProbed && !judge.isJob(row))) {
+      clients.probe(row, clients.isProbed(row) ? null : new Probe(clock.nowNanos()));
+      if (!judge.verdict(row).isOver()) {
+        judge.arm(row);
+      }
+    }
+  }
+
+  /**
+   * Applies the result of a probe, and lists its client if that is new and the shard has room.
+   *
+   * @param failures how many failures in a row make the client DEAD
+   * @param beganNanos when the call began
+   * @return whether the client is new, or has been declared anew
+   * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
+   */
+  public boolean onResult(
+      ClientSpec spec, ProbeResult result, int failures, long beganNanos, long nowNanos) {
+    SpecBounds.check(spec);
+    clock.input(nowNanos);
+    int known = clients.rowOf(spec.id());
+    boolean isNew = known == ClientTable.NONE || judge.verdict(known) == Verdict.LEFT;
+    boolean isChanged = isNew || !spec.equals(clients.spec(known, clients.intervalNanos(known)));
+    int row = isChanged ? registrations.declare(spec) : known;
+    if (row == ClientTable.NONE) {
+      return false;
+    }
+    marked.add(spec.id());
+    mark(row, true);
+    boolean isUnproven = isNew || judge.probes().neverAnswered(row);
+    boolean isMade = result.outcome() != ProbeResult.Outcome.NOT_MADE;
+    if (isMade) {
+      judge.checks().add(row, result.cause(), beganNanos);
+      judge.endAbsence(row);
+      if (result.outcome() == ProbeResult.Outcome.PASSED) {
+        beats.observe(row, false);
+        beats.count(row);
+      }
+      PhiModel.onQueued(clients.records().page(row), clients.records().at(row), nowNanos);
+    }
+    if (result.outcome() == ProbeResult.Outcome.PASSED) {
+      judge.probes().remove(row);
+      onPassed(row, isUnproven);
+      return isChanged;
+    } else if (isUnproven) {
+      judge.probes().put(row, ProbeFailures.RESTORED, true);
+    }
+    if (judge.verdict(row) == Verdict.LEFT) {
+      judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "it is probed again");
+    }
+    if (isMade) {
+      onFailed(row, failures, beganNanos);
+    } else {
+      judge.onUnprobed(row, result.cause());
+    }
+    return isChanged;
+  }
+
+  private void onPassed(int row, boolean isFirst) {
+    if (judge.verdict(row) != Verdict.ALIVE) {
+      boolean isNew = isFirst || judge.isUnproven(row);
+      judge.change(
+          row,
+          Verdict.ALIVE,
+          isNew ? Evidence.REGISTERED : Evidence.BEAT,
+          isNew ? "passed its first check" : "passed a check (was " + judge.verdict(row) + ")");
+    }
+    Objects.requireNonNull(clients.probe(row)).trouble = "";
+    judge.arm(row);
+  }
+
+  private void onFailed(int row, int failures, long beganNanos) {
+    Probe probe = Objects.requireNonNull(clients.probe(row));
+    if (probe.isBlind()) {
+      probe.trouble = "";
+      probe.blindUntilNanos = beganNanos;
+    }
+    CheckWindow window = Objects.requireNonNull(judge.checks().of(row));
+    if (judge.verdict(row) == Verdict.DEAD) {
+      return;
+    } else if (window.results().failuresInARow() >= failures) {
+      judge.change(row, Verdict.DEAD, Evidence.REPORTED, window.results().describe());
+    } else {
+      judge.arm(row);
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.phial.node.alerts;
+
+import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable;
+import io.phial.core.alert.AlertTable.Row;
+import io.phial.core.alert.Incident;
+import io.phial.core.alert.Notifier;
+import io.vertx.core.Future;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Measures the incidents of the alerts in the history, so that an outage has the same length
+ * everywhere. No alert waits for that: without a result, it keeps its own estimate. Use it from one
+ * thread at a time.
+ */
+final class IncidentMeter {
+  private static final int PER_ROUND_MAX = 200;
+
+  /** Rows may reach this node late, so the measuring is repeated until the alert closes. */
+  private static final long REPEAT_MILLIS = 5_000;
+
+  /** What a node has last measured an alert for, and when. */
+  private record Attempt(long steadyAtMillis, long atMillis) {}
+
+  private final AlertEvaluator.Port port;
+  private final Map<Long, Attempt> attempts = new HashMap<>();
+  private final Queue<Consumer<AlertTable>> results = new ConcurrentLinkedQueue<>();
+  private Future<?> round = Future.succeededFuture();
+
+  IncidentMeter(AlertEvaluator.Port port) {
+    this.port = port;
+  }
+
+  /** Gives the table what has been measured since the last call. */
+  void apply(AlertTable table) {
+    for (var next = results.poll(); next != null; next = results.poll()) {
+      next.accept(table);
+    }
+  }
+
+  /** Begins to measure the alerts that have opened or recovered, one after the other. */
+  void measure(List<Row> rows, long nowMillis, long toEpochMillis) {
+    if (!round.isComplete()) {
+      return;
+    }
+    List<Row> open = rows.stream().filter(IncidentMeter::isMeasured).toList();
+    attempts
+        .keySet()
+        .retainAll(open.stream().map(IncidentMeter::episode).collect(Collectors.toSet()));
+    List<Row> due =
+        open.stream()
+            .filter(row -> isDue(row, nowMillis))
+            .sorted(Comparator.comparing(row -> row.incident() != null))
+            .limit(PER_ROUND_MAX)
+            .toList();
+    for (Row row : due) {
+      attempts.put(episode(row), new Attempt(row.steadyAtMillis(), nowMillis));
+      round =
+          round
+              .transform(
+                  done ->
+                      port.incident(
+                          row.alert(),
+                          row.beganAtMillis() + toEpochMillis,
+                          nowMillis + toEpochMillis))
+              .onSuccess(found -> found.ifPresent(it -> offer(row, it.plus(-toEpochMillis))));
+    }
+  }
+
+  private void offer(Row row, Incident incident) {
+    results.add(table -> table.onMeasured(row, incident));
+  }
+
+  private static boolean isMeasured(Row row) {
+    return row.isListed()
+        && (row.alert().kind() == Alert.Kind.CLIENT || row.alert().kind() == Alert.Kind.GROUP);
+  }
+
+  private static long episode(Row row) {
+    return Notifier.episode(row.alert());
+  }
+
+  private boolean isDue(Row row, long nowMillis) {
+    Attempt last = attempts.get(episode(row));
+    return last == null
+        || (row.steadyAtMillis() != 0
+            && (last.steadyAtMillis != row.steadyAtMillis()
+                || nowMillis - last.atMillis >= REPEAT_MILLIS));
+  }
+}

@@ -1,0 +1,43 @@
+package io.phial.node.disk;
+
+import io.phial.core.memory.Row;
+import io.phial.core.saved.SavedChecks;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What availability needs of the history. Times are Unix milliseconds. No method blocks. */
+public interface Past {
+  /** The kind of the rows with failed checks. The time of each is that of its last one. */
+  String CHECKS = "checks";
+
+  /**
+   * A client got a verdict. The clock gives the order.
+   *
+   * @param knownUntilMillis the previous verdict is known to have held only until then; or 0
+   * @param sinceMillis when the new state began; 0 if the row does not say
+   */
+  record Step(long atMillis, long clock, String verdict, long knownUntilMillis, long sinceMillis) {}
+
+  /**
+   * What has happened to one client.
+   *
+   * @param steps in order
+   * @param failedChecks rows of the kind {@link #CHECKS}
+   * @param unlisted what its present state has of its checks
+   */
+  record Timeline(List<Step> steps, List<Row> failedChecks, @Nullable SavedChecks unlisted) {}
+
+  /** Returns for each client at least what can have decided its states between two times. */
+  Future<Map<String, Timeline>> timelines(Subjects clients, long fromMillis, long toMillis);
+
+  /** Returns the newest rows of a kind between two times, newest first. */
+  Future<List<Row>> between(String kind, long fromMillis, long toMillis, int countMax);
+
+  /** Returns a subject's last rows of a kind, newest first. */
+  Future<List<Row>> latest(String kind, String subject, int count);
+
+  /** Returns the time before which rows may have been pruned, or 0. */
+  long keptSinceMillis();
+}

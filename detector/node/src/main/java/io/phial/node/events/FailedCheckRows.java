@@ -1,0 +1,67 @@
+package io.phial.node.events;
+
+import io.phial.core.memory.Lane;
+import io.phial.core.memory.Row;
+import io.phial.core.saved.SavedChecks;
+import io.phial.node.disk.Past;
+import io.phial.node.memory.Details;
+import io.phial.node.memory.Memory;
+import io.vertx.core.json.JsonObject;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/** Writes and reads the rows of the history that each hold many failed checks. */
+public final class FailedCheckRows {
+  private FailedCheckRows() {}
+
+  /** Adds the unlisted failed checks of a service to the history. There must be some. */
+  public static void append(Memory memory, String id, SavedChecks checks) {
+    List<Long> times = checks.unlistedMillis();
+    long firstMillis = Collections.min(times);
+    String reason =
+        (times.size() == 1
+                ? "failed a check: "
+                : "failed " + times.size() + " checks; last failure: ")
+            + checks.results().cause();
+    JsonObject details =
+        JsonObject.of("reason", reason, "since", firstMillis)
+            .put("intervalMs", checks.results().periodMillis())
+            .put("afterMs", times.stream().map(millis -> millis - firstMillis).toList());
+    memory.append(
+        Lane.HISTORY, new Row.Text(Past.CHECKS, id, "", details.encode()), Collections.max(times));
+  }
+
+  /**
+   * Returns the ends of the times that a client's failed checks cover, by their beginnings. So a
+   * check that a crash has left both in a row and in the state counts once.
+   */
+  static NavigableMap<Long, Long> stretches(Past.Timeline timeline) {
+    NavigableMap<Long, Long> checks = new TreeMap<>();
+    for (Row row : timeline.failedChecks()) {
+      var unused =
+          Details.read(
+              row,
+              details -> {
+                for (Object after : details.getJsonArray("afterMs")) {
+                  long millis = details.getLong("since") + ((Number) after).longValue();
+                  checks.put(millis, millis + details.getLong("intervalMs"));
+                }
+                return true;
+              });
+    }
+    SavedChecks rest = timeline.unlisted();
+    if (rest != null) {
+      rest.unlistedMillis().forEach(at -> checks.put(at, at + rest.results().periodMillis()));
+    }
+    NavigableMap<Long, Long> stretches = new TreeMap<>();
+    checks.forEach(
+        (from, to) -> {
+          var last = stretches.lastEntry();
+          stretches.merge(
+              last != null && last.getValue() >= from ? last.getKey() : from, to, Math::max);
+        });
+    return stretches;
+  }
+}
