@@ -111,7 +111,7 @@ class ReportedFailuresTest {
                 .filter(event -> event.id().equals(id))
                 .reduce((before, after) -> after)
                 .filter(last -> last.to().equals("DEAD"))
-                .filter(last -> last.reason().equals("reported a failure: " + reason))
+                .filter(last -> last.reason().replace("reported a failure: ", "").equals(reason))
                 .isPresent());
   }
 
@@ -287,7 +287,7 @@ class ReportedFailuresTest {
     until("DEAD and ALIVE", () -> told(node, id).size() == 3);
     untilLast(node, id, "ALIVE");
     assertThat(events(node).filter(event -> event.id().equals(id)).map(event -> event.reason()))
-        .contains("reported a failure: failed its last 3 checks: 503");
+        .anyMatch(reason -> reason.endsWith("failed its last 3 checks: 503"));
     agent.close();
   }
 

@@ -42,7 +42,10 @@ final class WitnessReports extends ReportRules {
 
   /** Results count only from the sender that speaks for the client. Its next ones repeat them. */
   Reply onChecks(Delivery delivery, Report.Checks checks, int row, long nowNanos) {
-    if (senders.isFromReplaced(delivery, row) || shard.verdict(row) == Verdict.LEFT) {
+    boolean mayBeReplayed = shard.isOvertaken(row, Senders.sequence(delivery));
+    if (mayBeReplayed
+        || senders.isFromReplaced(delivery, row)
+        || shard.verdict(row) == Verdict.LEFT) {
       return Status.OUTDATED;
     }
     shard.onChecks(row, checks.results(), delivery.readNanos(), nowNanos);

@@ -276,6 +276,12 @@ final class BeatHandler {
     return repeated;
   }
 
+  /** Implements {@link Shard#isOvertaken}. */
+  boolean isOvertaken(int row, int sequence) {
+    long counters = records.page(row)[records.at(row) + RowStorage.COUNTERS];
+    return sequence >= 0 && ahead(counters, sequence + 1 & SEQUENCE_MASK) < 0;
+  }
+
   /** Implements {@link Shard#isLost}. */
   boolean isLost(int row, int sequence) {
     Verdict verdict = judge.verdict(row);

@@ -264,6 +264,11 @@ public final class Shard {
     return beats.isLost(row, sequence);
   }
 
+  /** Returns whether a client has sent a later sequence number than this one. False for -1. */
+  public boolean isOvertaken(int row, int sequence) {
+    return beats.isOvertaken(row, sequence);
+  }
+
   /** Returns how many beats, goodbyes and announcements had a stale sequence number. */
   public long repeated() {
     return beats.repeated();

@@ -20,6 +20,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.shard.Shard;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +37,19 @@ class FailedChecksTest {
   private static Health healthIn(Shard shard) {
     var health = new ClientHealth(shard, id -> null, id -> new byte[0], dropped -> {});
     return health.of(shard.rowOf(ClusterFixture.ID), ClusterFixture.ID, 0);
+  }
+
+  @Test
+  void shouldIgnoreARecordingOfOldResults() {
+    int session = f.n3.register(ClusterFixture.udp(1));
+    var results = new CheckResults(64, 0x5555, 1_000, "503");
+    f.n3.beat(session, 1);
+    f.n3.beat(session, 2);
+
+    f.n3.send(new Report.Checks(new Sender.Datagram(session, 0, 1), results));
+    assertThat(healthIn(f.n1.owner.shard())).isNotEqualTo(Health.KEEPS_FAILING);
+    f.n3.send(new Report.Checks(new Sender.Datagram(session, 0, 2), results));
+    assertThat(healthIn(f.n1.owner.shard())).isEqualTo(Health.KEEPS_FAILING);
   }
 
   @Test
