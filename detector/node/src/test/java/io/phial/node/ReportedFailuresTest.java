@@ -277,13 +277,14 @@ class ReportedFailuresTest {
     results.accept("");
     untilLast(node, id, "ALIVE");
 
-    List.of("503", "503", "").forEach(results);
+    List.of("503", "503").forEach(results);
     until(
         "its health",
         () -> json(node, "/v1/clients/" + id).path("health").asText().equals("UNSTEADY"));
     assertThat(told(node, id)).hasSize(1);
 
-    List.of("503", "503", "503", "").forEach(results);
+    agent.beat();
+    List.of("", "503", "503", "503", "").forEach(results);
     until("DEAD and ALIVE", () -> told(node, id).size() == 3);
     untilLast(node, id, "ALIVE");
     assertThat(events(node).filter(event -> event.id().equals(id)).map(event -> event.reason()))
