@@ -124,7 +124,8 @@ class FrozenFormatsTest {
               7,
               8,
               0,
-              new byte[] {9}));
+              new byte[] {9},
+              null));
     }
     for (Evidence evidence : Evidence.values()) {
       var last = new PastVerdict(2, Verdict.DEAD, evidence, "x", 1);
@@ -146,7 +147,8 @@ class FrozenFormatsTest {
               0,
               -1,
               0,
-              new byte[0]));
+              new byte[0],
+              null));
     }
   }
 

@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AlertTableTest {
   private static final int STEADY_SECONDS = 300;
@@ -94,10 +96,72 @@ class AlertTableTest {
     listed.put("shop/web/0", Health.UNCERTAIN);
     pass(2 * STEADY_SECONDS);
     listed.put("shop/web/0", Health.WELL);
-    pass(STEADY_SECONDS);
+    pass(30);
     assertThat(open()).containsExactly(alert);
     pass(1);
     assertThat(open()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, 300", "200, 300", "400, 30"})
+  void shouldWaitLongerOnlyAfterARelapse(int wellSeconds, int waitSeconds) {
+    fail("web");
+    listed.put("web", Health.WELL);
+    pass(wellSeconds);
+    fail("web");
+    listed.put("web", Health.WELL);
+    table = new AlertTable(STEADY_SECONDS * 1_000L, false, table.rows());
+    pass(waitSeconds);
+    assertThat(open()).hasSize(1);
+    pass(1);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldBeginTheWaitAnewAfterAFailedCheck() {
+    fail("web");
+    listed.put("web", Health.WELL);
+    pass(25);
+    listed.put("web", Health.UNSTEADY);
+    pass(1);
+    listed.put("web", Health.WELL);
+    pass(30);
+    assertThat(open()).hasSize(1);
+    pass(1);
+    assertThat(open()).isEmpty();
+  }
+
+  @Test
+  void shouldKeepTheRecoveryOfAGroupWhileNodesAreLoading() {
+    var shortage = new Condition("group:web", Alert.Kind.GROUP, "web/", 1, "too few", 0);
+    conditions.add(shortage);
+    pass(5);
+    conditions.clear();
+    pass(1);
+    long recoveredMillis = nowMillis;
+    isPartial = true;
+    conditions.add(shortage);
+    pass(60);
+    isPartial = false;
+    conditions.clear();
+    pass(1);
+
+    assertThat(table.rows())
+        .map(AlertTable.Row::recoveredAtMillis)
+        .containsExactly(recoveredMillis);
+  }
+
+  @Test
+  void shouldTakeTheTimesThatTheHistoryShows() {
+    fail("web");
+    listed.put("web", Health.WELL);
+    pass(5);
+    var incident = new Incident(nowMillis - 20_000, nowMillis - 6_000, 14_000, 1, 0);
+    table.onMeasured(table.rows().get(0), incident);
+    pass(30);
+
+    assertThat(table.rows().get(0).beganAtMillis()).isEqualTo(incident.fromMillis());
+    assertThat(table.rows().get(0).recoveredAtMillis()).isEqualTo(incident.toMillis());
   }
 
   @Test
@@ -138,14 +202,14 @@ class AlertTableTest {
   }
 
   @Test
-  void shouldMakeOneAlertOfACrashLoopOfAnHour() {
+  void shouldMakeOneMoreAlertOfACrashLoopOfAnHour() {
     for (int i = 0; i < 15; i++) {
       fail("pump");
       listed.put("pump", Health.WELL);
       pass(235);
     }
     pass(STEADY_SECONDS);
-    assertThat(table.alerts()).singleElement().matches(alert -> !alert.isOpen());
+    assertThat(table.alerts()).hasSize(2).noneMatch(Alert::isOpen);
   }
 
   @Test

@@ -129,7 +129,7 @@ class ChatMessagesTest {
     listed.put("pump", Health.DEAD);
     pass(60);
     listed.put("pump", Health.WELL);
-    pass((int) (STEADY_MILLIS / 1_000) + 2);
+    pass((int) (AlertTable.FIRST_STEADY_MILLIS / 1_000) + 2);
     assertThat(table.alerts()).noneMatch(Alert::isOpen);
     listed.put("pump", Health.DEAD);
     for (int i = 0; i < 20; i++) {
@@ -157,9 +157,13 @@ class ChatMessagesTest {
       listed.put("pump", Health.WELL);
       pass(periodSeconds - 5);
     }
-    assertThat(heard()).containsExactly("OPENED pump", "REPEATED pump", "REPEATED pump");
+    // The first recovery is told, if it lasts.
+    List<String> first = periodSeconds > 30 ? List.of("OPENED pump", "CLOSED pump") : List.of();
+    assertThat(heard().subList(0, first.size())).isEqualTo(first);
+    assertThat(heard().subList(first.size(), heard().size()))
+        .containsExactly("OPENED pump", "REPEATED pump", "REPEATED pump");
     pass(3_600);
-    assertThat(heard()).hasSize(4).endsWith("CLOSED pump");
+    assertThat(heard()).hasSize(first.size() + 4).endsWith("CLOSED pump");
   }
 
   @Test

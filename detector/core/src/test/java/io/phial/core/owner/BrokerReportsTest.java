@@ -49,7 +49,7 @@ class BrokerReportsTest {
       case HTTP -> f.n3.request(http(udp(0)));
       case UDP -> f.n3.register(udp(1));
       case JOB -> f.n3.request(ClusterFixture.success());
-      case PROBE -> f.n3.send(new Report.ProbeFailed(udp(0), "timeout", false));
+      case PROBE -> f.everySecond(4, () -> f.n3.send(ClusterFixture.probed("timeout")));
       case EXPECTED_JOB -> {
         var schedules = Map.of(ID, new Schedule("", "", 20 * SECOND, 10 * SECOND, 0));
         f.n1.owner.expect(Set.of(ID), schedules, SECOND, f.now);

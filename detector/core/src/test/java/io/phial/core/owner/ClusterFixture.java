@@ -14,6 +14,7 @@ import io.phial.core.placement.View;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
@@ -22,6 +23,7 @@ import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.PastVerdict;
+import io.phial.core.saved.SavedChecks;
 import io.phial.core.saved.ServiceState;
 import io.phial.core.saved.Timing;
 import io.phial.core.shard.ClientSnapshot;
@@ -36,6 +38,7 @@ import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.Tickets;
 import java.nio.charset.StandardCharsets;
@@ -104,6 +107,8 @@ final class ClusterFixture {
 
   /** The ends of runs, as the history gets them. */
   final List<JobReport> runs = new ArrayList<>();
+
+  final List<SavedChecks> listedChecks = new ArrayList<>();
 
   /** While the disks are slow, a job's report waits. It fails if they are away. */
   Store disks = Store.UP;
@@ -197,6 +202,12 @@ final class ClusterFixture {
 
   static Report http(ClientSpec spec, int quietMillis) {
     return new Report.DeclaredBeat(spec, Caller.UNKNOWN, "http", new byte[0], quietMillis);
+  }
+
+  /** Returns the result of a probe, which has passed if the problem is empty. */
+  static Report probed(String problem) {
+    var outcome = problem.isEmpty() ? ProbeResult.Outcome.PASSED : ProbeResult.Outcome.BAD_ANSWER;
+    return new Report.Probed(udp(0), new ProbeResult(outcome, problem), CheckResults.FAILURES, 0);
   }
 
   static Report goodbye() {
@@ -614,6 +625,11 @@ final class ClusterFixture {
     @Override
     public long expectedForNanos(String client) {
       return expectedForNanos;
+    }
+
+    @Override
+    public void publishFailedChecks(String client, SavedChecks checks) {
+      listedChecks.add(checks);
     }
 
     @Override

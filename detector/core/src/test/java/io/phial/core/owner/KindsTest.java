@@ -111,8 +111,8 @@ class KindsTest {
         List.of(
             http(udp(0), 86_400_000),
             new Report.Register(udp(1), Caller.UNKNOWN),
-            new Report.DeclaredBeat(udp(0), Caller.UNKNOWN, Report.DeclaredBeat.PROBE, NOTHING, 0),
-            new Report.ProbeFailed(udp(0), "timeout", false));
+            ClusterFixture.probed(""),
+            ClusterFixture.probed("timeout"));
     reports.forEach(report -> assertThat(f.n3.request(report)).containsExactly(IS_JOB));
     assertThat(f.n3.connect(tcp(isExpected ? 0 : 1)).calls).containsExactly(IS_JOB.reason());
     assertThat(f.verdicts()).containsExactly(DEAD);

@@ -10,6 +10,7 @@ import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
+import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
 import io.phial.testkit.Fuzz;
 import java.io.InputStream;
@@ -17,7 +18,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
@@ -47,7 +47,9 @@ class MessageCodecTest {
           new Report.Closed(CONNECTED, Report.Closed.Cause.RELEASED),
           new Report.Goodbye(NAMED, "bye"),
           new Report.Failure(NAMED, "oom"),
-          new Report.ProbeFailed(SPEC, "503", true),
+          new Report.ProbeFailed(SPEC, CALLER, new FailedCheck(FailedCheck.State.SILENT, 0, "503")),
+          new Report.Probed(SPEC, new ProbeResult(ProbeResult.Outcome.BAD_ANSWER, "503"), 4, 20),
+          new Report.Checks(new Sender.Named("a"), new CheckResults(70, -3, 1_000, "503")),
           new Report.BrokerMessage(SPEC, true),
           new Report.Will(NAMED, true),
           new Report.BrokerState(true, -6),
@@ -109,7 +111,7 @@ class MessageCodecTest {
 
   @Test
   void shouldCarryTheFailedCheckOfAnAgent() throws Exception {
-    for (FailedCheck.State state : EnumSet.complementOf(EnumSet.of(FailedCheck.State.PROBED))) {
+    for (FailedCheck.State state : FailedCheck.State.values()) {
       Report report = new Report.ProbeFailed(SPEC, CALLER, new FailedCheck(state, 9, "404"));
       Message message = new Delivery("n1", 1, report, -2, 3);
       assertThat(read(ByteBuffer.wrap(encode(message)))).isEqualTo(message);

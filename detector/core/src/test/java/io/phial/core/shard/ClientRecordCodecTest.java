@@ -67,7 +67,8 @@ class ClientRecordCodecTest {
           0,
           -1,
           0,
-          ClientRecord.NO_LOG);
+          ClientRecord.NO_LOG,
+          null);
 
   private static ClientRecord decode(String hex) throws MalformedRecordException {
     return ClientRecordCodec.decode(HexFormat.of().parseHex(hex));
@@ -140,7 +141,8 @@ class ClientRecordCodecTest {
             0,
             -1,
             0,
-            ClientRecord.NO_LOG);
+            ClientRecord.NO_LOG,
+            null);
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);

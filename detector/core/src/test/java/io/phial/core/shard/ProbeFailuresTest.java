@@ -21,10 +21,10 @@ class ProbeFailuresTest {
   private long now;
 
   @Test
-  void shouldDeclareATargetThatNeverAnswersDeadOnce() {
+  void shouldDeclareAProgramThatNeverAnswersDeadOnce() {
     fail();
     assertThat(snapshot().verdict()).isEqualTo(Verdict.UNKNOWN);
-    assertThat(snapshot().reason()).isEqualTo("db:1: refused; no probe has succeeded yet");
+    assertThat(snapshot().reason()).isEqualTo("its agent's check fails: db:1: refused");
 
     while (now < 2 * options.deadRetentionNanos()) {
       fail();
@@ -45,7 +45,7 @@ class ProbeFailuresTest {
 
     assertThat(changes.get(0).evidence()).isEqualTo(Evidence.REGISTERED);
     assertThat(snapshot().verdict()).isEqualTo(Verdict.DEAD);
-    assertThat(snapshot().reason()).doesNotContain("probe");
+    assertThat(snapshot().reason()).doesNotContain("refused");
   }
 
   @Test
@@ -78,11 +78,11 @@ class ProbeFailuresTest {
     pass(SECOND / 2);
     fail();
     assertThat(snapshot().verdict()).isEqualTo(Verdict.ALIVE);
-    assertThat(snapshot().reason()).startsWith("db:1: refused; last beat");
+    assertThat(snapshot().reason()).endsWith("; last check: db:1: refused");
   }
 
   private void fail() {
-    shard.onProbeFailed(DB, new FailedCheck(FailedCheck.State.PROBED, 0, "db:1: refused"), now);
+    shard.onProbeFailed(DB, new FailedCheck(FailedCheck.State.SILENT, 0, "db:1: refused"), now);
     pass(SECOND);
   }
 

@@ -54,7 +54,9 @@ class DeliveryTest {
         Alert.of(
             kind + subject, kind, subject, Math.max(1, clients.length), "why", 1, closedAtMillis);
     alerts.removeIf(row -> row.alert().key().equals(alert.key()));
-    alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false, 0, 0, false));
+    alerts.add(
+        new Row(
+            alert, List.of(clients), 0, closedAtMillis, 0, false, 0, 0, false, false, false, null));
   }
 
   private void pass(int seconds) {
@@ -109,7 +111,7 @@ class DeliveryTest {
             false,
             Alert.Basis.CONFIRMED,
             Alert.Ending.RECOVERED);
-    alerts.add(new Row(group, List.of(), 0, 0, 0, false, 0, 0, false));
+    alerts.add(new Row(group, List.of(), 0, 0, 0, false, 0, 0, false, false, false, null));
     pass(10);
     assertThat(heardBy("web"))
         .singleElement()
@@ -211,7 +213,7 @@ class DeliveryTest {
   void shouldStateTheLengthOfTheOutageAndNotThatOfItsAlert() throws ConfigException {
     start("chat http://ntfy/");
     var alert = Alert.of("k", Alert.Kind.CLIENT, "web", 1, "why", 4_000, 314_000);
-    alerts.add(new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false));
+    alerts.add(new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, false, false, null));
 
     pass(10);
 

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.memory.Row;
+import io.phial.node.disk.Past.Step;
 import io.phial.node.disk.SavedHistory.Page;
 import io.phial.node.disk.SavedHistory.Position;
 import io.phial.node.disk.SavedHistory.Search;
-import io.phial.node.disk.SavedHistory.Step;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -30,7 +30,7 @@ class SavedHistoryTest {
 
   private final Vertx vertx = Vertx.vertx();
   private final Database database = new Database(vertx, "", new SimpleMeterRegistry());
-  private final SavedHistory history = new SavedHistory(database);
+  private final SavedHistory history = new SavedHistory(database, () -> 1);
 
   @BeforeEach
   void open() throws Exception {
@@ -102,7 +102,7 @@ class SavedHistoryTest {
 
     assertThat(pages.get(0).rows()).isEmpty();
     assertThat(rows(pages)).hasSize(count);
-    assertThatThrownBy(() -> await(history.verdicts(Subjects.of("bank"), 0, 1 << 30, false)))
+    assertThatThrownBy(() -> await(history.timelines(Subjects.of("bank"), 0, 1 << 30)))
         .hasCauseInstanceOf(SavedHistory.TooLargeException.class);
   }
 
@@ -142,11 +142,23 @@ class SavedHistoryTest {
     insert(2, 2, "50", "'client'", "'new'", "json_object('from', 'UNKNOWN')");
     insert(3, 3, "50", "'client'", "'odd'", "'no JSON'");
 
-    var verdicts = await(history.verdicts(Subjects.ALL, 10, 100, true));
+    var verdicts = await(history.timelines(Subjects.ALL, 10, 100));
 
-    assertThat(verdicts.get("web")).map(Step::verdict).containsExactly("ALIVE", "DEAD");
-    assertThat(verdicts.get("new")).map(Step::verdict).containsExactly("DEAD");
-    assertThat(verdicts.get("odd")).map(Step::verdict).containsExactly("DEAD");
+    assertThat(verdicts.get("web").steps()).map(Step::verdict).containsExactly("ALIVE", "DEAD");
+    assertThat(verdicts.get("new").steps()).map(Step::verdict).containsExactly("DEAD");
+    assertThat(verdicts.get("odd").steps()).map(Step::verdict).containsExactly("DEAD");
+  }
+
+  @Test
+  void shouldFindWhatALaterRowSaysAboutTheTimeInQuestion() throws Exception {
+    insert(1, 1, "150", "'client'", "'web'", "json_object('knownUntil', 80, 'since', 90)");
+    insert(2, 2, "900", "'checks'", "'web'", "'{}'");
+
+    var timeline = await(history.timelines(Subjects.ALL, 10, 100)).get("web");
+
+    assertThat(timeline.steps()).map(Step::knownUntilMillis).containsExactly(80L);
+    assertThat(timeline.steps()).map(Step::sinceMillis).containsExactly(90L);
+    assertThat(timeline.failedChecks()).hasSize(1);
   }
 
   @Test

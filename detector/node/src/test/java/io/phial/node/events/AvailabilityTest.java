@@ -3,14 +3,20 @@ package io.phial.node.events;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.memory.Row;
-import io.phial.node.disk.SavedHistory.Step;
+import io.phial.core.saved.SavedChecks;
+import io.phial.node.disk.Past.Step;
+import io.phial.node.disk.Past.Timeline;
+import io.phial.node.events.Availability.Downtime;
 import io.phial.node.events.Availability.Shares;
 import io.phial.node.events.UnknownTimes.Cause;
 import io.phial.node.events.UnknownTimes.Gap;
+import io.phial.protocol.CheckResults;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Each test is about the time from 0 to 100. */
@@ -28,18 +34,90 @@ class AvailabilityTest {
     return new UnknownTimes(List.of(rows), 0, 100, keptMillis);
   }
 
-  /** Reads texts such as "10 ALIVE". */
+  /** Reads texts such as "10 ALIVE", or "30 DEAD 20 25" with the two times of its onset. */
   private static List<Step> steps(String... texts) {
     List<Step> steps = new ArrayList<>();
     for (String text : texts) {
       String[] parts = text.split(" ", -1);
-      steps.add(new Step(Long.parseLong(parts[0]), steps.size(), parts[1]));
+      boolean isDated = parts.length > 2;
+      steps.add(
+          new Step(
+              Long.parseLong(parts[0]),
+              steps.size(),
+              parts[1],
+              isDated ? Long.parseLong(parts[2]) : 0,
+              isDated ? Long.parseLong(parts[3]) : 0));
     }
     return steps;
   }
 
   private static Shares of(UnknownTimes unknown, String... verdicts) {
-    return Availability.of(Map.of("web", steps(verdicts)), unknown, 0, 100, 1, 0).group();
+    return of(Map.of("web", steps(verdicts)), unknown, Map.of(), 0).group();
+  }
+
+  private static Availability of(
+      Map<String, List<Step>> verdicts,
+      UnknownTimes unknown,
+      Map<Long, Integer> minimums,
+      int parts) {
+    Map<String, Timeline> timelines = new HashMap<>();
+    verdicts.forEach((id, steps) -> timelines.put(id, new Timeline(steps, List.of(), null)));
+    return Availability.of(timelines, unknown, 0, 100, new TreeMap<>(minimums), parts);
+  }
+
+  @Test
+  void shouldDateAnOutageFromTheFirstMissedBeat() {
+    assertThat(of(NONE, "0 ALIVE", "30 SUSPECT", "40 DEAD 0 20", "60 ALIVE"))
+        .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
+    assertThat(of(NONE, "0 ALIVE", "130 SUSPECT", "140 DEAD 0 90"))
+        .isEqualTo(new Shares(90, 10, 0, 0, 1, 0.9));
+    assertThat(of(NONE, "0 ALIVE", "40 DEAD 10 30", "50 DEAD 10 45", "60 ALIVE"))
+        .isEqualTo(new Shares(50, 30, 0, 20, 1, 50.0 / 80));
+  }
+
+  @Test
+  void shouldDoubtAVerdictThatItsOwnerHasCorrected() {
+    assertThat(of(NONE, "0 ALIVE", "40 DEAD 0 30", "60 ALIVE 1 0"))
+        .isEqualTo(new Shares(70, 0, 0, 30, 0, 1.0));
+  }
+
+  @Test
+  void shouldCountEachFailedCheckOnceAndAsNoOutage() {
+    String details =
+        JsonObject.of("since", 10, "intervalMs", 5, "afterMs", List.of(0, 10)).encode();
+    Row listed = new Row(1, 1, 0, 0, 0, 20, "n1", new Row.Text("checks", "web", "", details));
+    var rest = new SavedChecks(CheckResults.none(5), 0, 0, false, List.of(20L, 25L, 72L));
+    var timeline =
+        new Timeline(steps("0 ALIVE", "75 DEAD 0 70", "90 ALIVE"), List.of(listed), rest);
+
+    var found = Availability.of(Map.of("web", timeline), NONE, 0, 100, new TreeMap<>(), 0);
+
+    assertThat(found.group()).isEqualTo(new Shares(65, 35, 0, 0, 1, 0.65));
+  }
+
+  @Test
+  void shouldCountAGroupAsDownBelowTheMinimumThatItHadThen() {
+    var both =
+        Map.of(
+            "1",
+            steps("0 ALIVE", "20 LEFT", "60 ALIVE"),
+            "2",
+            steps("0 ALIVE", "20 LEFT", "70 ALIVE"));
+
+    assertThat(of(both, NONE, Map.of(0L, 2), 0).group())
+        .isEqualTo(new Shares(50, 50, 0, 0, 1, 0.5));
+    assertThat(of(both, NONE, Map.of(0L, 0, 50L, 1, 90L, 3), 0).group())
+        .isEqualTo(new Shares(50, 20, 30, 0, 2, 50.0 / 70));
+  }
+
+  @Test
+  void shouldKeepAnOutageInOnePieceAcrossUnknownTime() {
+    var times = unknown(0, row("n1", "stopped", 0, 30), row("n1", "running", 50, 100));
+
+    assertThat(
+            of(Map.of("web", steps("0 ALIVE", "20 DEAD", "60 ALIVE")), times, Map.of(), 0)
+                .downtimes())
+        .containsExactly(new Downtime(20, 60, 20, true, 0));
   }
 
   @Test
@@ -110,20 +188,17 @@ class AvailabilityTest {
             "web/0", steps("0 ALIVE", "40 DEAD"),
             "web/1", steps("0 ALIVE", "60 DEAD", "70 UNKNOWN", "80 ALIVE"));
 
-    assertThat(Availability.of(verdicts, NONE, 0, 100, 1, 0).group())
+    assertThat(of(verdicts, NONE, Map.of(), 0).group())
         .isEqualTo(new Shares(80, 10, 0, 10, 1, 80.0 / 90));
-    assertThat(Availability.of(verdicts, NONE, 0, 100, 2, 0).group())
+    assertThat(of(verdicts, NONE, Map.of(0L, 2), 0).group())
         .isEqualTo(new Shares(40, 60, 0, 0, 1, 0.4));
   }
 
   @Test
   void shouldDivideTheTimeIntoEqualParts() {
-    var verdicts =
-        Map.of(
-            "web",
-            List.of(new Step(10, 1, "ALIVE"), new Step(45, 2, "DEAD"), new Step(80, 3, "LEFT")));
+    var verdicts = Map.of("web", steps("10 ALIVE", "45 DEAD", "80 LEFT"));
 
-    assertThat(Availability.of(verdicts, NONE, 0, 100, 1, 4).parts())
+    assertThat(of(verdicts, NONE, Map.of(), 4).parts())
         .containsExactly(
             new Availability.Part(15, 0, 0),
             new Availability.Part(20, 5, 0),

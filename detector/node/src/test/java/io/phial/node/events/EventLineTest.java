@@ -63,7 +63,8 @@ class EventLineTest {
             Evidence.REGISTERED,
             0.5,
             "registered",
-            9);
+            9,
+            new VerdictChange.Onset(9, 9));
     assertThat(VerdictEvent.of(change, 10, 3))
         .isEqualTo(
             new VerdictEvent(

@@ -6,6 +6,8 @@ import io.phial.Transport;
 import io.phial.common.Nanos;
 import io.phial.core.health.Health;
 import io.phial.core.report.Caller;
+import io.phial.core.report.ProbeResult;
+import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
@@ -138,10 +140,10 @@ class CrashLoopsTest {
   void shouldCountAClosedPortOnceForEachRun() {
     for (int i = 0; i < 3; i++) {
       assertThat(restarting()).isEmpty();
-      for (String cause : List.of("timed out after 1s", "connection refused")) {
-        beat(run(0));
+      for (Outcome outcome : List.of(Outcome.NO_ANSWER, Outcome.PORT_CLOSED)) {
+        node.report(new Report.Probed(run(0), ProbeResult.PASSED, 4, 0));
         for (int probe = 0; probe < 5; probe++) {
-          node.report(new Report.ProbeFailed(run(0), "a:1: " + cause, cause.endsWith("refused")));
+          node.report(new Report.Probed(run(0), new ProbeResult(outcome, "failed"), 4, 0));
         }
       }
     }

@@ -42,7 +42,8 @@ class StoredBytesFuzzTest {
           7,
           -1,
           0,
-          ClientRecord.NO_LOG);
+          ClientRecord.NO_LOG,
+          null);
 
   @Property(tries = 10_000)
   void shouldReadRecordsOfClientsOrRefuseThem(@ForAll long seed) {

@@ -1,0 +1,243 @@
+package io.phial.core.owner;
+
+import static io.phial.Verdict.ALIVE;
+import static io.phial.Verdict.DEAD;
+import static io.phial.Verdict.UNKNOWN;
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.owner.ClusterFixture.http;
+import static io.phial.core.owner.ClusterFixture.probed;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.owner.ClusterFixture.udp;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.Blindness;
+import io.phial.core.health.ClientHealth;
+import io.phial.core.health.Health;
+import io.phial.core.report.Caller;
+import io.phial.core.report.ProbeResult;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.saved.ClientRecord;
+import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.saved.SavedChecks;
+import io.phial.core.shard.Shard;
+import io.phial.core.shard.VerdictChange;
+import io.phial.protocol.CheckResults;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** In the patterns, each character is one second: x for a failed check, and a dot for a pass. */
+class CheckResultsTest {
+  private static final Report NOT_MADE =
+      new Report.Probed(udp(0), new ProbeResult(ProbeResult.Outcome.NOT_MADE, "no route"), 4, 0);
+
+  private final ClusterFixture f = new ClusterFixture();
+  private CheckResults own = CheckResults.none(1_000);
+
+  private void probe(String pattern) {
+    pattern.chars().forEach(c -> second(probed(c == 'x' ? "answered 502" : "")));
+  }
+
+  private void second(Report report) {
+    f.everySecond(1, () -> f.owner().send(report));
+  }
+
+  /** Beats, and reports the results unless they are lost. */
+  private void check(boolean fails, boolean isLost) {
+    own = own.after(fails ? "answered 502" : "");
+    f.pass(980);
+    f.n3.send(http(udp(7)));
+    if (isLost || own.failed() == 0) {
+      f.pass(10);
+    } else {
+      f.n3.send(new Report.Checks(new Sender.Named(ID), own));
+    }
+  }
+
+  private Health health() {
+    Shard shard = f.owner().owner.shard();
+    return new ClientHealth(shard, id -> null, id -> new byte[0], dropped -> {})
+        .of(shard.rowOf(ID), ID, f.now);
+  }
+
+  private VerdictChange last() {
+    return f.events.get(f.events.size() - 1).change();
+  }
+
+  private List<Long> failedChecks() {
+    f.pass(600);
+    List<Long> all = new ArrayList<>();
+    f.listedChecks.forEach(checks -> all.addAll(checks.unlistedMillis()));
+    SavedChecks rest = f.records.get(ID).checks();
+    all.addAll(rest == null ? List.of() : rest.unlistedMillis());
+    return all;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {".", "....x.x.x.x.x.x.x.x.", "xxx.xxx.xxx.xxx.xxx.", "xxxxxxxxxxxx."})
+  void shouldBeDeadAfterFourFailuresWhateverCameBefore(String before) {
+    probe(before + "xxx");
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+
+    probe("x");
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
+    assertThat(last().reason()).isEqualTo("failed its last 4 checks: answered 502");
+    assertThat((last().atNanos() - last().onset().sinceNanos()) / MILLI).isBetween(3_000L, 3_020L);
+    assertThat(f.owner().snapshot().spec().intervalNanos()).isEqualTo(SECOND);
+  }
+
+  @Test
+  void shouldCountFailuresAcrossATakeover() {
+    probe("...xx");
+    f.pass(600);
+    f.kill(f.n1);
+
+    probe("x");
+    assertThat(f.verdict()).isNotEqualTo(DEAD);
+    probe("x");
+
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD);
+    assertThat(last().atNanos() - last().onset().sinceNanos()).isGreaterThan(3 * SECOND);
+  }
+
+  @Test
+  void shouldKeepFailingAcrossATakeoverAndLoseNoFailedCheck() throws Exception {
+    probe("x.".repeat(70));
+    f.pass(600);
+    ClientRecord saved = f.records.get(ID);
+    assertThat(ClientRecordCodec.decode(ClientRecordCodec.encode(saved)).checks())
+        .isEqualTo(saved.checks());
+    f.kill(f.n1);
+    probe(".x.");
+
+    assertThat(health()).isEqualTo(Health.KEEPS_FAILING);
+    assertThat(failedChecks()).hasSize(71).doesNotHaveDuplicates();
+    assertThat(f.listedChecks).hasSize(1);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    probe(".".repeat(62));
+    assertThat(health()).isEqualTo(Health.WELL);
+  }
+
+  @Test
+  void shouldSaveNothingWhileAllProbesPassOrAllFail() {
+    probe("..");
+    int saves = f.n1.saves;
+    probe(".".repeat(20));
+    assertThat(f.n1.saves).isEqualTo(saves);
+
+    probe("xxxxx");
+    saves = f.n1.saves;
+    probe("x".repeat(20));
+    assertThat(f.n1.saves).isEqualTo(saves);
+    assertThat(failedChecks()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldSayThatItCannotTellInsteadOfBlamingTheTarget(boolean isReported) {
+    probe("...");
+    long missedNanos = f.now + SECOND;
+    f.everySecond(55, isReported ? () -> f.n1.send(NOT_MADE) : () -> {});
+
+    assertThat(f.verdicts()).containsExactly(ALIVE, UNKNOWN);
+    assertThat(last().reason()).startsWith("Phial cannot call it: ");
+    assertThat((last().onset().knownUntilNanos() - missedNanos) / MILLI).isBetween(-20L, 20L);
+    assertThat(f.n1.owner.shard().blindness(f.now))
+        .map(Blindness::cause)
+        .containsExactly(BlindCause.NOT_PROBED);
+
+    probe(".");
+    assertThat(f.verdicts()).containsExactly(ALIVE, UNKNOWN, ALIVE);
+    assertThat(f.n1.owner.shard().blindness(f.now)).isEmpty();
+  }
+
+  @Test
+  void shouldNotStretchAnOutageOverTheTimeWithoutCalls() {
+    probe(".xx");
+    f.everySecond(20, () -> f.n1.send(NOT_MADE));
+    probe("xx");
+    assertThat(last().atNanos() - last().onset().sinceNanos()).isLessThan(2 * SECOND);
+
+    f.everySecond(20, () -> f.n1.send(NOT_MADE));
+    probe(".");
+    assertThat(last().atNanos() - last().onset().knownUntilNanos()).isGreaterThan(19 * SECOND);
+  }
+
+  @Test
+  void shouldLetNoClientChangeAProbe() {
+    ClusterFixture.Connection before = f.n3.connect(tcp(1));
+    f.n1.owner.shard().probed().expect(Set.of(ID));
+    probe("xxxx");
+
+    List.of(
+            http(udp(0)),
+            http(udp(0), 60_000),
+            new Report.Register(udp(2), Caller.UNKNOWN),
+            ClusterFixture.goodbye(),
+            ClusterFixture.success())
+        .forEach(it -> assertThat(f.n3.request(it)).containsExactly(Reply.Refused.IS_PROBED));
+    before.beat();
+    assertThat(f.n3.connect(tcp(3)).calls).containsExactly(Reply.Refused.IS_PROBED.reason());
+    assertThat(f.verdicts()).containsExactly(ALIVE, DEAD);
+  }
+
+  @Test
+  void shouldJudgeAFormerProbeByItsSilence() {
+    probe("..");
+    f.n1.owner.shard().probed().expect(Set.of());
+    f.pass(20_000);
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 0.3})
+  void shouldCountEachFailureOfAnAgentOnceWhateverIsLost(double loss) {
+    Random random = new Random(1);
+    for (int i = 0; i < 200; i++) {
+      check(i % 2 == 1, random.nextDouble() < loss);
+    }
+    check(false, false);
+
+    assertThat(health()).isEqualTo(Health.KEEPS_FAILING);
+    assertThat(failedChecks()).hasSize(100).doesNotHaveDuplicates();
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    for (int i = 0; i < 70; i++) {
+      check(false, true);
+    }
+    assertThat(health()).isEqualTo(Health.WELL);
+  }
+
+  @Test
+  void shouldDateTheFailureOfAnAgentFromItsFirstFailedCheck() {
+    check(false, false);
+    for (int i = 0; i < 4; i++) {
+      check(true, i < 3);
+    }
+    f.n3.request(new Report.Failure(new Sender.Named(ID), own.describe()));
+
+    assertThat(last().reason()).isEqualTo("failed its last 4 checks: answered 502");
+    assertThat((last().atNanos() - last().onset().sinceNanos()) / MILLI).isBetween(3_000L, 3_030L);
+  }
+
+  @Test
+  void shouldDateASilenceFromTheMissedBeat() {
+    check(false, false);
+    check(false, false);
+    long missedNanos = f.now + SECOND;
+    f.pass(30_000);
+
+    assertThat(last().to()).isEqualTo(DEAD);
+    assertThat((last().onset().sinceNanos() - missedNanos) / MILLI).isBetween(-30L, 0L);
+  }
+}

@@ -1,0 +1,212 @@
+package io.phial.node.ingress.probe;
+
+import static io.phial.core.report.ProbeResult.Outcome.BAD_ANSWER;
+import static io.phial.core.report.ProbeResult.Outcome.NOT_MADE;
+import static io.phial.core.report.ProbeResult.Outcome.NO_ANSWER;
+import static io.phial.core.report.ProbeResult.Outcome.PASSED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.report.ProbeResult;
+import io.phial.core.report.ProbeResult.Outcome;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.node.config.Expectation;
+import io.phial.node.config.ProbeTarget;
+import io.phial.node.memory.Loop;
+import io.vertx.core.Future;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs a prober in virtual time. All targets have an interval and a timeout of one second. */
+class ProberRulesTest implements Loop, Prober.Port {
+  private final TreeMap<Long, Queue<Runnable>> tasks = new TreeMap<>();
+  private final Prober prober = new Prober("n1", this, this, 8, new SimpleMeterRegistry());
+  private final Map<String, Outcome> byHost = new HashMap<>();
+
+  /** What each other node gets. One with null does not reply. */
+  private final Map<String, Outcome> witnesses = new TreeMap<>();
+
+  private final List<Report.Probed> reports = new ArrayList<>();
+  private boolean hasMajority = true;
+  private int asked;
+  private long nowMillis;
+
+  private void follow(Map<String, Outcome> targets) {
+    byHost.putAll(targets);
+    Map<String, ProbeTarget> all = new HashMap<>();
+    for (String id : byHost.keySet()) {
+      all.put(id, Expectation.of(id, Map.of("url", "http://" + id, "interval", "1s")).probe());
+    }
+    prober.follow(all);
+  }
+
+  private void pass(long millis) {
+    long endMillis = nowMillis + millis;
+    while (!tasks.isEmpty() && tasks.firstKey() <= endMillis) {
+      nowMillis = tasks.firstKey();
+      tasks.pollFirstEntry().getValue().forEach(Runnable::run);
+    }
+    nowMillis = endMillis;
+  }
+
+  private List<Outcome> outcomes(String id) {
+    return reports.stream()
+        .filter(it -> it.spec().id().equals(id))
+        .map(it -> it.result().outcome())
+        .toList();
+  }
+
+  private Future<ProbeResult> after(Outcome outcome) {
+    return timer(outcome == NO_ANSWER ? 1_000 : 10)
+        .map(new ProbeResult(outcome, outcome == PASSED ? "" : "failed"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "BAD_ANSWER, PASSED, PASSED, BAD_ANSWER",
+    "NO_ANSWER, NO_ANSWER, PASSED, PASSED",
+    "PORT_CLOSED, PASSED, , PASSED",
+    "NO_ANSWER, PASSED, BAD_ANSWER, BAD_ANSWER",
+    "NO_ANSWER, NO_ANSWER, , NO_ANSWER",
+    "NO_ANSWER, NOT_MADE, NOT_MADE, NO_ANSWER",
+    "NOT_MADE, NO_ANSWER, NOT_MADE, NO_ANSWER",
+    "NOT_MADE, NOT_MADE, NOT_MADE, NOT_MADE",
+    "NO_ANSWER, , , NOT_MADE",
+    "PORT_CLOSED, , , PORT_CLOSED"
+  })
+  void shouldCountACallWithoutAnAnswerOnlyIfNoNodeGetsOne(
+      Outcome own, Outcome second, Outcome third, Outcome counted) {
+    witnesses.put("n2", second);
+    witnesses.put("n3", third);
+    follow(Map.of("web", own));
+    pass(10_000);
+
+    assertThat(outcomes("web")).containsOnly(counted);
+    assertThat(asked > 0).isEqualTo(!own.isAnswer());
+  }
+
+  @Test
+  void shouldKeepTheIntervalWhileWitnessesTimeOutToo() {
+    witnesses.putAll(Map.of("n2", NO_ANSWER, "n3", NO_ANSWER));
+    follow(Map.of("web", NO_ANSWER));
+    pass(5_000);
+
+    assertThat(reports).map(Report.Probed::ageMillis).containsExactly(2_000, 1_000, 1_000, 1_000);
+  }
+
+  @Test
+  void shouldNameTheNodesThatCannotReachATarget() {
+    witnesses.putAll(Map.of("n2", NO_ANSWER, "n3", PASSED));
+    follow(Map.of("web", NO_ANSWER));
+    pass(3_000);
+    assertThat(prober.problems()).isEmpty();
+
+    pass(3_000);
+    assertThat(prober.problems()).singleElement().asString().contains("but not n1 and n2;");
+
+    byHost.put("web", PASSED);
+    pass(3_000);
+    assertThat(prober.problems()).isEmpty();
+  }
+
+  @Test
+  void shouldLetALoneSurvivorJudgeWhileAnyTargetAnswers() {
+    hasMajority = false;
+    follow(Map.of("dark", NO_ANSWER, "well", PASSED));
+    pass(10_000);
+
+    assertThat(outcomes("dark")).endsWith(NO_ANSWER, NO_ANSWER, NO_ANSWER, NO_ANSWER);
+  }
+
+  @Test
+  void shouldNeverBlameAHealthyTargetForOthersThatHang() {
+    for (int i = 0; i < 40; i++) {
+      byHost.put("dark" + i, PASSED);
+    }
+    follow(Map.of("well", PASSED));
+    pass(5_000);
+    byHost.replaceAll((id, before) -> id.equals("well") ? PASSED : NO_ANSWER);
+    pass(10_000);
+    assertThat(outcomes("well")).containsOnly(PASSED, NOT_MADE);
+    reports.clear();
+    pass(30_000);
+
+    assertThat(outcomes("well")).containsOnly(PASSED).hasSizeBetween(29, 31);
+    assertThat(byHost.keySet())
+        .allMatch(id -> id.equals("well") || outcomes(id).contains(NO_ANSWER));
+    assertThat(prober.problems()).singleElement().asString().startsWith("probes run late");
+  }
+
+  @Test
+  void shouldReportNothingAboutARemovedTarget() {
+    follow(Map.of("web", BAD_ANSWER));
+    pass(5);
+    prober.follow(Map.of());
+    pass(5_000);
+
+    assertThat(reports).isEmpty();
+    assertThat(tasks).isEmpty();
+  }
+
+  @Override
+  public long nowNanos() {
+    return nowMillis * 1_000_000;
+  }
+
+  @Override
+  public long epochMillis() {
+    return nowMillis;
+  }
+
+  @Override
+  public void later(long millis, Runnable task) {
+    tasks.computeIfAbsent(nowMillis + millis, first -> new ArrayDeque<>()).add(task);
+  }
+
+  @Override
+  public Future<ProbeResult> call(ProbeTarget target, LongConsumer onCertificate) {
+    return after(byHost.get(target.url().host()));
+  }
+
+  @Override
+  public List<String> peers() {
+    return List.copyOf(witnesses.keySet());
+  }
+
+  @Override
+  public boolean hasMajority() {
+    return hasMajority;
+  }
+
+  @Override
+  public Future<ProbeResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
+    asked++;
+    return witnesses.get(node) == null
+        ? timer(timeoutMillis).compose(over -> Future.failedFuture("no reply"))
+        : after(witnesses.get(node));
+  }
+
+  @Override
+  public boolean isOwner(String id) {
+    return true;
+  }
+
+  @Override
+  public Future<Reply> report(Report.Probed result) {
+    reports.add(result);
+    return Future.succeededFuture(Reply.APPLIED);
+  }
+
+  @Override
+  public void onCertificate(String id, ProbeTarget target, long endMillis) {}
+}
