@@ -57,8 +57,10 @@ class PaceUnderLoadTest {
         import json, time, urllib.request as r
         url = "http://%s/v1/clients/follower/beat?interval=250ms&profile=service"
         while True:
-            answer = json.load(r.urlopen(r.Request(url, method="PUT")))
-            time.sleep(answer["intervalMs"] / 1000)
+            try:
+                time.sleep(json.load(r.urlopen(r.Request(url, method="PUT")))["intervalMs"] / 1000)
+            except OSError:  # A busy node may answer 503.
+                time.sleep(0.25)
         """
             .formatted(node.info().http());
     String mqtt =
@@ -80,7 +82,7 @@ class PaceUnderLoadTest {
       try (UdpClients crowd = new UdpClients()) {
         // Enough beats to push the node above its target load.
         crowd.connect(node, 2_000, "crowd-", Duration.ofMillis(50));
-        until("a longer interval: " + follower.output(), () -> interval("follower") >= 500);
+        until("a longer interval", 180, () -> interval("follower") >= 500);
       }
       assertThat(interval("keeper")).isEqualTo(1_000);
       for (String id : List.of("follower", "keeper")) {
