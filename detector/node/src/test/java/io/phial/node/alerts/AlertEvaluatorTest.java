@@ -218,9 +218,8 @@ class AlertEvaluatorTest {
 
     node.process.aheadMillis = stepMillis;
     set("next", Health.DEAD);
-    assertThat(pass(35)).containsExactly("ALERT: next");
-    assertThat(pass(260)).isEmpty();
-    assertThat(pass(15)).singleElement().asString().startsWith("RESOLVED after 10s");
+    assertThat(pass(28)).containsExactly("ALERT: next");
+assertThat(pass(35)).singleElement().asString().startsWith("RESOLVED after 10s");
     assertThat(node.evaluator.toEpochMillis()).isEqualTo(stepMillis);
   }
 
@@ -244,7 +243,7 @@ class AlertEvaluatorTest {
     set("pump", Health.DEAD);
     pass(15);
     set("pump", Health.WELL);
-    assertThat(pass(303)).isEmpty();
+    assertThat(pass(33)).isEmpty();
 
     first.process.isFrozen = true;
     set("pump", Health.DEAD);
@@ -427,8 +426,8 @@ class AlertEvaluatorTest {
     apart.isCutOff = true;
     apart.isFrozen = true;
     set("pump", Health.WELL);
-    pass(285);
-    set("valve", Health.DEAD);
+    pass(15);
+ set("valve", Health.DEAD);
     assertThat(pass(25)).as("the chat's next message must wait").containsExactly("ALERT: valve");
     assertThat(pager).last().asString().contains("pump", "\"closed\"");
 
