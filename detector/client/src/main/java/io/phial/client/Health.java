@@ -1,6 +1,5 @@
 package io.phial.client;
 
-
 import io.phial.protocol.CheckResults;
 import java.time.Duration;
 
