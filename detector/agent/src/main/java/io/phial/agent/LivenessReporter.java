@@ -211,11 +211,12 @@ final class LivenessReporter {
     HeartbeatSender open = sender;
     if (open == null) {
       move(phase, seen);
-    } else if (push == null) {
+    } else if (push == null && !leaving) {
       open.checked(seen.detail());
       move(Phase.FAILING, seen);
-    } else if (ending) {
-      // In push mode, silence is the only sign that the program has exited.
+    } else if (ending || push == null) {
+      // A program that has announced its exit may answer 503 while it drains. In push mode,
+      // silence is the only sign of an exit.
       end(true, seen.detail());
       move(Phase.LEFT, seen);
     } else {

@@ -171,6 +171,18 @@ class LivenessReporterTest {
   }
 
   @Test
+  void shouldLeaveWhenAProgramDrainsAfterItHasAnnouncedItsExit() {
+    bothAlive(5);
+    reporter.leave();
+    port.next = WatchResult.silent("answered 503");
+    reporter.look();
+    reporter.look();
+
+    assertThat(drain()).endsWith("1 left");
+    assertThat(checks).containsExactly("1 passed");
+  }
+
+  @Test
   void shouldTellThatItLeftWhenItsEndWasAnnounced() {
     bothAlive(5);
     reporter.leave();
