@@ -111,6 +111,25 @@ groups:
           summary: Node {{ $labels.instance }} cannot deliver webhooks.
           description: The node keeps retrying. Check its log and your receiver.
 
+      # Only one node sends, and a takeover moves that to another. It retries every 15 s.
+      - alert: PhialReceiverFailing
+        expr: |
+          sum by (job, namespace) (
+            increase(phial_alerts_requests_total{job="phial", result="failed"}[3m])
+          ) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Phial cannot deliver its alerts, or cannot call its watchdog.
+          description: You may have missed an alert. Run `phial alerts` to see it, and `phial alerts test` to find the receiver.
+
+      - alert: PhialProblem
+        expr: max by (job, namespace) (phial_alerts_open{job="phial", kind="PHIAL"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Phial has a problem of its own, or had one until a moment ago.
+          description: Run `phial alerts` to see it.
+
       # The factor and the margin keep chance from raising this alert.
       - alert: PhialFalseDeaths
         expr: |

@@ -32,6 +32,8 @@ tests:
         values: 0+0.01x32
       - series: phial_alerts_open{job="phial", kind="BLIND"}
         values: 0 0 1x30
+      - series: phial_alerts_open{job="phial", kind="PHIAL"}
+        values: 0 0 1x30
       - series: phial_group_spare_members{job="phial", group="shop/web"}
         values: 0 0 -1x30
       - series: phial_client_verdicts_total{job="phial", to="DEAD"}
@@ -56,6 +58,7 @@ tests:
           - {labels: '{alertname="PhialBeatsDropped"}', value: 1}
           - {labels: '{alertname="PhialEventsLost"}', value: 1}
           - {labels: '{alertname="PhialWebhooksFailing"}', value: 1}
+          - {labels: '{alertname="PhialProblem"}', value: 1}
           - {labels: '{alertname="PhialFalseDeaths"}', value: 1}
           - {labels: '{alertname="PhialClientsDied"}', value: 1}
 
@@ -74,6 +77,8 @@ tests:
         values: 7 7 0x18
       - series: phial_webhooks_requests_failed_total{job="phial"}
         values: 0 1x19
+      - series: phial_alerts_requests_total{job="phial", result="failed"}
+        values: 0 1x19
       - series: phial_ingress_unread_total{job="phial"}
         values: 0 500x19
       - series: phial_mistakes_observed_total{job="phial", verdict="DEAD"}
@@ -84,6 +89,28 @@ tests:
       - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[20m]))
         eval_time: 20m
         exp_samples: []
+
+  - name: one receiver fails for good while another works, and the sending node changes
+    interval: 1m
+    input_series:
+      - series: up{job="phial"}
+        values: 1x60
+      - series: phial_alerts_requests_total{job="phial", instance="a", result="failed"}
+        values: 0 4 8 8x57
+      - series: phial_alerts_requests_total{job="phial", instance="b", result="failed"}
+        values: 0 0 0+4x58
+      - series: phial_alerts_requests_total{job="phial", instance="b", result="accepted"}
+        values: 0+1x60
+      - series: phial_alerts_requests_total{job="phial", instance="c", result="failed"}
+        values: 0x60
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: &receiver
+          - {labels: '{alertname="PhialReceiverFailing"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: *receiver
 
   - name: one node is not the whole cluster
     interval: 1m
