@@ -107,7 +107,7 @@ public final class ConfigLoader {
   }
 
   /** Afterwards, the value is a directory, or empty if the node has none. */
-  private static void resolveDataDir(
+  private void resolveDataDir(
       Map<String, String> environment,
       Map<String, Object> values,
       List<EffectiveSetting> settings) {
@@ -120,6 +120,10 @@ public final class ConfigLoader {
               String.valueOf(values.get(Settings.CLUSTER_NAME.name())),
               String.valueOf(values.get(Settings.NODE_ID.name())));
       values.put(name, usual);
+      String id = String.valueOf(values.get(Settings.NODE_ID.name()));
+      if (settings.contains(new EffectiveSetting(Settings.NODE_ID.name(), id, DEFAULT))) {
+        warnings.addAll(StateDirectory.warnings(Path.of(usual), id));
+      }
       settings.replaceAll(
           it -> it.name().equals(name) ? new EffectiveSetting(name, usual, DEFAULT) : it);
     }

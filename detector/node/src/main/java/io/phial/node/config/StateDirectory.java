@@ -1,7 +1,12 @@
 package io.phial.node.config;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Finds the default of {@code node.data-dir}: the usual place for a program's state. */
 final class StateDirectory {
@@ -24,6 +29,30 @@ final class StateDirectory {
     }
     String base = baseOf(environment, system);
     return base.isEmpty() ? NONE : Path.of(base, "phial", cluster, node).toString();
+  }
+
+  /** Names the data that a node may have left behind, because its id is the host's name. */
+  static List<String> warnings(Path directory, String hostName) {
+    Path parent = directory.getParent();
+    if (parent == null || !directory.endsWith(hostName) || hasData(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> others = Files.list(parent)) {
+      return others
+          .filter(StateDirectory::hasData)
+          .sorted()
+          .map(
+              other ->
+                  "this node starts without data, but %s has some; if the host's name has changed, start with --id %s"
+                      .formatted(other, other.getFileName()))
+          .toList();
+    } catch (IOException | UncheckedIOException e) {
+      return List.of(); // Usually no node has run here yet.
+    }
+  }
+
+  private static boolean hasData(Path directory) {
+    return Files.exists(directory.resolve(PrivateFiles.DATABASE));
   }
 
   private static String baseOf(Map<String, String> environment, String system) {

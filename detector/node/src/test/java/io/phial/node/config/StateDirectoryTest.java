@@ -2,9 +2,11 @@ package io.phial.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,5 +35,20 @@ class StateDirectoryTest {
 
     var inMemory = ConfigLoader.load(null, environment, Map.of("node.data-dir", "none"));
     assertThat(inMemory.config().get(Settings.NODE_DATA_DIR)).isEmpty();
+  }
+
+  @Test
+  void shouldNameTheDataOfAnEarlierHostName(@TempDir Path state) throws Exception {
+    Path old = Files.createDirectories(state.resolve("phial/phial/oldname"));
+    Files.createFile(old.resolve(PrivateFiles.DATABASE));
+    Map<String, String> environment = Map.of("XDG_STATE_HOME", state.toString());
+
+    var renamed = ConfigLoader.load(null, environment, Map.of());
+    assertThat(renamed.warnings()).singleElement().asString().contains(old + " ", "--id oldname");
+    assertThat(ConfigLoader.load(null, environment, Map.of("node.id", "n2")).warnings()).isEmpty();
+
+    Path own = Files.createDirectories(Path.of(renamed.config().get(Settings.NODE_DATA_DIR)));
+    Files.createFile(own.resolve(PrivateFiles.DATABASE));
+    assertThat(ConfigLoader.load(null, environment, Map.of()).warnings()).isEmpty();
   }
 }
