@@ -11,6 +11,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -102,6 +103,41 @@ class PingUrlsTest {
         + job.getString("reason")
         + "|"
         + job.getString("payload", "");
+  }
+
+  @Test
+  void shouldListARunOnceIfItsReportIsRepeated() throws Exception {
+    start(Map.of());
+    String url = declare(WEEKDAYS);
+    for (String step :
+        List.of("/start?rid=a", "/3?rid=a", "/start?rid=b", "/0?rid=b", "/4?rid=b")) {
+      ping("POST", url + step, "");
+      ping("POST", url + step, "");
+    }
+
+    JsonArray runs = json("GET", "/v1/history?kind=run").getJsonArray("entries");
+    assertThat(runs).map(run -> ((JsonObject) run).getInteger("exitCode")).containsExactly(4, 0, 3);
+    assertThat(runs.getJsonObject(2).fieldNames()).contains("durationMs");
+  }
+
+  @Test
+  void shouldQuoteNoOlderLogForAMissedRun() throws Exception {
+    start(Map.of());
+    String url = declare(BACKUP + "?interval=2s&grace=1s");
+    ping("POST", url + "/3", "disk full");
+    until("the failure", () -> call("GET", "/v1/alerts", "").body().contains("disk full"));
+    ping("POST", url + "/0", "all is well");
+
+    until("the missed run", () -> !alert().getString("reason").contains("run failed"));
+    assertThat(alert().getString("details")).isEmpty();
+  }
+
+  private JsonObject alert() throws Exception {
+    return json("GET", "/v1/alerts").getJsonArray("alerts").stream()
+        .map(JsonObject.class::cast)
+        .filter(alert -> alert.getString("subject").equals("backup"))
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.common.Xxh64;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.Expectation;
@@ -28,6 +29,7 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
   private static final int EXIT_CODE_MAX = 255;
   private static final Pattern STEP = Pattern.compile("(?:^|&)(?:exit|run)=([^&]+)?");
   private static final Pattern STATUS = Pattern.compile("(?:^|&)status=([^&]*)");
+  private static final Pattern RUN_ID = Pattern.compile("(?:^|&)rid=([^&]+)");
   private static final Pattern SUCCESS = Pattern.compile("(?i)success|ok|up|0");
 
   /** As in systemd's {@code $EXIT_STATUS}; see signal(7). */
@@ -112,8 +114,19 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
       String suffixes = "/start, /fail, /log, an exit code or a signal such as /KILL";
       routes.refuse(request, 400, "the ping URL of " + job.id() + " takes only one of " + suffixes);
     } else {
-      ingress.ping(request, job, step, Math.max(0, code), failure, secret);
+      ClientSpec run = job.withIncarnation(incarnation(request, step));
+      ingress.ping(request, run, step, Math.max(0, code), failure, secret);
     }
+  }
+
+  /**
+   * Turns the id of a run into the number by which the owner knows a repeated report, or 0. A
+   * failure gets another number, so that it counts even after the same run has reported a success.
+   * The numbers are lower than any time in milliseconds, so they never outdate an agent's reports.
+   */
+  private static long incarnation(HttpServerRequest request, Step step) {
+    Matcher id = RUN_ID.matcher(Objects.requireNonNullElse(request.query(), ""));
+    return id.find() ? 1 + (Xxh64.hash(id.group(1), step == Step.FAILURE ? 1 : 0) >>> 25) : 0;
   }
 
   private static boolean isExitCode(String suffix) {

@@ -95,7 +95,16 @@ final class ShardHost implements Owner.Actions {
   }
 
   ClientHealth newHealth(Shard shard) {
-    return new ClientHealth(shard, lastVerdicts::of, this::payloadOf, crashesDropped::increment);
+    return new ClientHealth(
+        shard, lastVerdicts::of, this::payloadOfFailure, crashesDropped::increment);
+  }
+
+  /** The log of a run that has ended explains only that run's failure, and not a missed run. */
+  private byte[] payloadOfFailure(String id) {
+    LatestPayloads.Payload latest = payloads.of(id);
+    boolean isOld =
+        latest != null && latest.isOfEndedRun() && !loop.health().hasReportedFailure(id);
+    return isOld ? ClientRecord.NO_LOG : payloadOf(id);
   }
 
   @Override

@@ -212,8 +212,9 @@ export class Setup {
     const url = pingUrl ?? new URL(`.${pingPath}`, location.href).href;
     const curl = "curl -fsS -m 10 --retry 5 -o /dev/null";
     const line =
-      `${schedule.cron ? `${schedule.cron} ` : ""}url=${url}; ${curl} -d '' $url/start; ` +
-      `out=$(YOUR_COMMAND 2>&1); code=$?; echo "$out" | ${curl} --data-binary @- $url/$code`;
+      `${schedule.cron ? `${schedule.cron} ` : ""}url=${url}; run=$$-$(date | tr -dc 0-9); ` +
+      `${curl} -d '' "$url/start?rid=$run"; ` +
+      `out=$(YOUR_COMMAND 2>&1); code=$?; echo "$out" | ${curl} --data-binary @- "$url/$code?rid=$run"`;
     return [
       intro(["The ping URL of ", h("span.id", id)], "It is a secret, and is shown only now."),
       h("pre.command", { "data-ping-url": "" }, ...breakable(url)),
