@@ -33,6 +33,16 @@ class OnCallIT {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+  private static final String JOIN_TWO_OUTAGES =
+      """
+      const { join } = await import("/page/incidents.js");
+      const { incidentLength } = await import("/page/format.js");
+      const closed = { state: "closed", since: 1000, at: 47600, downMs: 16200, outages: 2 };
+      const opened = { state: "open", since: 5000, at: 5000 };
+      const [one] = join([{ ...closed, episode: "e", reason: "last" }, { ...opened, episode: "e", reason: "first" }], []);
+      return `${one.reason}, ${one.latest}: ${incidentLength(one.until - one.since, one)}`;
+      """;
+
   private final Map<String, String> settings = new HashMap<>();
   private final List<String> flaws = new ArrayList<>();
   private final String url = "http://127.0.0.1:" + Ports.freePort();
@@ -101,6 +111,7 @@ class OnCallIT {
       night(site, cronLine, chat);
       browser.open("about:blank");
       node.stop().await();
+      Thread.sleep(1_000); // Incidents omits a shorter downtime.
       start();
       for (String replica : List.of("a", "b")) {
         call("ada", "PUT", "/v1/clients/shop/web/" + replica + "/beat?interval=1h");
@@ -150,7 +161,7 @@ class OnCallIT {
     browser.fill("id", "jobs/backup");
     browser.fill("cron", "0 3 1 1 *");
     browser.click("button", "Save");
-    browser.await("[data-ping-line]", "0 3 1 1 * ");
+    browser.await("[data-ping-line]", "0 3 1 1 * ", "?rid=");
     look("ping-url");
     String line = browser.texts("[data-ping-line]").get(0);
 
@@ -226,7 +237,10 @@ class OnCallIT {
   private void tidyUp() throws Exception {
     browser.click("nav a", "Incidents");
     browser.click("button", "90 days");
-    browser.await("h2", "3 incidents in the last 90 days");
+    browser.await("h2", "4 incidents in the last 90 days");
+    browser.await("[data-incident]", "Phial was down", "no node was running");
+    assertThat(browser.run(JOIN_TWO_OUTAGES))
+        .isEqualTo("first, last: 47s (down for 16s in 2 outages)");
     look("incidents");
     browser.click("nav a", "Clients");
     browser.tabToAndType("#search", "BACK");

@@ -67,14 +67,16 @@ final class AlertsCommand extends QueryCommand {
   }
 
   private static String table(Fields answer, Terminal terminal) {
-    TextTable table = new TextTable("SUBJECT", "KIND", "AGE", "STATUS", "REASON").optional("KIND");
+    TextTable table =
+        new TextTable("SUBJECT", "KIND", "DURATION", "STATUS", "REASON").optional("KIND");
     for (Fields alert : answer.objects("alerts")) {
-      long ageMillis = System.currentTimeMillis() - alert.time("openedAt").toEpochMilli();
+      double endMillis =
+          alert.has("recoveredAt") ? alert.number("recoveredAt") : System.currentTimeMillis();
       String lastLine = alert.text("details").strip().lines().reduce("", (a, b) -> b);
       table.row(
           alert.text("subject").isEmpty() ? "*" : alert.text("subject"),
           alert.text("kind"),
-          DurationText.rounded(Math.max(0, ageMillis) * Nanos.MILLI),
+          HistoryCommand.incidentLength(endMillis - alert.number("since"), alert),
           status(alert),
           alert.text("reason")
               + members(alert)

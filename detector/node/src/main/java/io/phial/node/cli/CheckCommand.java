@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
       "1:Could not ask: the node did not answer, answered with an error, or cannot tell yet",
       "2:Invalid usage",
       "3:SUSPECT, or an UNREACHABLE node",
-      "4:DEAD, a client that keeps restarting, or a group with too few live members",
+      "4:DEAD, a client that keeps restarting or failing, or a group with too few live members",
       "5:LEFT",
       "6:UNKNOWN, or the id does not exist, or too few members in an incomplete count"
     })

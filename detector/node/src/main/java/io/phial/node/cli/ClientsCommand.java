@@ -114,7 +114,9 @@ final class ClientsCommand extends QueryCommand {
       table.row(
           client.text("id"),
           client.text("verdict"),
-          client.text("verdict").equals("LEFT") ? "" : client.phi(),
+          client.text("verdict").equals("LEFT") || protocol(client).equals("probe")
+              ? ""
+              : client.phi(),
           protocol(client),
           client.duration("intervalMs"),
           client.duration("silenceMs"),

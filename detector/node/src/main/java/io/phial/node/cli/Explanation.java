@@ -19,6 +19,8 @@ final class Explanation {
                 : ""));
     if (subject.kind() == Subject.Kind.node) {
       addNode(paragraphs, subject.row(), subject.cluster());
+    } else if (subject.row().text("protocol").equals("probe")) {
+      addProbe(paragraphs, subject.row());
     } else {
       addClient(paragraphs, subject.row());
     }
@@ -67,6 +69,20 @@ final class Explanation {
           "two senders use this id, so one can hide the other's failure: "
               + client.text("duplicateAddresses"));
     }
+  }
+
+  private static void addProbe(Map<String, String> paragraphs, Fields client) {
+    paragraphs.put(
+        "next",
+        switch (client.text("verdict")) {
+          case "DEAD" -> "It becomes ALIVE when a check succeeds.";
+          case "LEFT" -> "Phial no longer checks it.";
+          default -> "It becomes DEAD when enough checks in a row fail, four by default.";
+        });
+    paragraphs.put(
+        "interval",
+        "Node %s checks it every %s."
+            .formatted(client.text("home"), client.duration("intervalMs")));
   }
 
   private static boolean isJob(Fields client) {

@@ -49,7 +49,8 @@ final class HistoryCommand extends QueryCommand {
       names = "--kind",
       paramLabel = "KIND",
       split = ",",
-      description = "Only these entries: client, run, alert, notice, change, node or phial.")
+      description =
+          "Only these entries: client, checks, run, alert, notice, change, node or phial.")
   private List<String> kinds = new ArrayList<>();
 
   @Option(
@@ -92,22 +93,14 @@ final class HistoryCommand extends QueryCommand {
             + parameter("from", millis("--from", from))
             + parameter("to", millis("--to", to));
     if (isAvailability) {
-      int needed = min == null ? expectedMin() : min;
-      Fields answer = api.list("/v1/availability?min=" + needed + query, "gaps");
-      output.print(answer, terminal -> availability(answer, needed, terminal) + warning(answer));
+      Fields answer = api.list("/v1/availability?parts=0" + query + parameter("min", min), "gaps");
+      output.print(answer, terminal -> availability(answer, terminal) + warning(answer));
     } else {
       String each = kinds.stream().map(it -> parameter("kind", it)).collect(Collectors.joining());
       Fields answer = pages(query + each + parameter("author", author));
       output.print(answer, terminal -> entries(answer, terminal) + warning(answer));
     }
     return Main.OK;
-  }
-
-  private int expectedMin() throws IOException {
-    return ExpectCommand.read(api).objects("expectations").stream()
-        .filter(row -> row.text("id").equals(prefix.replaceFirst("/$", "")))
-        .mapToInt(row -> (int) row.number("min"))
-        .reduce(1, Math::max);
   }
 
   private @Nullable Long millis(String option, @Nullable String text) {
@@ -171,7 +164,7 @@ final class HistoryCommand extends QueryCommand {
           entry.number("since") < entry.number("at")
                   && entry.has("since")
                   && !List.of("stopped", "crashed").contains(entry.text("state"))
-              ? length(entry.number("at") - entry.number("since"))
+              ? incidentLength(entry.number("at") - entry.number("since"), entry)
               : entry.duration("durationMs"),
           entry.text("exitCode"),
           entry.text("caller") + entry.text("author"),
@@ -205,13 +198,14 @@ final class HistoryCommand extends QueryCommand {
         .collect(Collectors.joining(": "));
   }
 
-  private String availability(Fields answer, int needed, Terminal terminal) {
+  private String availability(Fields answer, Terminal terminal) {
     TextTable table =
         new TextTable("ID", "UP", "DOWN", "LEFT", "UNKNOWN", "OUTAGES", "AVAILABILITY");
     List<Fields> clients = answer.objects("clients");
     clients.forEach(client -> table.row(cells(client.text("id"), client)));
-    if (clients.size() != 1 || needed > 1) {
-      table.row(cells("(at least " + needed + " of " + answer.text("clientCount") + ")", answer));
+    if (clients.size() != 1 || clients.get(0).number("downMs") != answer.number("downMs")) {
+      String name = min == null ? "(group" : "(at least " + min;
+      table.row(cells(name + " of " + answer.text("clientCount") + ")", answer));
     }
     TextTable gaps = new TextTable("UNKNOWN SINCE", "DURATION", "REASON");
     for (Fields gap : answer.objects("gaps")) {
@@ -245,8 +239,23 @@ final class HistoryCommand extends QueryCommand {
     };
   }
 
+  /** Returns the length of an incident, and how much of it was down if that is not all of it. */
+  static String incidentLength(double millis, Fields alert) {
+    String whole = length(Math.max(1, millis));
+    String down = length(Math.max(1, alert.number("downMs")));
+    String outages = alert.number("outages") > 1 ? " in " + alert.text("outages") + " outages" : "";
+    if (!alert.has("downMs") || (outages.isEmpty() && whole.equals(down))) {
+      return whole;
+    }
+    double unknownMillis = alert.number("unknownMs");
+    String unknown = unknownMillis < 1_000 ? "" : ", unknown for " + length(unknownMillis);
+    return whole + " (down for " + down + outages + unknown + ")";
+  }
+
+  /** Rounds to whole seconds, as the chat does. */
   private static String length(double millis) {
-    return millis <= 0 ? "" : DurationText.rounded(Math.round(millis) * Nanos.MILLI);
+    long seconds = Math.max(1, Math.round(millis / 1_000));
+    return millis <= 0 ? "" : DurationText.rounded(seconds * Nanos.SECOND);
   }
 
   private static String time(Fields fields, String name) {

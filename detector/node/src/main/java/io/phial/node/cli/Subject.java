@@ -33,6 +33,11 @@ record Subject(Kind kind, Fields row, Fields cluster) {
     return (kind == Kind.node ? "Node " : "Client ")
         + terminal.bold(row.text("id"))
         + " is "
-        + terminal.verdict(verdict());
+        + terminal.verdict(verdict())
+        + switch (row.text("health")) {
+          case "RESTARTING" -> " but keeps restarting";
+          case "KEEPS_FAILING" -> " but keeps failing";
+          default -> "";
+        };
   }
 }

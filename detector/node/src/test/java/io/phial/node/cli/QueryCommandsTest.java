@@ -229,14 +229,45 @@ class QueryCommandsTest {
         """
         {"partial":true,"alerts":[
         {"subject":"backup","kind":"CLIENT","openedAt":1,"reason":"failed","details":"a\\nfull\\n"},
-        {"subject":"","kind":"MANY","openedAt":1,"reason":"12 clients","closesAt":2}]}
+        {"subject":"","kind":"MANY","openedAt":9000,"reason":"12 clients","closesAt":2,
+        "since":1000,"recoveredAt":47600,"downMs":16200,"outages":2}]}
         """;
     server.createContext("/v1/alerts", exchange -> send(exchange, 200, alerts));
     assertThat(phial.run("alerts", api())).isZero();
     assertThat(phial.output())
         .containsPattern("backup +CLIENT .* open +failed \\(full\\)")
-        .containsPattern("\\* +MANY .* recovering +12 clients")
+        .containsPattern("\\* +MANY +47s \\(down for 16s in 2 outages\\) +recovering +12 clients")
         .contains("may be out of date");
+  }
+
+  @Test
+  void shouldGiveAnIncidentOneLength() {
+    String history =
+        """
+        {"entries":[
+        {"kind":"alert","subject":"a","state":"closed","since":1000,"at":9400,"downMs":8300,"outages":1},
+        {"kind":"alert","subject":"b","state":"closed","since":0,"at":90000,"downMs":30000,"outages":1,
+        "unknownMs":60000}]}
+        """;
+    server.createContext("/v1/history", exchange -> send(exchange, 200, history));
+    assertThat(phial.run("history", api())).isZero();
+    assertThat(phial.output())
+        .containsPattern("a +closed +8s ")
+        .containsPattern("b +closed +1m30s \\(down for 30s, unknown for 1m\\) ");
+  }
+
+  @Test
+  void shouldShowAProbeThatKeepsFailingWithoutPhiOrDeadline() {
+    String site =
+        """
+        {"id":"site","verdict":"ALIVE","health":"KEEPS_FAILING","failing":true,"protocol":"probe",
+        "intervalMs":1000,"home":"n1","reason":"9 of 64 checks failed"}
+        """;
+    server.createContext("/v1/clients/site", exchange -> send(exchange, 200, site));
+    assertThat(phial.run("check", "site", api())).isEqualTo(4);
+    assertThat(phial.output()).contains("is ALIVE but keeps failing");
+    assertThat(phial.run("explain", "site", api())).isZero();
+    assertThat(phial.output()).contains("checks it every 1s").doesNotContain("schedule", "silent");
   }
 
   @Test

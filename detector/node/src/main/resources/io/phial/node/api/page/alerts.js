@@ -1,6 +1,6 @@
 import { change, refusalOf } from "./api.js";
 import { h } from "./dom.js";
-import { authorName, moment, plainReason, span, withQuery } from "./format.js";
+import { authorName, incidentLength, moment, plainReason, withQuery } from "./format.js";
 import { button, card, clientLink, notes, subjectLink, verdict, warning } from "./widgets.js";
 
 const DETAIL_LINES = 5;
@@ -52,7 +52,7 @@ export class AlertCard {
     const reason = plainReason(alert.reason);
     const times = [
       closesAt
-        ? `was down for ${span(alert.recoveredAt - since)} from ${moment(since)}`
+        ? `from ${moment(since)}, for ${incidentLength(alert.recoveredAt - since, alert)}`
         : `since ${moment(since)}`,
       mutedUntil && `muted by ${authorName(alert.mutedBy)} until ${moment(mutedUntil)}`,
       closesAt && `closes at ${moment(closesAt)} if it stays well`,

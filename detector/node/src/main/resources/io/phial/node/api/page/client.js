@@ -103,13 +103,13 @@ export class ClientDetail {
       warning(client.partial && "A node that is out of reach may know better."),
       warning(blindText(client)),
       h("h2.section", "How Phial judges it"),
-      tiles(client),
+      !isProbed(client) && tiles(client),
       this.#trace && hasChart(client) && this.#chartCard(this.#trace),
       this.slot,
       h(
         "div.columns",
         historyCard(client),
-        h("div.stack", intervalCard(client), payloadCard(client)),
+        h("div.stack", intervalCard(client), !isProbed(client) && payloadCard(client)),
       ),
     ];
   }
@@ -137,7 +137,9 @@ export class ClientDetail {
 
 const cronOf = ({ intervalReason }) => intervalReason?.match(/^cron .*/)?.[0];
 
-const hasChart = (client) => !cronOf(client) && client.deadlineMs != null;
+const isProbed = ({ protocol }) => protocol === "probe";
+
+const hasChart = (client) => !cronOf(client) && !isProbed(client) && client.deadlineMs != null;
 
 const blindText = ({ blind }) =>
   blind && `Blind time: DEAD comes ${duration(blind.ms)} later, because ${blind.reason}.`;
@@ -156,11 +158,7 @@ function tiles(client) {
     client.graceMs
       ? tile("Grace", duration(client.graceMs), `how late a ${isJob ? "run" : "beat"} may be`)
       : tile("Phi now", phi(client.phi), "rises with silence"),
-    tile(
-      client.protocol === "probe" ? "No good answer for" : "Silent for",
-      duration(client.silenceMs),
-      hasDeadline ? rhythm : "has no schedule",
-    ),
+    tile("Silent for", duration(client.silenceMs), hasDeadline ? rhythm : "has no schedule"),
     tile("Deadline", duration(client.deadlineMs), hasDeadline ? "of silence" : "none"),
     tile("Dead in", deadInMs < 0 ? "Passed" : duration(deadInMs), deadInMs == null ? "" : unless),
   );
@@ -183,21 +181,22 @@ function historyCard({ id, kind, history = [] }) {
 
 function intervalCard(client) {
   const cron = cronOf(client);
+  const sendsBeats = client.kind !== "job" && !isProbed(client);
   const all = {
     Kind: client.kind,
     Health: client.health.toLowerCase().replaceAll("_", " "),
     Schedule: cron,
-    Interval: hasChart(client) && duration(client.intervalMs),
+    Interval: (hasChart(client) || isProbed(client)) && duration(client.intervalMs),
     "Why this interval": hasChart(client) && client.intervalReason,
-    Received: client.kind !== "job" && `${number(client.beats)} on this node`,
-    "Beats lost recently": client.kind !== "job" && percent(client.lossRate),
+    Received: sendsBeats && `${number(client.beats)} on this node`,
+    "Beats lost recently": sendsBeats && percent(client.lossRate),
     Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),
     Profile: client.profile,
     Machine: client.machine,
     Zone: client.zone,
     "Watched by": nodeLink(client.home),
   };
-  return card({ title: "Heartbeats" }, facts(all));
+  return card({ title: isProbed(client) ? "Checks" : "Heartbeats" }, facts(all));
 }
 
 function payloadCard({ payload, payloadAgeMs }) {

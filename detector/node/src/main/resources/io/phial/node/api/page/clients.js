@@ -138,6 +138,8 @@ export class ClientSearch {
 /** A client's verdict, or what that hides. */
 export function stateOf({ verdict: state, health, kind }) {
   if (health === "RESTARTING") return verdict("SUSPECT", "Restarting");
+  if (health === "KEEPS_FAILING") return verdict("SUSPECT", "Keeps failing");
+  if (health === "UNSTEADY") return verdict("SUSPECT", "Last check failed");
   if (health === "RUN_FAILED") return verdict(state, "Failed");
   if (health === "RUN_MISSED") return verdict(state, "Overdue");
   if (health === "STAYS_AWAY") return verdict("DEAD", "Missing");

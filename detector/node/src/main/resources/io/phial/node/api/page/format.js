@@ -27,13 +27,23 @@ export function duration(ms) {
   return `${number(ms / size)}${unit}`;
 }
 
-/** A length of time in its two largest units, as in "1h 5m". */
-export function span(ms) {
+/** A length of time in its two largest units, as in "1h 5m". It rounds as the chat does. */
+export function span(exactMs) {
+  const step = exactMs >= 86_400_000 ? 3_600_000 : exactMs >= 3_600_000 ? 60_000 : 1000;
+  const ms = Math.round(exactMs / step) * step;
   const index = UNITS.findIndex(([size]) => ms >= size);
   if (index < 0) return "under 1s";
   const [[size, unit], [smaller, smallerUnit] = [Infinity]] = UNITS.slice(index);
   const rest = Math.floor((ms % size) / smaller);
   return `${Math.floor(ms / size)}${unit}${rest ? ` ${rest}${smallerUnit}` : ""}`;
+}
+
+/** The length of an incident, and how much of it was down if that is not all of it. */
+export function incidentLength(ms, { downMs, outages, unknownMs }) {
+  if (downMs == null || (outages <= 1 && span(ms) === span(downMs))) return span(ms);
+  const several = outages > 1 ? ` in ${outages} outages` : "";
+  const unknown = unknownMs >= 1000 ? `, unknown for ${span(unknownMs)}` : "";
+  return `${span(ms)} (down for ${span(downMs)}${several}${unknown})`;
 }
 
 /** The local time, with the day unless it is today, and with the year unless it is this one. */
@@ -49,7 +59,7 @@ export const availability = (share) =>
 
 /** Leaves out the figures of phi, which a client's own view has. */
 export const plainReason = (reason) =>
-  reason.replace(/: \d+ beats? missed, loss [\d.]+ %, phi [\d.]+/, "");
+  reason.replace(/: \d+ beats? missed, (earlier )?loss [\d.]+ %, phi [\d.]+/, "");
 
 /** An author without the ids of the account and the token, and without the address. */
 export const authorName = (author) =>

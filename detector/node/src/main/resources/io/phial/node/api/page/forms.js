@@ -11,14 +11,15 @@ const required = true;
 export const FORMS = {
   probe: {
     noun: "probe",
-    about: "Phial calls this address, and alerts you when the calls keep failing.",
+    about: "Phial calls this address, and alerts you when four calls in a row fail, or many fail between good ones.",
     id: "shop/www",
     fields: [
       ["url", "Address", "Such as https://example.com/, or tcp://db:5432", { required }],
-      ["interval", "Call it every", "Such as 10s or 5m. An alert takes four to eight failures in a row.", { value: "10s" }],
+      ["interval", "Call it every", "Such as 10s or 5m", { value: "10s" }],
       ["text", "Required text", "The answer must contain it", { maxlength: 128 }],
     ],
     more: [
+      ["failures", "Failures in a row that make it dead", "4 by default", { type: "number", min: 1 }],
       ["status", "Required status", "200 by default"],
       ["timeout", "Timeout", "5s by default"],
       ["warn-before", "Warn before the certificate expires", "14d by default, 0s for never"],

@@ -38,7 +38,7 @@ export class GroupDetail {
       ),
       notes(expected ?? {}),
       this.alerts.render(),
-      availabilityCard(page.past, { prefix: id, min }, Boolean(unmet), about),
+      availabilityCard(page.past, { prefix: id }, Boolean(unmet), about),
       incidentsCard(page, { of: { prefix }, rows: 10 }),
       ...this.members.render(),
     ];

@@ -88,10 +88,8 @@ export class GroupTree {
     const { past, connection } = this.page;
     if (!id || !clients || clientTotal({ clients }) > BAR_CLIENTS_MAX) return null;
     if (leaf) return smallBar(past.availability({ subject: id }, live));
-    const path = "/v1/expectations?kind=group";
-    const minimums = past.ask(path, () => connection.get(path)).value?.expectations;
-    const min = minimums?.find((group) => group.id === id)?.min ?? 1;
-    return minimums && smallBar(past.availability({ prefix: id, min }, live < min));
+    const isShort = !live || Boolean(connection.summary.unmet?.some((group) => group.id === id));
+    return smallBar(past.availability({ prefix: id }, isShort));
   }
 
   /** The rows of one level, and of the open level below it. */

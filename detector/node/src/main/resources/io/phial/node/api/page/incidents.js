@@ -1,5 +1,5 @@
 import { h } from "./dom.js";
-import { authorName, count, moment, plainReason, span } from "./format.js";
+import { authorName, count, incidentLength, moment, plainReason, withQuery } from "./format.js";
 import { button, card, empty, intro, searchBox, subjectLink, verdict, warning } from "./widgets.js";
 
 const ROWS = 50;
@@ -36,7 +36,7 @@ export class Incidents {
     return [
       intro(
         "Incidents",
-        "Each alert, from the failure to the recovery. ",
+        "Each alert, from the failure to the recovery, and each time that Phial was down. ",
         h("a.inline", { href: "#/timeline" }, "The timeline"),
         " has every single verdict.",
       ),
@@ -62,10 +62,10 @@ export function incidentsCard({ past, connection }, { of = {}, rows, search = ""
   const name = `incidents ${JSON.stringify(of)}`;
   const { value, error } = past.ask(name, () => load(past, of, open), version);
   if (!value) return card({ title: "Incidents" }, empty(error ?? "Reading the history…"));
-  const all = join(value.entries, open)
+  const all = join(value.entries, open, value.downtimes)
     .filter(({ until }) => !until || until >= past.from)
-    .filter(({ subject, reason }) =>
-      `${subject} ${reason}`.toLowerCase().includes(search.toLowerCase()),
+    .filter(({ subject, reason, latest = "" }) =>
+      `${subject} ${reason} ${latest}`.toLowerCase().includes(search.toLowerCase()),
     );
   const amount = all.length ? count(all.length, "incident") : "No incident";
   return card(
@@ -93,41 +93,71 @@ async function load(past, of, open) {
     const before = await past.history({ ...of, kind: KINDS, from: begin - 60_000, to: from }, 2);
     within.entries.push(...before.entries);
   }
-  return within;
+  return { ...within, downtimes: of.subject || of.prefix ? [] : await downtimes(past, from) };
 }
 
-function join(entries, open) {
+/** The times without a running node, except for the one before Phial's first start. */
+async function downtimes(past, from) {
+  // Every subject has the same gaps, and one without verdicts costs the node the least.
+  const { gaps } = await past.connection.get(withQuery("/v1/availability", { subject: "_", from }));
+  const before = await past.history({ kind: "phial", to: from, limit: 1 }, 1);
+  return gaps
+    .filter(({ cause, from: since, to }) => cause === "DOWN" && to - since >= 1000)
+    .filter((gap) => gap.from > from || before.entries.length > 0)
+    .map(({ from: since, to: until }) => ({
+      episode: `down@${until}`,
+      kind: "DOWN",
+      subject: "Phial",
+      since,
+      until,
+      reason: "no node was running, so nothing was monitored",
+      told: {},
+      muted: {},
+    }));
+}
+
+/** Makes one incident of each alert's entries, which come newest first. */
+export function join(entries, open, downtimes = []) {
   const byEpisode = new Map();
   const incident = ({ episode, subject }) => {
     if (!byEpisode.has(episode)) byEpisode.set(episode, { episode, subject, told: {}, muted: {} });
     return byEpisode.get(episode);
   };
+  const update = (one, { since, reason, downMs, outages, unknownMs }, rest) =>
+    Object.assign(one, { since, reason: one.reason ?? reason, latest: reason, downMs, outages, unknownMs }, rest);
   for (const entry of entries.filter(({ episode }) => episode).toReversed()) {
     const { state, at, since, reason, alertKind: kind } = entry;
     const one = incident(entry);
     if (state === "told") one.told[entry.receiver] ??= at;
     else if (state === "muted") one.muted[authorName(entry.author ?? "")] = reason;
-    else if (state === "open") Object.assign(one, { kind, since, reason });
-    else Object.assign(one, { kind, since, reason: one.reason ?? reason, until: at, ending: entry.ending });
+    else if (state === "open") Object.assign(one, { kind, since: one.since ?? since, reason });
+    else update(one, entry, { kind, until: at, ending: entry.ending });
   }
   for (const alert of open) {
-    const { kind, since, reason, recoveredAt: until, mutedBy } = alert;
+    const { kind, recoveredAt: until, mutedBy } = alert;
     const one = incident(alert);
-    Object.assign(one, { kind, since, reason: one.reason ?? reason, until, isOpen: !until });
+    update(one, alert, { kind, until, isOpen: !until });
     if (mutedBy) one.muted[authorName(mutedBy)] ??= "";
   }
-  return [...byEpisode.values()]
+  return [...byEpisode.values(), ...downtimes]
     .filter(({ since }) => since)
     .sort((a, b) => Boolean(b.isOpen) - Boolean(a.isOpen) || b.since - a.since);
 }
 
-function row({ episode, kind, subject, since, until, isOpen, ending, reason, told, muted }, now) {
+/** Two reasons that differ only in their figures of time say the same. */
+const gist = (reason) =>
+  plainReason(reason)
+    .replace(/^still failing: /, "")
+    .replace(/\b(\d[\d.]*(ms|[smhd]))+\b/g, "");
+
+function row(one, now) {
+  const { episode, kind, subject, since, until, isOpen, ending, reason, latest, told, muted } = one;
   let state = verdict("UNKNOWN", "End unknown");
   if (isOpen) state = kind === "CERTIFICATE" ? verdict("SUSPECT", "Warning") : verdict("DEAD", "Open");
   else if (until) state = ENDINGS[ending] ? verdict("LEFT", "Closed") : verdict("ALIVE", "Resolved");
   const when = until
-    ? `${moment(since)} to ${moment(until)}, for ${span(until - since)}`
-    : `since ${moment(since)}${isOpen ? `, for ${span(now - since)}` : ""}`;
+    ? `${moment(since)} to ${moment(until)}, for ${incidentLength(until - since, one)}`
+    : `since ${moment(since)}${isOpen ? `, for ${incidentLength(now - since, one)}` : ""}`;
   const receivers = Object.entries(told).map(([name, at]) => `${name} at ${moment(at)}`);
   const mutes = Object.entries(muted).map(([name, why]) => (why ? `${name} (${why})` : name));
   return h(
@@ -135,6 +165,7 @@ function row({ episode, kind, subject, since, until, isOpen, ending, reason, tol
     { key: episode, "data-incident": subject },
     h("p", state, subjectLink(kind, subject), h("span", when)),
     h("div.reason", plainReason(reason), ENDINGS[ending] && `. ${ENDINGS[ending]}`),
+    latest && !gist(reason).startsWith(gist(latest)) && h("div.reason", `Later: ${plainReason(latest)}`),
     h(
       "p.notes.muted",
       h("span", receivers.length ? `Told ${receivers.join(", ")}` : "No receiver was told"),

@@ -103,7 +103,7 @@ export class Past {
     return value?.expectations.find((one) => one.id === id);
   }
 
-  /** Takes { subject } for a client, or { prefix, min } for a group. */
+  /** Takes { subject } for a client, or { prefix } for a group. */
   availability(of, version) {
     const { parts } = this.period;
     const path = () => withQuery("/v1/availability", { ...of, from: this.from, parts });
@@ -163,7 +163,9 @@ export function availabilityCard(past, of, version, about) {
       h("strong", { "data-availability": "" }, availability(value.availability)),
       " ",
       upMs + downMs ? `of the ${span(upMs + downMs)} watched in the last ${past.period.label}. ` : "",
-      outages ? `${count(outages, "outage")}, down for ${span(downMs)} in all.` : "No outage.",
+      outages
+        ? `${count(outages, "outage")}, down for ${span(downMs)} in all.`
+        : downMs ? `No outage, but failed checks count as ${span(downMs)} down.` : "No outage.",
     ),
     bar(value),
     h("p.axis", h("span", moment(from)), h("span", "now")),

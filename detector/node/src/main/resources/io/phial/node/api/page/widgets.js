@@ -18,6 +18,7 @@ export const groupLink = (prefix, label = prefix) =>
 
 /** Links to what an alert is about. */
 export function subjectLink(kind, subject) {
+  if (kind === "DOWN") return h("b", "Phial was down");
   if (kind === "BLIND") return h("b", "Phial cannot tell");
   if (kind === "PHIAL") return h("span", "Node ", nodeLink(subject));
   if (kind !== "GROUP" && kind !== "MANY") return clientLink(subject);
