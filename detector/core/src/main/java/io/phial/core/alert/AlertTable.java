@@ -64,6 +64,9 @@ public final class AlertTable {
   private static final int WATCHED_MAX = 4_000;
   static final int EXAMPLES_MAX = 3;
 
+  /** The step that finds a failing client has not asked for its reason yet. */
+  private static final String UNEXPLAINED = "is failing";
+
   /** Further groups below their minimum name no members, so that the alerts fit into a message. */
   private static final int NAMING_GROUPS_MAX = 100;
 
@@ -82,6 +85,8 @@ public final class AlertTable {
    *
    * @param members for blind time, the nodes that have it
    * @param patienceMillis how long it must last before its alert opens
+   * @param beganAgoMillis when its cause began; 0 if that is known only from finding it
+   * @param endedAgoMillis when its cause ended; 0 while that goes on
    */
   public record Condition(
       String key,
@@ -90,7 +95,26 @@ public final class AlertTable {
       int count,
       String reason,
       List<Alert.Member> members,
-      long patienceMillis) {
+      long patienceMillis,
+      long beganAgoMillis,
+      long endedAgoMillis) {
+    /** Creates a condition that lasts for as long as it is found. */
+    public Condition(
+        String key,
+        Kind kind,
+        String subject,
+        int count,
+        String reason,
+        List<Alert.Member> members,
+        long patienceMillis) {
+      this(key, kind, subject, count, reason, members, patienceMillis, 0, 0);
+    }
+
+    Condition dated(long beganMillis, long endedMillis) {
+      return new Condition(
+          key, kind, subject, count, reason, members, patienceMillis, beganMillis, endedMillis);
+    }
+
     /** Creates a condition that names no members. */
     public Condition(
         String key, Kind kind, String subject, int count, String reason, long patienceMillis) {
@@ -151,6 +175,7 @@ public final class AlertTable {
    * @param beganAtMillis when its subject first missed a beat, or else was first found failing
    * @param doubtedAtMillis since when it waits for the cluster to confirm it
    * @param isWitnessed true if it is hidden, and no other node can refute it
+   * @param endedAtMillis when the cause of an alert about Phial ended, unless it is found again
    */
   public record Row(
       Alert alert,
@@ -161,7 +186,8 @@ public final class AlertTable {
       boolean isRetired,
       long beganAtMillis,
       long doubtedAtMillis,
-      boolean isWitnessed) {
+      boolean isWitnessed,
+      long endedAtMillis) {
     /** Returns whether the receivers must hear of it, however soon it ends. */
     public boolean isCertain() {
       return isWitnessed || (alert.openedAtMillis() != 0 && alert.basis() == Basis.CONFIRMED);
@@ -218,6 +244,7 @@ public final class AlertTable {
     long steadyAtMillis;
     long unlistedAtMillis;
     long doubtedAtMillis;
+    long endedAtMillis;
     boolean isRetired;
     boolean isWitnessed;
     boolean mayFold;
@@ -266,6 +293,7 @@ public final class AlertTable {
       beganAtMillis = row.beganAtMillis;
       doubtedAtMillis = row.doubtedAtMillis;
       isWitnessed = row.isWitnessed;
+      endedAtMillis = row.endedAtMillis;
     }
 
     boolean isHidden() {
@@ -353,7 +381,8 @@ public final class AlertTable {
           isRetired,
           beganAtMillis,
           doubtedAtMillis,
-          isWitnessed && isHidden());
+          isWitnessed && isHidden(),
+          endedAtMillis);
     }
   }
 
@@ -497,7 +526,13 @@ public final class AlertTable {
       entry.blindNodes =
           isBlind ? condition.members.stream().map(Alert.Member::id).toList() : List.of();
       entry.why = new Explanation(condition.reason);
+      entry.endedAtMillis =
+          condition.endedAgoMillis == 0
+              ? 0
+              : orNow(entry.endedAtMillis, nowMillis - condition.endedAgoMillis);
       if (entry.isHidden()) {
+        entry.beganAtMillis =
+            orNow(entry.beganAtMillis, Math.max(1, nowMillis - condition.beganAgoMillis));
         // A group's cause may turn out to be a milder one, such as a pod that was being deleted.
         boolean isMilder =
             entry.kind == Kind.GROUP
@@ -720,6 +755,9 @@ public final class AlertTable {
   private static void describe(Entry entry, Findings findings, long nowMillis) {
     entry.beganAtMillis = orNow(entry.beganAtMillis, nowMillis);
     if (entry.clients.isEmpty() && entry.unnamed == 0) {
+      if (entry.why.reason().equals(UNEXPLAINED)) {
+        entry.why = new Explanation("was DEAD for a moment");
+      }
       return;
     }
     String first = entry.clients.stream().findFirst().orElse("");
@@ -732,15 +770,27 @@ public final class AlertTable {
     if (entry.kind == Kind.MANY) {
       entry.examples = entry.clients.stream().limit(EXAMPLES_MAX).toList();
       String example = why == null ? "" : "; " + first + ": " + why.reason();
-      entry.why = new Explanation(foldReason(entry.count) + example);
+      long running =
+          entry.clients.stream()
+              .filter(id -> findings.watched().get(id) == Health.RESTARTING)
+              .count();
+      String what =
+          running > 1 && 2 * running > entry.clients.size()
+              ? entry.count + " clients keep reconnecting or restarting"
+              : foldReason(entry.count);
+      entry.why = new Explanation(what + example);
     } else if (why != null) {
       // Receivers know an alert by its labels, so its zone and machine must not change.
       entry.machine = entry.isHidden() ? why.machine() : entry.machine;
       String zone = entry.isHidden() ? why.zone() : entry.why.zone();
-      String details = why.details().isEmpty() ? entry.why.details() : why.details();
+      // A takeover loses a service's payload. But no other failure may inherit it.
+      boolean isSame =
+          why.reason().equals(entry.why.reason())
+              && findings.watched().get(first) != Health.RUN_FAILED;
+      String details = why.details().isEmpty() && isSame ? entry.why.details() : why.details();
       entry.why = new Explanation(why.reason(), details, zone, "");
     } else if (entry.why.reason().isEmpty()) {
-      entry.why = new Explanation("was DEAD for a moment");
+      entry.why = new Explanation(UNEXPLAINED);
     }
   }
 
@@ -760,6 +810,11 @@ public final class AlertTable {
     entry.unlistedAtMillis =
         since(entry.unlistedAtMillis, !isFound && isMissed, present, nowMillis);
     entry.steadyAtMillis = since(entry.steadyAtMillis, !isFound && !isMissed, present, nowMillis);
+    if (entry.kind.isAboutPhial() && !isFound) {
+      // Partial answers delay the news of an end, but not the end.
+      entry.endedAtMillis = isMissed ? 0 : orNow(entry.endedAtMillis, nowMillis);
+      entry.steadyAtMillis = Math.min(entry.steadyAtMillis, entry.endedAtMillis);
+    }
     boolean isSteady =
         entry.steadyAtMillis != 0
             && (entry.isRetired
@@ -815,6 +870,7 @@ public final class AlertTable {
           entry.isHidden()
               && !entry.isRetired
               && !entry.isExplained
+              && !(entry.hasNews && entry.why.reason().equals(UNEXPLAINED))
               && entry.dueAtMillis <= nowMillis
               && (entry.hasLasted || entry.kind != Kind.GROUP);
       // A receiver is about to hear that it is resolved. The step after the first has its reason.

@@ -1,14 +1,19 @@
 package io.phial.core.alert;
 
+import io.phial.common.Nanos;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /**
  * Something that is wrong with a node. All problems of one node with the same cause share an alert.
  *
  * @param text one sentence for people, which may change while the problem lasts
+ * @param beganAgoMillis for how long its cause has lasted, or 0 if that is not known
  */
-public record Problem(Cause cause, String text) {
+public record Problem(Cause cause, String text, long beganAgoMillis) {
   /** What a problem is about. */
   public enum Cause {
     /** The node cannot join others, or their settings do not match. */
@@ -64,6 +69,29 @@ public record Problem(Cause cause, String text) {
     public List<Problem> of(List<String> texts) {
       return texts.stream().map(text -> new Problem(this, text)).toList();
     }
+  }
+
+  /** Remembers since when one node has had each cause. Thread-safe. */
+  public static final class Ages {
+    private final Map<Cause, Long> sinceNanos = new EnumMap<>(Cause.class);
+
+    /** Returns all present problems with their ages. Call it about once a second. */
+    public synchronized List<Problem> of(List<Problem> present, long nowNanos) {
+      sinceNanos.keySet().retainAll(present.stream().map(Problem::cause).toList());
+      List<Problem> dated = new ArrayList<>();
+      for (Problem one : present) {
+        long beganNanos =
+            sinceNanos.merge(
+                one.cause, nowNanos - one.beganAgoMillis * Nanos.MILLI, Nanos::earlier);
+        dated.add(new Problem(one.cause, one.text, (nowNanos - beganNanos) / Nanos.MILLI));
+      }
+      return dated;
+    }
+  }
+
+  /** Creates a problem that is known as soon as it begins. */
+  public Problem(Cause cause, String text) {
+    this(cause, text, 0);
   }
 
   /** Rejects missing values, since a problem may come from another node. */

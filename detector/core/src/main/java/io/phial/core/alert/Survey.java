@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -155,22 +156,32 @@ public record Survey(
     }
     answers.forEach(answer -> conditions.addAll(answer.machines));
     problems().forEach((node, own) -> addProblems(node, own, conditions));
-    blindByCause(clients.blindness())
-        .forEach((cause, postponed) -> conditions.add(blind(cause, postponed)));
+    blindByCause(clients.blindness()).values().forEach(one -> conditions.add(blind(one)));
     long lostMillis = watchesMachines ? CAUSE_MILLIS : LOST_MILLIS;
     Set<String> wellNodes = new HashSet<>();
     for (PeerStatus node : nodes) {
       MemberState state = node.state();
       if (state == MemberState.DEAD || state == MemberState.UNREACHABLE) {
-        String reason = "this node is " + state + ": " + node.reason();
+        String reason = "this node is " + state + fateOfClients(state) + "; " + node.reason();
         long patienceMillis = state == MemberState.DEAD ? lostMillis : PROBLEM_MILLIS;
-        conditions.add(Condition.lostNode(node.node().id(), reason, patienceMillis));
+        conditions.add(
+            Condition.lostNode(node.node().id(), reason, patienceMillis)
+                .dated(Math.max(0, node.silenceNanos() / Nanos.MILLI), 0));
       } else if (state == MemberState.ALIVE || state == MemberState.LEFT) {
         wellNodes.add(node.node().id());
       }
     }
     return new AlertTable.Present(
         clients, conditions, metGroups, wellNodes, expected::hasMinimum, isRemoved, coverage);
+  }
+
+  private String fateOfClients(MemberState state) {
+    if (coverage == Coverage.WHOLE) {
+      return ", but all clients are still monitored";
+    }
+    return coverage == Coverage.PARTIAL && state == MemberState.DEAD
+        ? ", and the other nodes are taking over its clients"
+        : ", and its clients may not be monitored";
   }
 
   /** Returns whether this node has lost both its majority and Kubernetes, as on a dark machine. */
@@ -259,20 +270,22 @@ public record Survey(
   }
 
   private void addProblems(String node, List<Problem> problems, List<Condition> to) {
-    Map<Problem.Cause, List<String>> texts = new EnumMap<>(Problem.Cause.class);
+    Map<Problem.Cause, List<Problem>> byCause = new EnumMap<>(Problem.Cause.class);
     problems.forEach(
-        one -> texts.computeIfAbsent(one.cause(), first -> new ArrayList<>()).add(one.text()));
-    texts.forEach(
+        one -> byCause.computeIfAbsent(one.cause(), first -> new ArrayList<>()).add(one));
+    byCause.forEach(
         (cause, own) ->
             to.add(
                 problem(
-                    node,
-                    cause,
-                    own.size(),
-                    String.join("; ", own),
-                    cause.oftenPasses() ? ROLLOUT_MILLIS : PROBLEM_MILLIS)));
+                        node,
+                        cause,
+                        own.size(),
+                        own.stream().map(Problem::text).collect(Collectors.joining("; ")),
+                        cause.oftenPasses() ? ROLLOUT_MILLIS : PROBLEM_MILLIS)
+                    .dated(
+                        own.stream().mapToLong(Problem::beganAgoMillis).reduce(0, Math::max), 0)));
     // A store that is cut off soon continues without the others. That is still the same problem.
-    if (node.equals(self) && !silent.isEmpty() && !texts.containsKey(Problem.Cause.STORE_AWAY)) {
+    if (node.equals(self) && !silent.isEmpty() && !byCause.containsKey(Problem.Cause.STORE_AWAY)) {
       String reason =
           "cannot ask these live nodes for their failures through the store, so alerts about groups may be missing: "
               + String.join(", ", silent);
@@ -311,46 +324,47 @@ public record Survey(
 
   /** Returns one sentence for each cause of a node's blind time. */
   public static List<String> describe(List<Blindness> ofShards) {
-    return blindByCause(ofShards).entrySet().stream()
-        .map(one -> cannotTell(one.getKey(), one.getValue()))
-        .toList();
+    return blindByCause(ofShards).values().stream().map(Survey::cannotTell).toList();
   }
 
-  /** Returns how many verdicts each cause has postponed. */
-  private static Map<BlindCause, Integer> blindByCause(List<Blindness> ofShards) {
-    Map<BlindCause, Integer> postponed = new EnumMap<>(BlindCause.class);
-    ofShards.forEach(one -> postponed.merge(one.cause(), one.postponed(), Integer::sum));
-    return postponed;
+  private static Map<BlindCause, Blindness> blindByCause(List<Blindness> ofShards) {
+    Map<BlindCause, Blindness> byCause = new EnumMap<>(BlindCause.class);
+    ofShards.forEach(one -> byCause.merge(one.cause(), one, Blindness::plus));
+    return byCause;
   }
 
-  private static String cannotTell(BlindCause cause, int postponed) {
-    String who =
-        switch (postponed) {
-          case 0 -> "some clients are";
-          case 1 -> "1 client is";
-          default -> postponed + " clients are";
-        };
-    return "cannot tell whether " + who + " alive, because " + cause.text();
+  /** It names no ids, because every tenant reads it. */
+  private static String cannotTell(Blindness blind) {
+    BlindCause cause = blind.cause();
+    String some = blind.postponed() == 1 ? "1 client is" : blind.postponed() + " clients are";
+    if (!blind.isOngoing()) {
+      return "cannot tell whether " + some + " alive, because " + cause.text();
+    }
+    return ("cannot tell whether " + cause.affected() + " are alive, because ")
+        + (blind.endedAgoMillis() == 0 ? cause.presentText() : cause.text())
+        + (blind.postponed() == 0 ? "" : "; " + some + " overdue");
   }
 
   /** A shard reports a cause only once it has lasted. But a clock may be about to jump back. */
-  private Condition blind(BlindCause cause, int postponed) {
+  private Condition blind(Blindness blind) {
+    BlindCause cause = blind.cause();
     List<String> affected =
         answers.stream()
             .filter(answer -> blindByCause(answer.clients.blindness()).containsKey(cause))
             .map(Answer::node)
             .sorted()
             .toList();
-    String reason = cannotTell(cause, postponed) + " (on " + String.join(", ", affected) + ")";
+    String reason = cannotTell(blind) + " (on " + String.join(", ", affected) + ")";
     String subject = cause.name().toLowerCase(Locale.ROOT).replace('_', '-');
     List<Alert.Member> where = affected.stream().map(node -> new Alert.Member(node, "")).toList();
     return new Condition(
-        "blind:" + cause,
-        Kind.BLIND,
-        subject,
-        postponed,
-        reason,
-        where,
-        cause == BlindCause.CLOCK_JUMP ? PROBLEM_MILLIS : 0);
+            "blind:" + cause,
+            Kind.BLIND,
+            subject,
+            blind.postponed(),
+            reason,
+            where,
+            cause == BlindCause.CLOCK_JUMP ? PROBLEM_MILLIS : 0)
+        .dated(blind.beganAgoMillis(), blind.endedAgoMillis());
   }
 }

@@ -3,34 +3,69 @@ package io.phial.core.blind;
 /** Why a node may not have heard a client. See {@code docs/how-it-works/deadline.md}. */
 public enum BlindCause {
   /** The shard's thread did not run. */
-  STALL("this node stood still"),
+  STALL("this node stood still", "it cannot keep up", "this node's clients"),
   /** Reports were still on their way, from another node or from this one's sockets. */
-  LATE_REPORTS("reports were reaching this node late"),
+  LATE_REPORTS(
+      "reports were reaching this node late",
+      "reports are reaching this node late",
+      "silent clients"),
   /** New connections had to queue for a handshake or a token check. */
-  ADMISSION("this node was slow to admit connections"),
+  ADMISSION(
+      "this node was slow to admit connections",
+      "this node is slow to admit connections",
+      "reconnecting clients"),
   /** Gossip heard no peer, or the node was rejoining the cluster. */
-  IMPAIRED("this node had lost touch with the cluster"),
+  IMPAIRED(
+      "this node had lost touch with the cluster",
+      "it has lost touch with the cluster",
+      "this node's clients"),
   /** The client's slot had no owner, or its records were not read yet. */
-  TAKEOVER("clients were moving to a new owner"),
+  TAKEOVER("a node was taking over clients", "a node is still taking them over", "some clients"),
   /** A node that forwarded beats has gone, so its clients must find another. */
   NODE_LOST("a node that clients were using was gone"),
   /** This node is in a minority, and the client may be with the other nodes. */
-  PARTITION("this node could not reach most nodes"),
+  PARTITION(
+      "this node could not reach most nodes",
+      "this node cannot reach most nodes",
+      "silent clients"),
   /** All nodes have restarted, perhaps at new addresses. */
-  RESTART("the cluster had restarted"),
+  RESTART("Phial was down or had just started"),
   /** No node was subscribed at the MQTT broker. */
-  BROKER_AWAY("the MQTT broker was away"),
+  BROKER_AWAY(
+      "the MQTT broker was away", "the MQTT broker is away", "the devices behind the broker"),
   /** So many services fell silent together that the network is the likelier fault. */
   CROWD("most services fell silent together"),
   /** This node has started, and a majority has yet to tell it which runs it has missed. */
-  CATCHING_UP("this node had not caught up with most nodes since its start"),
+  CATCHING_UP(
+      "this node had not caught up with most nodes since its start",
+      "this node has not caught up with most nodes since its start",
+      "jobs"),
   /** The wall clock has passed the deadlines of some jobs in one step, as after a sleep. */
   CLOCK_JUMP("this node slept through a run, or its clock jumped over one");
 
   private final String text;
+  private final String presentText;
+  private final String affected;
 
+  /** Creates a cause that is over at once. */
   BlindCause(String text) {
+    this(text, text, "some clients");
+  }
+
+  BlindCause(String text, String presentText, String affected) {
     this.text = text;
+    this.presentText = presentText;
+    this.affected = affected;
+  }
+
+  /** Returns {@link #text} for a cause that goes on. */
+  public String presentText() {
+    return presentText;
+  }
+
+  /** Returns which clients it can hide, as a plural noun. */
+  public String affected() {
+    return affected;
   }
 
   /** Returns a clause in the past tense that can follow "because". */

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The times in which one shard may not have heard its clients, and the inputs that begin them.
@@ -414,18 +415,27 @@ public final class BlindPeriods {
     return sinceNanos;
   }
 
-  /** Returns whether a cause has lasted this long, and its period is not over. */
-  public boolean hasLasted(BlindCause cause, long nanos, long nowNanos) {
+  /**
+   * Returns the period whose cause has ended last, of those that end after an instant and whose
+   * cause has lasted for {@link #PATIENCE_NANOS}; or null.
+   */
+  public @Nullable BlindPeriod lastLong(BlindCause cause, long afterNanos) {
+    BlindPeriod last = null;
     for (int i = 0; i < size(); i++) {
       BlindPeriod period = get(i);
-      // A cause that goes on was last recorded at a tick.
       if (period.cause() == cause
-          && period.endsAfter(nowNanos - SECOND)
-          && period.causeEndNanos() - period.fromNanos() >= nanos) {
-        return true;
+          && period.endsAfter(afterNanos)
+          && period.causeEndNanos() - period.fromNanos() >= PATIENCE_NANOS
+          && (last == null || period.causeEndNanos() - last.causeEndNanos() > 0)) {
+        last = period;
       }
     }
-    return false;
+    return last;
+  }
+
+  /** Returns whether a period of this cause ends after an instant. */
+  public boolean hasAfter(BlindCause cause, long nanos) {
+    return periods.stream().anyMatch(period -> period.cause() == cause && period.endsAfter(nanos));
   }
 
   /** Returns when a wait of this length for a client that has never been heard is over. */

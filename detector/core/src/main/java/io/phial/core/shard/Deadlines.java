@@ -146,7 +146,12 @@ final class Deadlines {
       found.add(detour(absence.closedNanos, clients.intervalNanos(row)));
     }
     if (absence != null && own != null) {
-      own = found.has(BlindCause.RESTART) ? own.withCause(BlindCause.RESTART) : own;
+      // A restart gives a job no more time than a takeover does, but it is still the cause.
+      boolean isRestart =
+          clients.jobs().contains(row)
+              ? periods.hasAfter(BlindCause.RESTART, own.causeEndNanos())
+              : found.has(BlindCause.RESTART);
+      own = isRestart ? own.withCause(BlindCause.RESTART) : own;
       add(row, own);
       if (absence.isExcused) {
         found.excuse(own.cause(), clients.intervalNanos(row));

@@ -45,6 +45,11 @@ final class RowMarks {
     return Objects.requireNonNull(postponed.get(cause)).cardinality();
   }
 
+  /** Returns a row that this cause has postponed, or a negative number. */
+  int firstPostponed(BlindCause cause) {
+    return Objects.requireNonNull(postponed.get(cause)).nextSetBit(0);
+  }
+
   void moved(int from, int to) {
     for (BitSet marks : all) {
       marks.set(to, marks.get(from));

@@ -1,7 +1,9 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.BlindPeriod;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.blind.Blindness;
 import io.phial.core.limits.SharedCapacity;
@@ -458,11 +460,19 @@ public final class Shard {
           cause == BlindCause.CLOCK_JUMP
               ? countJumpedRuns(nowNanos)
               : judge.marks().countPostponed(cause) + blind.countWaitsPostponed(cause);
-      boolean isOngoing =
-          blind.hasLasted(cause, BlindPeriods.PATIENCE_NANOS, nowNanos)
-              || (cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.PATIENCE_NANOS);
+      // A cause that goes on was last recorded at a tick.
+      BlindPeriod period =
+          cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.PATIENCE_NANOS
+              ? BlindPeriod.ofOne(cause, nowNanos - wheel.lagNanos(), nowNanos, 0)
+              : blind.lastLong(cause, nowNanos - Nanos.SECOND);
+      boolean isOngoing = period != null;
       if (postponed > 0 || isOngoing) {
-        all.add(new Blindness(cause, postponed, isOngoing));
+        int row = judge.marks().firstPostponed(cause);
+        if (!isOngoing && row >= 0 && !judge.isJob(row)) {
+          // A period that is over still delays the services that have been silent since.
+          period = blind.lastLong(cause, clients.lastArrivalNanos(row));
+        }
+        all.add(Blindness.of(cause, postponed, isOngoing, period, nowNanos));
       }
     }
     return all;

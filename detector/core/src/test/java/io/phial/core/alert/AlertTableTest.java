@@ -421,4 +421,27 @@ class AlertTableTest {
 
     assertThat(keys()).contains("many:job-", "client:db-1");
   }
+
+  @Test
+  void shouldNeverOpenWithAGuessedReason() {
+    for (int second = 0; second < 40; second++) {
+      listed.put("job" + second, Health.DEAD);
+      pass(1);
+      assertThat(open()).allMatch(alert -> alert.reason().equals("silent"));
+    }
+    listed.put("blip", Health.DEAD);
+    pass(1);
+    listed.put("blip", Health.WELL);
+    pass(5);
+    assertThat(open()).hasSize(41).last().matches(alert -> alert.reason().contains("for a moment"));
+  }
+
+  @Test
+  void shouldNotCallClientsFailedThatOnlyKeepReconnecting() {
+    set(Health.DEAD, "device/", 0, 20);
+    pass(1);
+    set(Health.RESTARTING, "device/", 2, 20);
+    pass(5);
+    assertThat(open().get(0).reason()).startsWith("20 clients keep reconnecting or restarting");
+  }
 }

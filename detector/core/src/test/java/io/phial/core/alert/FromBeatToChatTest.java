@@ -454,8 +454,22 @@ class FromBeatToChatTest {
         .filteredOn(alert -> alert.kind() == Kind.BLIND)
         .singleElement()
         .matches(alert -> alert.key().equals("blind:BROKER_AWAY"))
-        .matches(alert -> alert.reason().contains("the MQTT broker was away (on n1)"));
+        .matches(alert -> alert.reason().contains("the MQTT broker is away (on n1)"));
     assertThat(canTell).isFalse();
+  }
+
+  @Test
+  void shouldGiveBlindTimeTheLengthOfItsCause() {
+    pass(10);
+    long fromMillis = nowMillis();
+    shard.blind().brokerAway(true, nowNanos);
+    pass(80);
+    shard.blind().brokerAway(false, nowNanos);
+    pass(25);
+
+    AlertTable.Row row = table.rows().get(0);
+    assertThat(row.beganAtMillis()).isEqualTo(fromMillis);
+    assertThat(row.steadyAtMillis()).isEqualTo(fromMillis + 80_000);
   }
 
   @Test

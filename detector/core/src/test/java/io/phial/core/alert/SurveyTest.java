@@ -1,16 +1,25 @@
 package io.phial.core.alert;
 
+import static io.phial.common.Nanos.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import io.phial.Endpoint;
 import io.phial.core.alert.AlertTable.Condition;
 import io.phial.core.alert.Problem.Cause;
 import io.phial.core.alert.Survey.Answer;
+import io.phial.core.alert.Survey.Coverage;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.Expected;
+import io.phial.membership.MemberState;
+import io.phial.membership.gossip.PeerStatus;
+import io.phial.membership.wire.NodeInfo;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SurveyTest {
   private static Answer answer(String node, long epochMillis, Problem... problems) {
@@ -23,15 +32,19 @@ class SurveyTest {
   }
 
   private static Survey survey(Answer... answers) {
+    return survey(Coverage.WHOLE, List.of(), answers);
+  }
+
+  private static Survey survey(Coverage coverage, List<PeerStatus> nodes, Answer... answers) {
     return new Survey(
         "n1",
         List.of(answers),
         List.of(),
         List.of(),
-        List.of(),
+        nodes,
         Expected.NOTHING,
         id -> false,
-        Survey.Coverage.WHOLE,
+        coverage,
         false);
   }
 
@@ -53,8 +66,8 @@ class SurveyTest {
 
   @Test
   void shouldGiveOneAlertForEachCauseOfBlindTime() {
-    var broker = new Blindness(BlindCause.BROKER_AWAY, 2, true);
-    var stall = new Blindness(BlindCause.STALL, 1, false);
+    var broker = new Blindness(BlindCause.BROKER_AWAY, 2, true, 45_000, 0);
+    var stall = new Blindness(BlindCause.STALL, 1, false, 45_000, 0);
     Survey survey = survey(blind("n2", broker, broker), blind("n1", broker, stall), blind("n3"));
 
     assertThat(survey.canTell()).isFalse();
@@ -62,7 +75,7 @@ class SurveyTest {
         .map(Condition::reason)
         .containsExactly(
             "cannot tell whether 1 client is alive, because this node stood still (on n1)",
-            "cannot tell whether 6 clients are alive, because the MQTT broker was away (on n1, n2)");
+            "cannot tell whether the devices behind the broker are alive, because the MQTT broker is away; 6 clients are overdue (on n1, n2)");
   }
 
   @Test
@@ -86,5 +99,75 @@ class SurveyTest {
     table.step(survey().present(List.of()), 61_000);
 
     assertThat(table.alerts()).map(Alert::ending).containsExactly(Alert.Ending.NODE_LOST);
+  }
+
+  @Test
+  void shouldKeepTheTimesOfACauseAcrossTakeovers() {
+    var away = new Blindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0);
+    var back = new Blindness(BlindCause.BROKER_AWAY, 0, true, 85_000, 5_000);
+    assertThat(Survey.describe(List.of(back))).singleElement().asString().endsWith("was away");
+
+    List<AlertTable.Row> rows = takeOver(List.of(), survey(blind("n2", away)), 145_000);
+    rows = takeOver(rows, survey(blind("n2", back)), 185_000);
+    rows = takeOver(rows, survey(Coverage.PARTIAL, List.of()), 200_000);
+    rows = takeOver(rows, survey(), 220_000);
+
+    assertThat(rows)
+        .extracting(AlertTable.Row::beganAtMillis, AlertTable.Row::steadyAtMillis)
+        .containsExactly(tuple(100_000L, 180_000L));
+  }
+
+  @Test
+  void shouldDateAProblemByItsNodeAndNotByTheSurveys() {
+    var ages = new Problem.Ages();
+    List<Problem> full = Cause.DATA_DIR.of(List.of("the disk is full"));
+    ages.of(full, 10 * SECOND);
+    ages.of(List.of(), 11 * SECOND);
+    ages.of(full, 100 * SECOND);
+    Survey found = survey(answer("n2", 0, ages.of(full, 119 * SECOND).get(0)));
+
+    List<AlertTable.Row> rows = takeOver(List.of(), found, 119_000);
+    rows = takeOver(rows, found, 150_000);
+    rows = takeOver(rows, survey(Coverage.PARTIAL, List.of(), answer("n2", 0)), 160_000);
+    rows = takeOver(rows, survey(answer("n2", 0)), 190_000);
+
+    assertThat(rows)
+        .extracting(AlertTable.Row::beganAtMillis, AlertTable.Row::steadyAtMillis)
+        .containsExactly(tuple(100_000L, 160_000L));
+  }
+
+  private static List<AlertTable.Row> takeOver(
+      List<AlertTable.Row> rows, Survey survey, long nowMillis) {
+    var table = new AlertTable(300_000, false, rows);
+    table.step(survey.present(List.of()), nowMillis);
+    return table.rows();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "WHOLE, DEAD, but all clients are still monitored",
+    "PARTIAL, DEAD, and the other nodes are taking over its clients",
+    "PARTIAL, UNREACHABLE, and its clients may not be monitored",
+    "MINORITY, DEAD, and its clients may not be monitored"
+  })
+  void shouldSayWhetherTheClientsOfALostNodeAreMonitored(
+      Coverage coverage, MemberState state, String words) {
+    var at = new Endpoint("10.0.0.2", 7946);
+    var lost =
+        new PeerStatus(
+            new NodeInfo("n2", "", at, at, at, at, 1),
+            1,
+            state,
+            10,
+            4 * SECOND,
+            0,
+            true,
+            false,
+            false,
+            "why");
+
+    assertThat(survey(coverage, List.of(lost)).present(List.of()).conditions())
+        .extracting(Condition::reason, Condition::beganAgoMillis)
+        .containsExactly(tuple("this node is " + state + ", " + words + "; why", 4_000L));
   }
 }

@@ -5,6 +5,7 @@ import static io.phial.Verdict.DEAD;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.owner.ClusterFixture.ID;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
@@ -51,7 +52,9 @@ class ExpectedClientsTest {
       f.pass(250);
     }
     assertThat(f.verdicts()).isEmpty();
-    assertThat(shard.blindness(f.now)).contains(new Blindness(BlindCause.BROKER_AWAY, 1, false));
+    assertThat(shard.blindness(f.now))
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .contains(tuple(BlindCause.BROKER_AWAY, 1, false));
   }
 
   @Test

@@ -12,6 +12,7 @@ import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.sun.management.ThreadMXBean;
 import io.phial.Transport;
@@ -58,7 +59,8 @@ class HeldVerdictsTest {
     assertThat(f.verdicts()).containsExactly(ALIVE);
     assertThat(f.verdicts(other)).containsExactly(ALIVE, SUSPECT, DEAD);
     assertThat(f.n1.owner.shard().blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.LATE_REPORTS, 1, true));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.LATE_REPORTS, 1, true));
 
     f.kill(f.n3);
     f.pass(3_000);

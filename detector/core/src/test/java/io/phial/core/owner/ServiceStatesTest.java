@@ -12,6 +12,7 @@ import static io.phial.core.owner.ClusterFixture.goodbye;
 import static io.phial.core.owner.ClusterFixture.http;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
@@ -249,7 +250,8 @@ class ServiceStatesTest {
     f.pass(2_000);
     f.kill(f.n1);
     assertThat(f.n2.owner.shard().blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.CLOCK_JUMP, 1, false));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.CLOCK_JUMP, 1, false));
     f.n3.request(run);
     assertThat(f.n2.owner.shard().blindness(f.now)).isEmpty();
   }

@@ -7,6 +7,7 @@ import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.shard.ShardFixture.MILLI;
 import static io.phial.core.shard.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.within;
 
 import io.phial.core.blind.BlindCause;
@@ -141,7 +142,8 @@ class BlindPeriodsTest {
     assertThat(f.shard.snapshot(row, f.now).reason()).contains(BlindCause.IMPAIRED.text());
     f.pass(45 * SECOND);
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.IMPAIRED, 1, false));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.IMPAIRED, 1, false));
     assertDeadIn(row, 1_200 + 600 + 15 - 1_251);
     assertThat(f.shard.blindness(f.now)).isEmpty();
   }
@@ -187,7 +189,8 @@ class BlindPeriodsTest {
       f.pass(15 * SECOND);
     }
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.RESTART, 1, false));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.RESTART, 1, false));
     f.shard.onBeat(row, -1, f.now);
     assertThat(f.shard.blindness(f.now)).isEmpty();
   }
@@ -209,7 +212,25 @@ class BlindPeriodsTest {
     assertThat(f.shard.blindness(f.now)).isEmpty();
     f.pass(2 * SECOND);
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.RESTART, 1, false));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.RESTART, 1, false));
+  }
+
+  @Test
+  void shouldBlameTheRestartForTheDelayOfAJob() {
+    restart(job(60, 10), 600);
+    f.shard.blind().onClusterRestart(0, f.now);
+    assertThat(f.shard.snapshot(f.shard.rowOf("job"), f.now).blindCauses())
+        .containsExactly(BlindCause.RESTART);
+  }
+
+  @Test
+  void shouldDateACauseForAsLongAsItPostponesAVerdict() {
+    timeout(40);
+    impaired(100);
+    f.pass(10 * SECOND);
+    assertThat(f.shard.blindness(f.now))
+        .containsExactly(new Blindness(BlindCause.IMPAIRED, 1, false, 110_000, 10_000));
   }
 
   @Test
@@ -222,7 +243,8 @@ class BlindPeriodsTest {
     impaired(3);
     assertThat(f.shard.verdict(row)).isEqualTo(SUSPECT);
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.IMPAIRED, 1, false));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.IMPAIRED, 1, false));
   }
 
   @Test
@@ -232,7 +254,8 @@ class BlindPeriodsTest {
     assertThat(f.shard.blindness(f.now)).isEmpty();
     f.pass(2 * SECOND);
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.TAKEOVER, 0, true));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.TAKEOVER, 0, true));
     f.shard.blind().loading(false, false, f.now);
     f.pass(2 * SECOND);
     assertThat(f.shard.blindness(f.now)).isEmpty();
@@ -265,7 +288,9 @@ class BlindPeriodsTest {
       f.pass(SECOND);
     }
     assertThat(f.shard.verdict(row)).isNotEqualTo(DEAD);
-    assertThat(f.shard.blindness(f.now)).containsExactly(new Blindness(BlindCause.STALL, 1, false));
+    assertThat(f.shard.blindness(f.now))
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.STALL, 1, false));
   }
 
   @Test
@@ -284,7 +309,8 @@ class BlindPeriodsTest {
     assertThat(f.shard.verdict(job)).isEqualTo(DEAD);
     assertThat(f.last().reason()).contains("out of reach may have that run");
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.PARTITION, 1, true));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.PARTITION, 1, true));
 
     f.shard.blind().minority(false, f.now);
     beat(15, n -> false);

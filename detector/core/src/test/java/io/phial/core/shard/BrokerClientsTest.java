@@ -6,6 +6,7 @@ import static io.phial.Verdict.SUSPECT;
 import static io.phial.Verdict.UNKNOWN;
 import static io.phial.core.shard.ShardFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.phial.Transport;
 import io.phial.core.blind.BlindCause;
@@ -172,7 +173,8 @@ class BrokerClientsTest {
     assertThat(f.last().reason()).contains("broker is away");
     assertThat(f.last().isHandover()).isFalse();
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.BROKER_AWAY, 1, true));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.BROKER_AWAY, 1, true));
     connected(10);
     assertThat(f.verdicts("plug")).containsExactly(ALIVE, UNKNOWN);
     connected(30);
@@ -229,7 +231,8 @@ class BrokerClientsTest {
     restarts(1, HOUR, HOUR - 10);
     connected(110);
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.BROKER_AWAY, 1, false));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.BROKER_AWAY, 1, false));
     restarts(1, HOUR - 110, HOUR - 120);
     assertThat(f.verdicts("plug")).doesNotContain(DEAD);
     connected(120);
@@ -261,7 +264,8 @@ class BrokerClientsTest {
     restarts(6, 15, 0);
     assertThat(f.verdicts("plug")).doesNotContain(DEAD);
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.BROKER_AWAY, 1, true));
+        .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
+        .containsExactly(tuple(BlindCause.BROKER_AWAY, 1, true));
   }
 
   @ParameterizedTest

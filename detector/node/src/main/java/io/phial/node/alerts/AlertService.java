@@ -111,6 +111,7 @@ public final class AlertService {
     } else {
       evaluator.onTick();
     }
+    survey.onSecond();
   }
 
   private Future<?> nextTurn() {

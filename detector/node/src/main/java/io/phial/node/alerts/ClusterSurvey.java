@@ -68,6 +68,7 @@ public final class ClusterSurvey {
   private final Shards shards;
   private final Predicate<String> isDeclaredGone;
   private final Supplier<List<Problem>> problems;
+  private final Problem.Ages ages = new Problem.Ages();
 
   /** Creates the survey without answering yet. */
   public ClusterSurvey(
@@ -200,7 +201,12 @@ public final class ClusterSurvey {
         own.add(problem);
       }
     }
-    return own;
+    return ages.of(own, System.nanoTime());
+  }
+
+  /** Notes when problems begin, since a calm cluster is asked rarely. Call once a second. */
+  void onSecond() {
+    queries.nodes().onSuccess(nodes -> ownProblems(nodes.usable()));
   }
 
   private Survey sum(List<Answer> answers, ExpectationsAnswer counted) {

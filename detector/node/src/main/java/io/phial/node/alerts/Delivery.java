@@ -67,6 +67,7 @@ public final class Delivery {
   private final Map<String, String> errors = new HashMap<>();
   private final Map<String, Future<?>> lastRequests = new HashMap<>();
   private final Map<String, Long> failedAtMillis = new HashMap<>();
+  private final Map<String, Long> failingSinceMillis = new HashMap<>();
   private Map<List<String>, Long> mentioned = new HashMap<>();
   private long isolatedUntilMillis;
   private boolean isSending;
@@ -157,6 +158,7 @@ public final class Delivery {
       if (!next.receivers().contains(gone)) {
         notifiers.remove(gone.name());
         errors.remove(gone.name());
+        failingSinceMillis.remove(gone.name());
         lastRequests.remove(gone.name());
       }
     }
@@ -338,12 +340,14 @@ public final class Delivery {
           .forEach(one -> onTold.accept(name, one.alert()));
       notifier.onAccepted(nowMillis);
       notices.forEach(one -> mentioned.put(List.of(name, one.alert().key()), sentMillis));
+      failingSinceMillis.remove(name);
       if (errors.remove(name) != null) {
         LOG.info("alert receiver recovered name={}", name);
       }
     } else {
       notifier.onFailed(answer.retryAfterMillis(), nowMillis);
       if (errors.put(name, answer.text()) == null) {
+        failingSinceMillis.put(name, sentMillis);
         LOG.warn("alert receiver failed name={}, retrying: {}", name, answer.text());
       }
     }
@@ -375,13 +379,16 @@ public final class Delivery {
         problems.add(
             new Problem(
                 Problem.Cause.RECEIVER,
-                "the receiver " + name + " does not accept alerts: " + error));
+                "the receiver " + name + " does not accept alerts: " + error,
+                nowMillis - failingSinceMillis.getOrDefault(name, nowMillis)));
       }
     }
     if (watchdogFailures >= WATCHDOG_FAILURES_OF_A_PROBLEM) {
       problems.add(
           new Problem(
-              Problem.Cause.WATCHDOG, "calls to alerts.watchdog-url fail: " + watchdogError));
+              Problem.Cause.WATCHDOG,
+              "calls to alerts.watchdog-url fail: " + watchdogError,
+              (watchdogFailures - 1) * WATCHDOG_RETRY_MILLIS));
     }
     return isSending ? problems : List.of();
   }

@@ -353,7 +353,7 @@ class AlertEvaluatorTest {
     new Node("n2", 0);
     pass(65);
 
-    nodes.get(blind).blindness = List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true));
+    nodes.get(blind).blindness = List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0));
     assertThat(pass(4)).containsExactly("ALERT: Phial broker-away");
   }
 

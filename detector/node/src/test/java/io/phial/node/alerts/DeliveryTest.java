@@ -54,7 +54,7 @@ class DeliveryTest {
         Alert.of(
             kind + subject, kind, subject, Math.max(1, clients.length), "why", 1, closedAtMillis);
     alerts.removeIf(row -> row.alert().key().equals(alert.key()));
-    alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false, 0, 0, false));
+    alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false, 0, 0, false, 0));
   }
 
   private void pass(int seconds) {
@@ -109,7 +109,7 @@ class DeliveryTest {
             false,
             Alert.Basis.CONFIRMED,
             Alert.Ending.RECOVERED);
-    alerts.add(new Row(group, List.of(), 0, 0, 0, false, 0, 0, false));
+    alerts.add(new Row(group, List.of(), 0, 0, 0, false, 0, 0, false, 0));
     pass(10);
     assertThat(heardBy("web"))
         .singleElement()
@@ -167,6 +167,7 @@ class DeliveryTest {
     assertThat(delivery.problems())
         .map(Problem::text)
         .containsExactly("the receiver b does not accept alerts: HTTP status 404");
+    assertThat(delivery.problems().get(0).beganAgoMillis()).isBetween(590_000L, 600_000L);
 
     away.remove("b");
     pass(600);
@@ -211,7 +212,7 @@ class DeliveryTest {
   void shouldStateTheLengthOfTheOutageAndNotThatOfItsAlert() throws ConfigException {
     start("chat http://ntfy/");
     var alert = Alert.of("k", Alert.Kind.CLIENT, "web", 1, "why", 4_000, 314_000);
-    alerts.add(new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false));
+    alerts.add(new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, 0));
 
     pass(10);
 

@@ -25,7 +25,7 @@ class MutedAlertsTest {
 
   private static Row row(Kind kind, String subject, int count, String... clients) {
     var alert = Alert.of(subject, kind, subject, count, "", 1, 0);
-    return new Row(alert, List.of(clients), 0, 0, 0, false, 0, 0, false);
+    return new Row(alert, List.of(clients), 0, 0, 0, false, 0, 0, false, 0);
   }
 
   @ParameterizedTest
@@ -61,7 +61,7 @@ class MutedAlertsTest {
   void shouldNotSendWhatRecoveredDuringTheMute() {
     memories.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
     Row failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
-    Row recovering = new Row(failing.alert(), List.of(), 0, end - 1, 0, false, 0, 0, false);
+    Row recovering = new Row(failing.alert(), List.of(), 0, end - 1, 0, false, 0, 0, false, 0);
 
     assertThat(mutes.apply(List.of(failing), end - 2)).accepts(failing.alert());
     assertThat(mutes.apply(List.of(recovering), end - 1)).accepts(failing.alert());
