@@ -339,7 +339,9 @@ public record Survey(
     BlindCause cause = blind.cause();
     String some = blind.postponed() == 1 ? "1 client is" : blind.postponed() + " clients are";
     if (!blind.isOngoing()) {
-      return "cannot tell whether " + some + " alive, because " + cause.text();
+      // A probe has no period. It is postponed only for as long as its calls cannot be made.
+      String why = cause == BlindCause.NOT_PROBED ? cause.presentText() : cause.text();
+      return "cannot tell whether " + some + " alive, because " + why;
     }
     return ("cannot tell whether " + cause.affected() + " are alive, because ")
         + (blind.endedAgoMillis() == 0 ? cause.presentText() : cause.text())

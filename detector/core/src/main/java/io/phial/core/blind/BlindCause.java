@@ -43,7 +43,7 @@ public enum BlindCause {
   /** The wall clock has passed the deadlines of some jobs in one step, as after a sleep. */
   CLOCK_JUMP("this node slept through a run, or its clock jumped over one"),
   /** A probe has no result, because no node could make its call. */
-  NOT_PROBED("no node could call them");
+  NOT_PROBED("no node could call them", "no node can call them", "probed clients");
 
   private final String text;
   private final String presentText;

@@ -160,10 +160,13 @@ final class HistoryCommand extends QueryCommand {
           entry.text("kind"),
           entry.text("subject"),
           isNewAlert(entry) ? "began" : entry.text("state"),
-          // How long a node had run would read as the length of its absence.
+          // How long a node had run would read as the length of its absence. The time until a
+          // verdict, and
+          // that between failed checks, would read as the length of an outage.
           entry.number("since") < entry.number("at")
                   && entry.has("since")
                   && !List.of("stopped", "crashed").contains(entry.text("state"))
+                  && !List.of("client", "checks").contains(entry.text("kind"))
               ? incidentLength(entry.number("at") - entry.number("since"), entry)
               : entry.duration("durationMs"),
           entry.text("exitCode"),

@@ -245,6 +245,7 @@ class QueryCommandsTest {
     String history =
         """
         {"entries":[
+        {"kind":"client","subject":"a","state":"DEAD","since":1000,"at":5000},
         {"kind":"alert","subject":"a","state":"closed","since":1000,"at":9400,"downMs":8300,"outages":1},
         {"kind":"alert","subject":"b","state":"closed","since":0,"at":90000,"downMs":30000,"outages":1,
         "unknownMs":60000}]}
@@ -252,6 +253,7 @@ class QueryCommandsTest {
     server.createContext("/v1/history", exchange -> send(exchange, 200, history));
     assertThat(phial.run("history", api())).isZero();
     assertThat(phial.output())
+        .doesNotContain(" 4s")
         .containsPattern("a +closed +8s ")
         .containsPattern("b +closed +1m30s \\(down for 30s, unknown for 1m\\) ");
   }
