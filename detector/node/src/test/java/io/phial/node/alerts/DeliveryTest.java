@@ -54,7 +54,21 @@ class DeliveryTest {
         Alert.of(
             kind + subject, kind, subject, Math.max(1, clients.length), "why", 1, closedAtMillis);
     alerts.removeIf(row -> row.alert().key().equals(alert.key()));
-    alerts.add(new Row(alert, List.of(clients), 0, closedAtMillis, 0, false, 0, 0, false, 0, false, false, null));
+    alerts.add(
+        new Row(
+            alert,
+            List.of(clients),
+            0,
+            closedAtMillis,
+            0,
+            false,
+            0,
+            0,
+            false,
+            0,
+            false,
+            false,
+            null));
   }
 
   private void pass(int seconds) {
@@ -212,7 +226,8 @@ class DeliveryTest {
   void shouldStateTheLengthOfTheOutageAndNotThatOfItsAlert() throws ConfigException {
     start("chat http://ntfy/");
     var alert = Alert.of("k", Alert.Kind.CLIENT, "web", 1, "why", 4_000, 314_000);
-    alerts.add(new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, 0, false, false, null));
+    alerts.add(
+        new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, 0, false, false, null));
 
     pass(10);
 

@@ -61,7 +61,9 @@ class MutedAlertsTest {
   void shouldNotSendWhatRecoveredDuringTheMute() {
     memories.await(mutes.put(new Mute("shop/web-", end, "", ""), ALL));
     Row failing = row(Kind.MANY, "shop/", 1, "shop/web-1");
-    Row recovering = new Row(failing.alert(), List.of(), 0, end - 1, 0, false, 0, 0, false, 0, false, false, null);
+    Row recovering =
+        new Row(
+            failing.alert(), List.of(), 0, end - 1, 0, false, 0, 0, false, 0, false, false, null);
 
     assertThat(mutes.apply(List.of(failing), end - 2)).accepts(failing.alert());
     assertThat(mutes.apply(List.of(recovering), end - 1)).accepts(failing.alert());
