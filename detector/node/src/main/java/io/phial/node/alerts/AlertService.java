@@ -117,6 +117,7 @@ public final class AlertService {
     } else {
       evaluator.onTick();
     }
+    survey.onSecond();
   }
 
   private Future<?> nextTurn() {

@@ -219,7 +219,7 @@ class AlertEvaluatorTest {
     node.process.aheadMillis = stepMillis;
     set("next", Health.DEAD);
     assertThat(pass(28)).containsExactly("ALERT: next");
-assertThat(pass(35)).singleElement().asString().startsWith("RESOLVED after 10s");
+    assertThat(pass(35)).singleElement().asString().startsWith("RESOLVED after 10s");
     assertThat(node.evaluator.toEpochMillis()).isEqualTo(stepMillis);
   }
 
@@ -352,7 +352,7 @@ assertThat(pass(35)).singleElement().asString().startsWith("RESOLVED after 10s")
     new Node("n2", 0);
     pass(65);
 
-    nodes.get(blind).blindness = List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true));
+    nodes.get(blind).blindness = List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0));
     assertThat(pass(4)).containsExactly("ALERT: Phial broker-away");
   }
 
@@ -427,7 +427,7 @@ assertThat(pass(35)).singleElement().asString().startsWith("RESOLVED after 10s")
     apart.isFrozen = true;
     set("pump", Health.WELL);
     pass(15);
- set("valve", Health.DEAD);
+    set("valve", Health.DEAD);
     assertThat(pass(25)).as("the chat's next message must wait").containsExactly("ALERT: valve");
     assertThat(pager).last().asString().contains("pump", "\"closed\"");
 

@@ -56,7 +56,19 @@ class DeliveryTest {
     alerts.removeIf(row -> row.alert().key().equals(alert.key()));
     alerts.add(
         new Row(
-            alert, List.of(clients), 0, closedAtMillis, 0, false, 0, 0, false, false, false, null));
+            alert,
+            List.of(clients),
+            0,
+            closedAtMillis,
+            0,
+            false,
+            0,
+            0,
+            false,
+            0,
+            false,
+            false,
+            null));
   }
 
   private void pass(int seconds) {
@@ -111,7 +123,7 @@ class DeliveryTest {
             false,
             Alert.Basis.CONFIRMED,
             Alert.Ending.RECOVERED);
-    alerts.add(new Row(group, List.of(), 0, 0, 0, false, 0, 0, false, false, false, null));
+    alerts.add(new Row(group, List.of(), 0, 0, 0, false, 0, 0, false, 0, false, false, null));
     pass(10);
     assertThat(heardBy("web"))
         .singleElement()
@@ -169,6 +181,7 @@ class DeliveryTest {
     assertThat(delivery.problems())
         .map(Problem::text)
         .containsExactly("the receiver b does not accept alerts: HTTP status 404");
+    assertThat(delivery.problems().get(0).beganAgoMillis()).isBetween(590_000L, 600_000L);
 
     away.remove("b");
     pass(600);
@@ -213,7 +226,8 @@ class DeliveryTest {
   void shouldStateTheLengthOfTheOutageAndNotThatOfItsAlert() throws ConfigException {
     start("chat http://ntfy/");
     var alert = Alert.of("k", Alert.Kind.CLIENT, "web", 1, "why", 4_000, 314_000);
-    alerts.add(new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, false, false, null));
+    alerts.add(
+        new Row(alert, List.of(), 0, 14_000, 0, false, 1_000, 0, false, 0, false, false, null));
 
     pass(10);
 
