@@ -277,6 +277,12 @@ public final class AlertTable {
     @Nullable Incident incident;
     boolean mayFold;
 
+    /**
+     * What the history has said while it was hidden, or 0. Its patience counts from its own
+     * estimate.
+     */
+    long downSinceMillis;
+
     /** Whether its cause was found after its patience had run out. */
     boolean hasLasted;
 
@@ -376,6 +382,17 @@ public final class AlertTable {
           && clients.isEmpty()
           && ending == Ending.RECOVERED
           && basis == Basis.CONFIRMED;
+    }
+
+    void wentDownAt(long millis) {
+      beganAtMillis = hasOtherCause ? Math.min(beganAtMillis, millis) : millis;
+    }
+
+    void open(long nowMillis) {
+      openedAtMillis = nowMillis;
+      if (downSinceMillis != 0) {
+        wentDownAt(downSinceMillis);
+      }
     }
 
     void endsAs(Ending other) {
@@ -533,12 +550,15 @@ public final class AlertTable {
     if (entry == null || entry.openedAtMillis != row.alert.openedAtMillis()) {
       return;
     }
+    if (entry.isHidden()) {
+      entry.downSinceMillis = incident.fromMillis();
+      return;
+    }
     // The two clocks are compared anew each time. Each change of an alert is saved.
     long movedMillis = incident.fromMillis() - entry.beganAtMillis;
     Incident same =
         Math.abs(movedMillis) <= CLOCK_NOISE_MILLIS ? incident.plus(-movedMillis) : incident;
-    entry.beganAtMillis =
-        entry.hasOtherCause ? Math.min(entry.beganAtMillis, same.fromMillis()) : same.fromMillis();
+    entry.wentDownAt(same.fromMillis());
     if (entry.steadyAtMillis != 0 && entry.steadyAtMillis == row.steadyAtMillis) {
       entry.incident = same;
     }
@@ -984,7 +1004,7 @@ public final class AlertTable {
       entry.hasNews = false;
       // Blind time has waited for most of the promised minute already.
       if (isRelapse || (isDue && entry.kind == Kind.BLIND)) {
-        entry.openedAtMillis = nowMillis;
+        entry.open(nowMillis);
       } else if (isDue) {
         due.computeIfAbsent(tenant, first -> new ArrayList<>()).add(entry);
       }
@@ -994,7 +1014,7 @@ public final class AlertTable {
         (tenant, own) -> {
           if (!newsAtMillis.containsKey(tenant)
               || own.stream().anyMatch(e -> nowMillis - e.dueAtMillis >= GATHER_MILLIS_MAX)) {
-            own.forEach(entry -> entry.openedAtMillis = nowMillis);
+            own.forEach(entry -> entry.open(nowMillis));
           }
         });
   }

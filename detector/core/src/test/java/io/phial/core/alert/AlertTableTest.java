@@ -152,6 +152,18 @@ class AlertTableTest {
   }
 
   @Test
+  void shouldOpenWithTheBeginningThatTheHistoryShows() {
+    listed.put("web", Health.DEAD);
+    pass(1);
+    long sinceMillis = nowMillis - 20_000;
+    table.onMeasured(table.rows().get(0), new Incident(sinceMillis, nowMillis, 20_000, 1, 0));
+    pass(4);
+
+    assertThat(open()).hasSize(1);
+    assertThat(table.rows().get(0).beganAtMillis()).isEqualTo(sinceMillis);
+  }
+
+  @Test
   void shouldTakeTheTimesThatTheHistoryShows() {
     fail("web");
     listed.put("web", Health.WELL);

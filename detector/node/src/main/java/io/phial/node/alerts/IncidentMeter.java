@@ -45,7 +45,7 @@ final class IncidentMeter {
     }
   }
 
-  /** Begins to measure the alerts that have opened or recovered, one after the other. */
+  /** Begins to measure the alerts that are opening or have recovered, one after the other. */
   void measure(List<Row> rows, long nowMillis, long toEpochMillis) {
     if (!round.isComplete()) {
       return;
@@ -79,7 +79,7 @@ final class IncidentMeter {
   }
 
   private static boolean isMeasured(Row row) {
-    return row.isListed()
+    return row.alert().isOpen()
         && (row.alert().kind() == Alert.Kind.CLIENT || row.alert().kind() == Alert.Kind.GROUP);
   }
 
@@ -89,6 +89,10 @@ final class IncidentMeter {
 
   private boolean isDue(Row row, long nowMillis) {
     Attempt last = attempts.get(episode(row));
+    if (row.alert().openedAtMillis() == 0) {
+      // The history's row about its beginning is written when it opens, a few seconds from now.
+      return Math.abs(row.dueAtMillis() - nowMillis) < REPEAT_MILLIS;
+    }
     return last == null
         || (row.steadyAtMillis() != 0
             && (last.steadyAtMillis != row.steadyAtMillis()
