@@ -143,6 +143,9 @@ class OnCallIT {
     look("form");
     browser.fill("url", siteUrl);
     browser.click("button", "Save");
+    browser.await("[data-first-result]", "The first call passed");
+    look("first-result");
+    browser.click("a", "Done");
     browser.await("h1", "shop/www", "Alive");
 
     browser.click("nav a", "Setup");
@@ -197,8 +200,7 @@ class OnCallIT {
   private void morning(int width) throws Exception {
     browser.emulate(width, "light");
     browser.open(url);
-    browser.await(
-        "[data-incident]", "Resolved", "shop/www", "status 502 instead of 200", "Told ops-chat");
+    browser.await("[data-incident]", "Resolved", "shop/www", "answered 502", "Told ops-chat");
     browser.await("[data-incident]", "shop/web/", "out of memory", "Muted by bob (deploying)");
     browser.await("[data-client-id='jobs/backup']", "Failed", "exit code 1", "next run");
     if (width == Browser.WIDE_PIXELS) {

@@ -193,7 +193,7 @@ final class ClientMonitor {
             id -> id.equals(config.node().id()) || gossip.all().ids(MemberState.ALIVE).contains(id),
             alerts::retireNode);
     return new ExpectationsApi(
-        expectations, goneNodes, expectationCounts::get, routing, config, alerts::retire);
+        vertx, expectations, goneNodes, expectationCounts::get, routing, config, alerts::retire);
   }
 
   /** See {@link Memory#epochMillis}. */

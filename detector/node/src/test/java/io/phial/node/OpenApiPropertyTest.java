@@ -153,7 +153,11 @@ class OpenApiPropertyTest {
             .anyMatch(parameters::containsKey)) {
       all.putAll(Map.of("id", "example/managed", "min", "1", "managed-by", "example/controller"));
     }
-    return new Call(operation, all, bodyBytes);
+    if (parameters.containsKey("with-secrets") || parameters.containsKey("first-call")) {
+      all.putAll(Map.of("id", "example/probed", "url", "http://127.0.0.1:1/", "interval", "1h"));
+    }
+    // A declaration takes a body only as secrets.
+    return new Call(operation, all, operation.equals("expect") ? 0 : bodyBytes);
   }
 
   @Example

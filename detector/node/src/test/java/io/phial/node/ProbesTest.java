@@ -8,10 +8,13 @@ import static io.phial.node.RecoveryFixture.untilVerdict;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.testkit.Chat;
 import io.phial.testkit.TlsSites;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,7 +95,7 @@ class ProbesTest {
               "name", "the certificate is for another name",
               "soon", "its certificate expires in 5 days",
               "text", "the answer lacks the required text",
-              "gateway", "status 502 instead of 200");
+              "gateway", "answered 502");
       until("the alerts", () -> reasons(node).keySet().equals(causes.keySet()));
       for (var cause : causes.entrySet()) {
         String line = ": " + cause.getKey() + ": " + cause.getValue();
@@ -117,6 +120,53 @@ class ProbesTest {
 
       probe(node, "text", good.url(), "--text", "Checkout");
       untilVerdict(node, "text", "DEAD");
+    }
+  }
+
+  @Test
+  void shouldShowTheFirstResultAndNeverTheSecrets() throws Exception {
+    HttpServer site =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    site.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            boolean isKnown =
+                "Basic YWRhOmh1c2g=".equals(exchange.getRequestHeaders().getFirst("authorization"))
+                    && "hush".equals(exchange.getRequestHeaders().getFirst("x-key"));
+            exchange.sendResponseHeaders(isKnown ? 204 : 401, -1);
+          }
+        });
+    site.start();
+    try {
+      String url = "http://127.0.0.1:" + site.getAddress().getPort();
+      String file = Files.writeString(dir.resolve("f"), "user=ada:hush\nX-Key: hush\n").toString();
+      String wrong = Files.writeString(dir.resolve("wrong"), "hush").toString();
+      PhialNode node = cluster.start("n1", Map.of());
+      String refused = "The first call failed: answered 401";
+
+      until("a refusal", () -> phial(node, "expect", "www", "--url", url).contains(refused));
+      assertThat(phial(node, "expect", "www", "--secret-file", wrong))
+          .contains("user=NAME:PASSWORD")
+          .doesNotContain("hush");
+      until(
+          "a success",
+          () -> phial(node, "expect", "www", "--secret-file", file).contains("first call passed"));
+      untilVerdict(node, "www", "ALIVE");
+
+      assertThat(
+              phial(node, "expect")
+                  + phial(node, "history")
+                  + json(node, "/v1/expectations")
+                  + json(node, "/v1/clients/www"))
+          .contains("secrets")
+          .doesNotContain("hush", "YWRhOmh1c2g");
+      String empty = Files.writeString(dir.resolve("empty"), "").toString();
+      until(
+          "a refusal",
+          () -> phial(node, "expect", "www", "--secret-file", empty).contains(refused));
+    } finally {
+      site.stop(0);
     }
   }
 

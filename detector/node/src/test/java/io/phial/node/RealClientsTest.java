@@ -268,7 +268,7 @@ class RealClientsTest {
     untilLast(node, "probed-tcp", "DEAD");
     until(
         "the status in the reason",
-        () -> get(node, "/v1/clients/probed-404").body().contains("status 404 instead of 200"));
+        () -> get(node, "/v1/clients/probed-404").body().contains("answered 404"));
     assertThat(told(node, "probed-404")).noneMatch(change -> change.contains("ALIVE"));
   }
 

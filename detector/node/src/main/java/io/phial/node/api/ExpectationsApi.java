@@ -6,6 +6,8 @@ import io.phial.node.auth.Rights;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.Management;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.ProbeSecrets;
+import io.phial.node.config.ProbeTarget;
 import io.phial.node.config.Settings;
 import io.phial.node.expect.Changes;
 import io.phial.node.expect.Expectations;
@@ -13,17 +15,21 @@ import io.phial.node.expect.GoneNodes;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
+import io.phial.node.ingress.probe.ProbeCalls;
 import io.phial.node.memory.NotKeptException;
 import io.phial.node.outbound.LinkLocal;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Serves {@code /v1/expectations} on the API's event loop, and logs who changed what. */
 public final class ExpectationsApi {
@@ -31,8 +37,15 @@ public final class ExpectationsApi {
   private static final String NEW_URL_HINT =
       "; try again, with new-url=true or --new-url if you still need a ping URL";
 
+  /** A little more than the usual timeout of a probe, and less than that of a command. */
+  private static final long FIRST_CALL_SECONDS_MAX = 6;
+
+  private static final int FIRST_CALLS_MAX = 32;
+
   /** A response that is not ready when the request's handler returns. */
   record Outcome(int status, Object body) {}
+
+  private record Confirmed(Map<String, Object> fields, @Nullable ProbeTarget probe) {}
 
   private final Expectations table;
   private final GoneNodes goneNodes;
@@ -41,9 +54,12 @@ public final class ExpectationsApi {
   private final String publicUrl;
   private final boolean allowsLinkLocal;
   private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
+  private final ProbeCalls calls;
+  private int firstCalls;
 
   /** Creates the endpoints. The counts must not fail. */
   public ExpectationsApi(
+      Vertx vertx,
       Expectations table,
       GoneNodes goneNodes,
       Supplier<Future<ExpectationsAnswer>> counts,
@@ -57,6 +73,7 @@ public final class ExpectationsApi {
     this.reports = reports;
     this.publicUrl = config.publicUrl();
     this.allowsLinkLocal = config.get(Settings.PROBE_LINK_LOCAL);
+    this.calls = new ProbeCalls(vertx, allowsLinkLocal);
   }
 
   void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings) {
@@ -78,7 +95,9 @@ public final class ExpectationsApi {
     routes.add(
         "expect",
         (request, parameters, rights) ->
-            answer(answers, request, expect(request, parameters, rights)));
+            withSecrets(request, parameters)
+                .onSuccess(all -> expect(answers, request, all, rights))
+                .onFailure(cause -> answers.failed(request, cause)));
     routes.add(
         "forget",
         (request, parameters, rights) -> {
@@ -95,9 +114,67 @@ public final class ExpectationsApi {
     return counts.get().map(all -> all.within(rights));
   }
 
-  private Future<Outcome> expect(
+  /** Adds the secrets to the parameters. They come as the body, because URLs get logged. */
+  private static Future<Map<String, String>> withSecrets(
+      HttpServerRequest request, Map<String, String> parameters) throws Unreadable {
+    String length = request.getHeader("content-length");
+    if (!Boolean.parseBoolean(parameters.get("with-secrets"))) {
+      RequestGuard.refuseBody(request, "?min=2");
+      return Future.succeededFuture(parameters);
+    } else if (request.headers().contains("transfer-encoding")
+        || (length != null && Long.parseLong(length) > ProbeSecrets.BYTES_MAX)) {
+      throw new Unreadable(ProbeSecrets.RULE + ", with a Content-Length");
+    }
+    return request
+        .body()
+        .map(
+            body -> {
+              parameters.put(ProbeSecrets.OPTION, body.toString());
+              return parameters;
+            });
+  }
+
+  private void expect(
+      HttpResponses answers,
+      HttpServerRequest request,
+      Map<String, String> parameters,
+      Rights rights) {
+    try {
+      answers.later(
+          request,
+          store(request, parameters, rights).recover(ExpectationsApi::explain),
+          done -> {
+            if (!(done.body() instanceof Confirmed confirmed)) {
+              answers.error(request, done.status(), done.body().toString());
+              return;
+            }
+            boolean isAsked = Boolean.parseBoolean(parameters.get("first-call"));
+            callFirst(isAsked ? confirmed.probe() : null, confirmed.fields())
+                .onComplete(called -> answers.json(request, 200, confirmed.fields()));
+          });
+    } catch (Unreadable e) {
+      answers.error(request, 400, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Adds the result of one call, if that comes soon. It counts for no verdict. */
+  private Future<?> callFirst(@Nullable ProbeTarget probe, Map<String, Object> fields) {
+    if (probe == null || firstCalls == FIRST_CALLS_MAX) {
+      return Future.succeededFuture();
+    }
+    firstCalls++;
+    return calls
+        .call(probe, certificateEnd -> {})
+        .andThen(ended -> firstCalls--)
+        .timeout(FIRST_CALL_SECONDS_MAX, TimeUnit.SECONDS)
+        .map(
+            result ->
+                fields.put(
+                    "firstResult", Map.of("outcome", result.outcome(), "cause", result.cause())));
+  }
+
+  private Future<Outcome> store(
       HttpServerRequest request, Map<String, String> parameters, Rights rights) throws Unreadable {
-    RequestGuard.refuseBody(request, "?min=2");
     // 122 random bits, in the form that some tools insist on.
     String secret = UUID.randomUUID().toString();
     String id = Objects.requireNonNull(parameters.get("id"));
@@ -162,7 +239,7 @@ public final class ExpectationsApi {
               if (result.isNews() || stored.management() == null) {
                 AdminApi.audit(request, rights, change);
               }
-              return new Outcome(200, body);
+              return new Outcome(200, new Confirmed(body, stored.probe()));
             })
         .recover(
             cause ->

@@ -93,7 +93,12 @@ final class ApiOptions {
    * @throws IOException with a user-facing message if the request fails
    */
   Fields call(String method, String path) throws IOException {
-    try (InputStream body = send(connect(method, path, "application/json", TIMEOUT, null))) {
+    return call(method, path, null);
+  }
+
+  /** As above, with a text as the request's body. */
+  Fields call(String method, String path, byte @Nullable [] text) throws IOException {
+    try (InputStream body = send(connect(method, path, "application/json", TIMEOUT, null, text))) {
       return Fields.parse(body.readAllBytes());
     } catch (JsonProcessingException e) {
       throw new IOException(api + " sent no JSON" + ADVICE, e);
@@ -102,17 +107,22 @@ final class ApiOptions {
 
   /** Opens a file that the node makes while it sends it. */
   InputStream download(String path, String type) throws IOException {
-    return send(connect("GET", path, type, DOWNLOAD_TIMEOUT, null));
+    return send(connect("GET", path, type, DOWNLOAD_TIMEOUT, null, null));
   }
 
   /** Opens the stream of events. A read of a quiet stream can time out. */
   InputStream stream(String path, @Nullable String lastEventId) throws IOException {
-    return send(connect("GET", path, "text/event-stream", TIMEOUT, lastEventId));
+    return send(connect("GET", path, "text/event-stream", TIMEOUT, lastEventId, null));
   }
 
   /** Tries the next node if one does not answer. A change is sent only once. */
   private HttpURLConnection connect(
-      String method, String path, String accept, Duration timeout, @Nullable String lastEventId)
+      String method,
+      String path,
+      String accept,
+      Duration timeout,
+      @Nullable String lastEventId,
+      byte @Nullable [] text)
       throws IOException {
     for (int left = nodes.apis().size() - 1; ; left--) {
       HttpURLConnection request = request(path, accept, timeout);
@@ -120,8 +130,16 @@ final class ApiOptions {
       if (lastEventId != null) {
         request.setRequestProperty("last-event-id", lastEventId);
       }
+      if (text != null) {
+        request.setDoOutput(true);
+        request.setRequestProperty("content-type", "text/plain; charset=utf-8");
+      }
       try {
         request.connect();
+        if (text != null) {
+          // This only fills a buffer.
+          request.getOutputStream().write(text);
+        }
         if (method.equals("GET")) {
           // The kernel of a frozen node still accepts connections.
           request.getResponseCode();

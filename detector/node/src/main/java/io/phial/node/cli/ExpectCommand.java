@@ -1,6 +1,10 @@
 package io.phial.node.cli;
 
+import io.phial.node.config.ProbeSecrets;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +89,7 @@ final class ExpectCommand extends QueryCommand {
   @Option(
       names = "--status",
       paramLabel = "N",
-      description = "The probe needs this HTTP status. Default: 200")
+      description = "The probe needs this HTTP status. Default: any 2xx")
   private @Nullable Integer status;
 
   @Option(
@@ -93,6 +97,13 @@ final class ExpectCommand extends QueryCommand {
       paramLabel = "TEXT",
       description = "The probe needs this text in the answer.")
   private String text = "";
+
+  @Option(
+      names = "--secret-file",
+      paramLabel = "FILE",
+      description =
+          "The probe sends the lines of this file: user=NAME:PASSWORD, or HEADER: VALUE. An empty file removes them.")
+  private @Nullable Path secretFile;
 
   @Option(
       names = "--timeout",
@@ -129,13 +140,33 @@ final class ExpectCommand extends QueryCommand {
       Fields answer = api.list(PATH, "expectations");
       output.print(answer, terminal -> table(answer, terminal));
     } else {
-      Fields answer = api.call("PUT", PATH + "/" + ApiOptions.encoded(id) + query());
+      Fields answer = api.call("PUT", PATH + "/" + ApiOptions.encoded(id) + query(), secrets());
       output.print(answer, terminal -> confirmation(answer));
     }
     return Main.OK;
   }
 
+  private byte @Nullable [] secrets() throws IOException {
+    if (secretFile == null) {
+      return null;
+    }
+    try (InputStream in = Files.newInputStream(secretFile)) {
+      return in.readNBytes(ProbeSecrets.BYTES_MAX + 1);
+    } catch (IOException e) {
+      // The value may be the secret itself.
+      throw new IOException("--secret-file must be a readable file", e);
+    }
+  }
+
   private String query() {
+    String ofProbe =
+        ApiOptions.parameter("url", url)
+            + ApiOptions.parameter("status", status)
+            + ApiOptions.parameter("text", text)
+            + ApiOptions.parameter("timeout", timeout)
+            + ApiOptions.parameter("warn-before", warnBefore)
+            + ApiOptions.parameter("proxy", usesProxy)
+            + (secretFile == null ? "" : "&with-secrets=true");
     String tz = zone.isEmpty() && !cron.isEmpty() ? ZoneId.systemDefault().getId() : zone;
     String query =
         ApiOptions.parameter("min", min)
@@ -145,12 +176,7 @@ final class ExpectCommand extends QueryCommand {
             + ApiOptions.parameter("grace", grace)
             + ApiOptions.parameter("max-run", runMax)
             + ApiOptions.parameter("post-only", isPostOnly)
-            + ApiOptions.parameter("url", url)
-            + ApiOptions.parameter("status", status)
-            + ApiOptions.parameter("text", text)
-            + ApiOptions.parameter("timeout", timeout)
-            + ApiOptions.parameter("warn-before", warnBefore)
-            + ApiOptions.parameter("proxy", usesProxy)
+            + (ofProbe.isEmpty() ? "" : ofProbe + "&first-call=true")
             + (description == null ? "" : "&description=" + ApiOptions.encoded(description))
             + (runbook == null ? "" : "&runbook=" + ApiOptions.encoded(runbook))
             + (isNewUrl ? "&new-url=true" : "");
@@ -160,7 +186,12 @@ final class ExpectCommand extends QueryCommand {
   private String confirmation(Fields answer) {
     String name = Terminal.escape(answer.text("id"));
     if (answer.has("probe")) {
-      return "Probing " + name + ": " + Terminal.escape(schedule(answer)) + "\n";
+      return "Probing "
+          + name
+          + ": "
+          + Terminal.escape(schedule(answer))
+          + "\n"
+          + firstResult(answer);
     } else if (!answer.has("schedule")) {
       return "Expecting "
           + (min == null ? "the client " : min + " or more live members in ")
@@ -183,6 +214,17 @@ final class ExpectCommand extends QueryCommand {
         + "\n"
         + pingUrl
         + "\n";
+  }
+
+  private static String firstResult(Fields answer) {
+    Fields result = answer.object("firstResult");
+    String cause = Terminal.escape(result.text("cause"));
+    return switch (result.text("outcome")) {
+      case "" -> "`phial explain " + Terminal.escape(answer.text("id")) + "` shows its results.\n";
+      case "PASSED" -> "The first call passed.\n";
+      case "NOT_MADE" -> "The first call could not be made: " + cause + "\n";
+      default -> "The first call failed: " + cause + "\n";
+    };
   }
 
   private static String schedule(Fields row) {

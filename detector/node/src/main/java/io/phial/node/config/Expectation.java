@@ -98,6 +98,9 @@ public record Expectation(
   /** Reads the {@link #options}, and ignores others. */
   public static Expectation of(String id, Map<String, String> options) {
     boolean isProbe = !Collections.disjoint(options.keySet(), ProbeTarget.OPTIONS);
+    if (!isProbe && options.containsKey(ProbeSecrets.OPTION)) {
+      throw new IllegalArgumentException("only a probe takes secrets");
+    }
     boolean isJob =
         options.keySet().stream()
             .anyMatch(
@@ -138,7 +141,8 @@ public record Expectation(
   /**
    * Completes the options of a change with what it keeps. The notes, a probe's URL and {@code
    * post-only} stay until they are given again. A schedule or a probe stays whole unless one of its
-   * options is given. A controller gives all options each time.
+   * options is given. A probe's secrets stay while its origin does, or whoever may change the URL
+   * could have them sent anywhere. A controller gives all options each time.
    */
   public Map<String, String> keptIn(Map<String, String> change) {
     if (change.containsKey(Management.OPTION)) {
@@ -157,7 +161,7 @@ public record Expectation(
           .forEach(
               (name, value) -> {
                 boolean stays =
-                    name.equals("url")
+                    (name.equals("url") || name.equals(ProbeSecrets.OPTION))
                         ? !change.containsKey("cron")
                         : name.equals("post-only") && !change.containsKey("url");
                 if (!name.equals("min") && (isUntouched || stays)) {
@@ -165,11 +169,14 @@ public record Expectation(
                 }
               });
     }
+    if (probe != null && change.containsKey("url") && !probe.hasOriginOf(change.get("url"))) {
+      all.remove(ProbeSecrets.OPTION);
+    }
     all.putAll(change);
     return all;
   }
 
-  /** Returns all of it but the id and the ping secret. A probe's URL may hold a secret. */
+  /** Returns all of it but the id and the ping secret. It reveals the secrets of a probe. */
   public Map<String, String> options() {
     Map<String, String> options =
         new LinkedHashMap<>(probe == null ? scheduleOptions() : probe.options());
@@ -239,15 +246,23 @@ public record Expectation(
     return parsed.withSecretHash(hashOf(secret));
   }
 
-  /** Reads an item of {@code probe.targets}: an id, a URL and options. */
+  /** Reads an item of {@code probe.targets}: an id, a URL and options. Blocks. */
   static Expectation parseProbe(String text) {
     Map<String, String> options = new HashMap<>();
     String[] words = takeOptions(text.strip(), options).split("\\s+", -1);
-    ValueTypes.require(words.length == 2 && !options.containsKey("secret-file"));
+    ValueTypes.require(words.length == 2);
     if (Url.parse(words[1]).uri().getFragment() != null) {
       throw new AddressCharacterException(words[1], words[1].indexOf('#'));
     }
     options.put("url", words[1]);
+    String file = options.get("secret-file");
+    if (file != null) {
+      String secrets = PrivateFiles.read(file).text();
+      if (secrets.isBlank()) {
+        throw new IllegalArgumentException("secret-file must be a readable file that is not empty");
+      }
+      options.put(ProbeSecrets.OPTION, secrets);
+    }
     return of(words[0], options);
   }
 

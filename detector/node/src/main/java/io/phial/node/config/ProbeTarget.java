@@ -14,8 +14,9 @@ import java.util.Set;
  *     hold a secret.
  * @param interval between two probes, 100 ms to 24 h
  * @param timeout of one probe, at most the interval
- * @param status the HTTP status of a success, 100 to 599
+ * @param status the HTTP status of a success, 100 to 599, or 0 for any 2xx
  * @param text what an HTTP answer must contain; may be empty
+ * @param secrets the headers that an HTTP probe sends to the origin of its URL, and to no other
  * @param warnBefore how long before its end a certificate raises a warning; zero for never
  * @param usesProxy whether an HTTP probe goes through the proxy of the settings
  */
@@ -25,6 +26,7 @@ public record ProbeTarget(
     Duration timeout,
     int status,
     String text,
+    ProbeSecrets secrets,
     Duration warnBefore,
     boolean usesProxy) {
   /** The options that only probes have. */
@@ -45,9 +47,7 @@ public record ProbeTarget(
   public enum Kind {
     /** Succeeds if the target accepts a connection and does not close it at once. */
     TCP,
-    /**
-     * Succeeds if a GET returns the status and the text, maybe after redirects on the same host.
-     */
+    /** Succeeds if a GET returns the status and the text, maybe after redirects. */
     HTTP,
     /** Succeeds if the health check returns SERVING. */
     GRPC
@@ -67,13 +67,14 @@ public record ProbeTarget(
     require(
         timeout.toMillis() > 0 && timeout.compareTo(shorter(interval, TIMEOUT_MAX)) <= 0,
         "timeout must be 1ms to 60s, and at most the interval");
-    require(status >= 100 && status <= 599, "status must be 100 to 599");
+    require(status == 0 || (status >= 100 && status <= 599), "status must be 100 to 599");
     require(
         text.matches("\\P{Cntrl}{0," + TEXT_CHARS_MAX + "}"),
         "text must be one line of at most " + TEXT_CHARS_MAX + " characters");
     require(
-        url.isHttp() || (status == 200 && text.isEmpty() && !usesProxy),
+        url.isHttp() || ((status == 0 || status == 200) && text.isEmpty() && !usesProxy),
         "status, text and proxy need an http or https URL");
+    require(url.isHttp() || secrets.headers().isEmpty(), "secrets need an http or https URL");
   }
 
   /** Reads the {@link #options}, and ignores others. */
@@ -86,13 +87,14 @@ public record ProbeTarget(
       throw new IllegalArgumentException(URL_RULE, e);
     }
     Duration interval = Expectation.duration("interval", options, USUAL);
-    String status = options.getOrDefault("status", "200");
+    String status = options.getOrDefault("status", "");
     return new ProbeTarget(
         url,
         interval,
         Expectation.duration("timeout", options, shorter(interval, USUAL)),
-        status.matches("[0-9]{3}") ? Integer.parseInt(status) : 0,
+        status.isEmpty() ? 0 : status.matches("[1-9][0-9]{2}") ? Integer.parseInt(status) : -1,
         options.getOrDefault("text", ""),
+        ProbeSecrets.parse(options.getOrDefault(ProbeSecrets.OPTION, "")),
         Expectation.duration("warn-before", options, USUAL_WARNING),
         ValueTypes.truth().parse(options.getOrDefault("proxy", "false")));
   }
@@ -112,20 +114,35 @@ public record ProbeTarget(
     return url.isHttp() ? Kind.HTTP : "tcp".equals(url.uri().getScheme()) ? Kind.TCP : Kind.GRPC;
   }
 
+  /** Returns whether an HTTP status is that of a success. */
+  public boolean accepts(int answered) {
+    return status == 0 ? answered / 100 == 2 : answered == status;
+  }
+
+  /** Returns whether a URL has the same origin, so that the secrets may go there. */
+  boolean hasOriginOf(String other) {
+    try {
+      return Url.parse(other).origin().equals(url.origin());
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
   /** Returns the host and the port. */
   public String address() {
     return url.host() + ":" + url.usedPort();
   }
 
-  /** Returns this target in the words of the settings and the API, with the whole URL. */
+  /** Returns this target in the words of the settings and the API, with all that is secret. */
   Map<String, String> options() {
     Map<String, String> options = new LinkedHashMap<>();
     options.put("url", url.uri().toString());
     options.put("interval", DurationText.exact(interval));
     options.put(
         "timeout", timeout.equals(shorter(interval, USUAL)) ? "" : DurationText.exact(timeout));
-    options.put("status", status == 200 ? "" : Integer.toString(status));
+    options.put("status", status == 0 ? "" : Integer.toString(status));
     options.put("text", text);
+    options.put(ProbeSecrets.OPTION, secrets.text());
     options.put(
         "warn-before", warnBefore.equals(USUAL_WARNING) ? "" : DurationText.exact(warnBefore));
     options.put("proxy", usesProxy ? "true" : "");
@@ -133,10 +150,11 @@ public record ProbeTarget(
     return options;
   }
 
-  /** As {@link #options}, with the URL's query masked. */
+  /** As {@link #options}, with the URL's query and the secrets masked. */
   public Map<String, String> shownOptions() {
     Map<String, String> options = options();
     options.put("url", url.uri().toString().replaceFirst("\\?.*", "?" + Secret.MASK));
+    options.replace(ProbeSecrets.OPTION, Secret.MASK);
     return options;
   }
 

@@ -7,6 +7,7 @@ import java.net.URISyntaxException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -68,8 +69,17 @@ public record Url(URI uri, String host, int port, Secret authorization) {
   }
 
   Url withUser(String userAndPassword) {
+    return new Url(uri, host, port, basic(userAndPassword));
+  }
+
+  static Secret basic(String userAndPassword) {
     byte[] pair = userAndPassword.getBytes(StandardCharsets.UTF_8);
-    return new Url(uri, host, port, Secret.of("Basic " + Base64.getEncoder().encodeToString(pair)));
+    return Secret.of("Basic " + Base64.getEncoder().encodeToString(pair));
+  }
+
+  /** Returns the scheme, the host and the port. Two URLs of one server have the same (RFC 6454). */
+  public String origin() {
+    return uri.getScheme() + "://" + host.toLowerCase(Locale.ROOT) + ":" + usedPort();
   }
 
   /** Returns whether the scheme is http or https. */

@@ -77,7 +77,7 @@ final class ValueTypes {
   static ValueType<List<Expectation>> targets(int max) {
     return list(
         max,
-        "of ID URL [interval=5s] [timeout=5s] [status=200] [text='Welcome'] [warn-before=14d] [proxy=true]"
+        "of ID URL [interval=5s] [timeout=5s] [status=200] [text='Welcome'] [secret-file=PATH] [warn-before=14d] [proxy=true]"
             + " [description='TEXT'] [runbook=URL], separated by commas; a URL begins with https, http, tcp or grpc",
         text -> itemsWithUrls(text, max, Expectation::parseProbe),
         all -> isDistinct(all.stream().map(Expectation::id)));

@@ -21,7 +21,7 @@ final class HostNames {
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final int THREADS_MAX = 32;
 
-  /** More than a node can have probes and receivers. */
+  /** More than a node can have receivers. */
   private static final int NAMES_MAX = 16_384;
 
   /** Blocks, as {@link InetAddress#getAllByName} does. */

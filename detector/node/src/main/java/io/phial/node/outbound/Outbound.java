@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -48,7 +49,9 @@ public final class Outbound implements Shareable {
   private final Vertx vertx;
   private final HostNames names;
   private volatile OutboundSettings settings = OutboundSettings.DIRECT;
+  private volatile @Nullable TrustManagerFactory caFile;
   private volatile @Nullable TrustOptions trust;
+  private @Nullable CompletableFuture<X509TrustManager> trustManager;
 
   Outbound(Vertx vertx, HostNames.Resolver resolver) {
     this.vertx = vertx;
@@ -71,7 +74,9 @@ public final class Outbound implements Shareable {
   public void configure(OutboundSettings given) {
     settings = given;
     if (!given.caFile().isEmpty()) {
-      trust = TrustOptions.wrap(trusting(given.caFile()));
+      TrustManagerFactory loaded = trusting(given.caFile());
+      caFile = loaded;
+      trust = TrustOptions.wrap(loaded);
     }
   }
 
@@ -82,10 +87,8 @@ public final class Outbound implements Shareable {
       if (all.isEmpty()) {
         throw new CertificateException("it holds none");
       }
-      var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init((KeyStore) null);
-      Collections.addAll(
-          all, ((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
+      TrustManagerFactory factory = trustOfJava();
+      Collections.addAll(all, managerOf(factory).getAcceptedIssuers());
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
       for (Certificate one : all) {
@@ -98,8 +101,19 @@ public final class Outbound implements Shareable {
     }
   }
 
-  OutboundSettings settings() {
-    return settings;
+  private static TrustManagerFactory trustOfJava() throws GeneralSecurityException {
+    var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+    factory.init((KeyStore) null);
+    return factory;
+  }
+
+  private static X509TrustManager managerOf(TrustManagerFactory factory) {
+    return (X509TrustManager) factory.getTrustManagers()[0];
+  }
+
+  /** Returns the proxy for a URL, or null to call it directly. */
+  public @Nullable Url proxyFor(Url url) {
+    return settings.proxyFor(url);
   }
 
   /**
@@ -121,6 +135,19 @@ public final class Outbound implements Shareable {
     return trust;
   }
 
+  /** Returns what checks certificates. A worker thread loads it when it is first needed. */
+  public synchronized CompletableFuture<X509TrustManager> trustManager() {
+    if (trustManager == null || trustManager.isCompletedExceptionally()) {
+      TrustManagerFactory given = caFile;
+      trustManager =
+          vertx
+              .executeBlocking(() -> managerOf(given == null ? trustOfJava() : given), false)
+              .toCompletionStage()
+              .toCompletableFuture();
+    }
+    return trustManager;
+  }
+
   /**
    * Connects to the first address of a host that accepts. A call to a numeric address needs no
    * lookup.
@@ -137,23 +164,6 @@ public final class Outbound implements Shareable {
             names.resolve(host, timeoutMillis), vertx.getOrCreateContext())
         .recover(e -> Future.failedFuture(e instanceof CompletionException ? e.getCause() : e))
         .compose(addresses -> firstOf(addresses, attempt));
-  }
-
-  /**
-   * As above. Checks each address that it is about to use, so a change of DNS cannot get past it.
-   */
-  public <T> Future<T> connect(
-      String host,
-      long timeoutMillis,
-      boolean allowsLinkLocal,
-      Function<InetAddress, Future<T>> attempt) {
-    return connect(
-        host,
-        timeoutMillis,
-        address ->
-            allowsLinkLocal || !LinkLocal.covers(address)
-                ? attempt.apply(address)
-                : Future.failedFuture(LinkLocal.REFUSAL));
   }
 
   /** The failure of the first address says most, because the others are often IPv6. */
@@ -212,6 +222,8 @@ public final class Outbound implements Shareable {
         return "the certificate is for another name";
       } else if (cause instanceof CertificateException) {
         text = "the certificate is not trusted; add its CA to outbound.ca-file";
+      } else if (String.valueOf(cause.getMessage()).contains("Received fatal alert")) {
+        text = "the server refused the TLS handshake";
       }
     }
     return text;

@@ -54,7 +54,6 @@ public final class OutboundHttp {
   }
 
   private final Outbound outbound;
-  private final boolean allowsLinkLocal;
   private final HttpClientAgent client;
 
   /**
@@ -63,12 +62,6 @@ public final class OutboundHttp {
    * @param options with the longest time to connect that any request needs
    */
   public OutboundHttp(Vertx vertx, HttpClientOptions options) {
-    this(vertx, options, true);
-  }
-
-  /** As above, for calls that may have to stay away from {@link LinkLocal} addresses. */
-  public OutboundHttp(Vertx vertx, HttpClientOptions options, boolean allowsLinkLocal) {
-    this.allowsLinkLocal = allowsLinkLocal;
     this.outbound = Outbound.of(vertx);
     this.client = vertx.createHttpClient(options);
   }
@@ -87,7 +80,7 @@ public final class OutboundHttp {
       long timeoutMillis,
       Function<HttpClientRequest, Future<T>> exchange) {
     long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    Url proxy = route == Route.DIRECT ? null : outbound.settings().proxyFor(url);
+    Url proxy = route == Route.DIRECT ? null : outbound.proxyFor(url);
     request.setHost(url.host()).setPort(url.usedPort()).setSsl(url.isTls()).setURI(url.target());
     if (!url.authorization().isEmpty() && !hasHeader(request, "authorization")) {
       request.putHeader("authorization", url.authorization().text());
@@ -97,9 +90,8 @@ public final class OutboundHttp {
     }
     Future<HttpClientConnection> connected =
         proxy == null
-            ? connect(url, request, timeoutMillis, allowsLinkLocal)
-            : checkBehindProxy(url, timeoutMillis)
-                .compose(allowed -> connectThrough(proxy, url, request, timeoutMillis));
+            ? connect(url, request, timeoutMillis)
+            : connectThrough(proxy, url, request, timeoutMillis);
     return connected
         .compose(
             connection -> {
@@ -128,30 +120,11 @@ public final class OutboundHttp {
     return new ClientSSLOptions().setHostnameVerificationAlgorithm("HTTPS").setTrustOptions(trust);
   }
 
-  /** The proxy resolves the name itself. Where this node can do so too, it checks the answer. */
-  private Future<?> checkBehindProxy(Url url, long timeoutMillis) {
-    if (allowsLinkLocal) {
-      return Future.succeededFuture();
-    }
-    return outbound
-        .connect(
-            url.bareHost(),
-            timeoutMillis / 3,
-            address -> Future.succeededFuture(LinkLocal.covers(address)))
-        .otherwise(false)
-        .compose(
-            isRefused ->
-                isRefused || LinkLocal.covers(url.bareHost())
-                    ? Future.failedFuture(LinkLocal.REFUSAL)
-                    : Future.succeededFuture());
-  }
-
   private Future<HttpClientConnection> connect(
-      Url next, RequestOptions request, long timeoutMillis, boolean mayBeLinkLocal) {
+      Url next, RequestOptions request, long timeoutMillis) {
     return outbound.connect(
         next.bareHost(),
         timeoutMillis,
-        mayBeLinkLocal,
         address -> {
           var server = SocketAddress.inetSocketAddress(next.usedPort(), address.getHostAddress());
           return client.connect(new RequestOptions(request).setServer(server));
@@ -176,7 +149,7 @@ public final class OutboundHttp {
       if (!proxy.authorization().isEmpty()) {
         request.putHeader("proxy-authorization", proxy.authorization().text());
       }
-      connected = connect(proxy, request, timeoutMillis, true);
+      connected = connect(proxy, request, timeoutMillis);
     }
     return connected.recover(
         e -> Future.failedFuture(isOfTarget(e) ? e : new ProxyException(unwrap(e))));

@@ -178,7 +178,7 @@ paths:
         Replaces an earlier expectation with this id. `cron` or `interval` makes the client a job with
         a ping URL. A job keeps its URL unless you give `new-url`, and its schedule unless you give another.
         `url` makes it a probe, which also needs the `probe` right. A probe keeps its `url` unless you give
-        another, and its other options unless you give any of them.
+        another, and its other options unless you give any of them. It keeps its secrets while the scheme, host and port stay.
       parameters:
         - name: min
           in: query
@@ -218,11 +218,11 @@ paths:
           schema: {type: string}
         - name: status
           in: query
-          description: The HTTP status that a probe needs. The default is 200.
+          description: The HTTP status that a probe needs. By default, any 2xx will do.
           schema: {type: string}
         - name: text
           in: query
-          description: What the first MiB of the answer must contain, in up to 128 characters.
+          description: What the first 4 MiB of the answer must contain, in up to 128 characters.
           schema: {type: string}
         - name: warn-before
           in: query
@@ -232,6 +232,14 @@ paths:
           in: query
           description: With `true`, the probe goes through the proxy of the settings.
           schema: {type: string}
+        - name: with-secrets
+          in: query
+          description: The body replaces the probe's secrets. An empty one removes them.
+          schema: {type: boolean, default: false}
+        - name: first-call
+          in: query
+          description: The node calls the probe's target once, and waits up to 6 s to return `firstResult`.
+          schema: {type: boolean, default: false}
         - name: description
           in: query
           description: One line that its alerts repeat. It stays until you give another, or an empty one.
@@ -270,6 +278,9 @@ paths:
           in: query
           description: Replaces the job's ping URL.
           schema: {type: boolean, default: false}
+      requestBody:
+        description: Only with `with-secrets`. Up to 4,096 bytes, in lines of `user=NAME:PASSWORD` for basic authentication, or of headers. No response shows them.
+        content: {text/plain: {schema: {type: string, examples: ['X-Api-Key: 7f3a']}}}
       responses:
         '200':
           description: The cluster has stored the expectation.

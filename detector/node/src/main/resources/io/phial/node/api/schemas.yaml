@@ -459,7 +459,7 @@ Expectation:
       additionalProperties: {type: string}
     probe: &probe
       type: object
-      description: Only for a probe. Its `url` without the query, its `interval`, and its other parameters that differ from their defaults.
+      description: Only for a probe. Its `url` without the query, its `interval`, and its other parameters that differ from their defaults. `secrets` is a mask.
       additionalProperties: {type: string}
     schedule: &schedule
       type: object
@@ -475,6 +475,13 @@ ExpectReply:
     min: {type: integer, description: The group's minimum. 0 for a single client.}
     schedule: *schedule
     probe: *probe
+    firstResult:
+      type: object
+      description: Only with `first-call`, and if that call has ended in time. It counts for no verdict.
+      required: [outcome, cause]
+      properties:
+        outcome: {type: string, enum: [PASSED, BAD_ANSWER, NO_ANSWER, PORT_CLOSED, NOT_MADE], description: How the call ended.}
+        cause: {type: string, description: What went wrong. Empty after a success.}
     pingPath: {type: string, description: The path of a new ping URL. No other response has it.}
     pingUrl: {type: string, description: 'The whole URL, if `http.public-url` is set.'}
 

@@ -3,9 +3,12 @@ package io.phial.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -39,6 +42,39 @@ class ProbeTargetTest {
         .isEqualTo(Expectation.parseProbe("www https://h/?key=1 interval=1m"));
   }
 
+  @Test
+  void shouldTakeAny2xxUnlessAStatusIsGiven() {
+    // As 0.2.0 stored it, also if the user had given 200.
+    var stored = Map.of("url", "https://h/", "interval", "5s", "min", "0");
+    Expectation strict = Expectation.parseProbe("www https://h/ status=200");
+
+    assertThat(Expectation.of("www", stored).probe().accepts(204)).isTrue();
+    assertThat(Expectation.of("www", strict.options()).probe().accepts(204)).isFalse();
+  }
+
+  @Test
+  void shouldKeepTheSecretsOnlyWhileTheOriginStays(@TempDir Path dir) throws Exception {
+    Path file = Files.writeString(dir.resolve("secrets"), "user=ada:hush\r\n\nX-Key: hush\n");
+    Expectation before = Expectation.parseProbe("www https://h/ secret-file=" + file);
+
+    assertThat(Expectation.of("www", before.options())).isEqualTo(before);
+    assertThat(before + before.describe() + before.probe().secrets())
+        .doesNotContain("hush", "YWRh");
+    assertThat(before.keptIn(Map.of("interval", "1m"))).containsKey("secrets");
+    assertThat(before.keptIn(Map.of("url", "https://H:443/other"))).containsKey("secrets");
+    for (String url : List.of("https://other/", "https://h:8443/", "http://h:443/", "%")) {
+      assertThat(before.keptIn(Map.of("url", url))).as(url).doesNotContainKey("secrets");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"hush", "user=hush", "A b: hush", "A: hush\0b", "Content-Length: 9"})
+  void shouldRefuseSecretsWithoutQuotingThem(String text) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Expectation.of("www", Map.of("url", "http://h", "secrets", text)))
+        .withMessage(ProbeSecrets.RULE);
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -53,6 +89,8 @@ class ProbeTargetTest {
         "web tcp://h:1 often",
         "web http://h status=99",
         "web tcp://h:1 text=a",
+        "web http://h status=000",
+        "web http://h secret-file=missing",
         "web http://h cron=@daily",
         "web http://h min=2",
         "web http://h runbook=javascript:alert(1)",

@@ -7,7 +7,6 @@ import io.phial.node.Program;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.config.Url;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServer;
@@ -15,7 +14,6 @@ import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.PemKeyCertOptions;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -149,22 +147,5 @@ class OutboundTest {
     OutboundSettings settings = settings(Map.of("HTTPS_PROXY", "proxy:3128", "NO_PROXY", list));
 
     assertThat(settings.proxyFor(Url.parse("https://" + host)) == null).isEqualTo(isDirect);
-  }
-
-  @Test
-  void shouldRefuseANameThatLeadsToALinkLocalAddressOnlyWhereThatIsAsked() throws Exception {
-    InetAddress metadata = InetAddress.getByAddress(new byte[] {(byte) 169, (byte) 254, 1, 1});
-    var outbound = new Outbound(vertx, name -> new InetAddress[] {metadata});
-
-    Future<String> allowed =
-        outbound.connect("moved.example", 9_000, true, address -> Future.succeededFuture("called"));
-    assertThat(await(allowed)).isEqualTo("called");
-    assertThat(
-            await(
-                outbound
-                    .connect(
-                        "moved.example", 9_000, false, address -> Future.succeededFuture("called"))
-                    .otherwise(Outbound::describe)))
-        .isEqualTo(LinkLocal.REFUSAL);
   }
 }

@@ -7,10 +7,10 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Transport;
 import io.phial.core.report.Caller;
+import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
-import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.ingress.ConnectionTimingWheel;
 import io.phial.node.routing.ReportSink;
@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +56,7 @@ public final class Prober {
   private final Vertx vertx;
   private final Context context;
   private final int concurrencyMax;
-  private final boolean allowsLinkLocal;
+  private final ProbeCalls calls;
   private final ReportSink sink;
   private final CertificateListener certificates;
   private final Counter succeeded;
@@ -70,9 +69,6 @@ public final class Prober {
   // The fields below are confined to the event loop.
   private final Map<String, Turn> turns = new HashMap<>();
   private final ConnectionTimingWheel<Turn> wheel = new ConnectionTimingWheel<>(System.nanoTime());
-
-  /** By their time to connect, which Vert.x has only for a whole client. */
-  private final Map<Integer, ProbeCalls> calls = new HashMap<>();
 
   private boolean isTurning;
   private int running;
@@ -88,7 +84,7 @@ public final class Prober {
     this.vertx = vertx;
     this.context = DedicatedEventLoop.of(vertx);
     this.concurrencyMax = concurrencyMax;
-    this.allowsLinkLocal = allowsLinkLocal;
+    this.calls = new ProbeCalls(vertx, allowsLinkLocal);
     this.sink = sink;
     this.certificates = certificates;
     this.succeeded = meters.counter("phial_probes", "outcome", "succeeded");
@@ -199,23 +195,16 @@ public final class Prober {
     private void probe() {
       running++;
       isRunning = true;
-      int connectMillis = Integer.highestOneBit((int) target.timeout().toMillis()) * 2;
       AtomicLong endMillis = new AtomicLong(Long.MAX_VALUE);
-      Future.succeededFuture()
-          .compose(
-              start ->
-                  calls
-                      .computeIfAbsent(
-                          connectMillis, millis -> new ProbeCalls(vertx, millis, allowsLinkLocal))
-                      .call(target, end -> endMillis.accumulateAndGet(end, Math::min)))
-          .onComplete(
-              answer -> context.runOnContext(onLoop -> onAnswer(answer.cause(), endMillis.get())));
+      calls
+          .call(target, end -> endMillis.accumulateAndGet(end, Math::min))
+          .onSuccess(result -> onAnswer(result, endMillis.get()));
     }
 
-    private void onAnswer(@Nullable Throwable failure, long certificateEndMillis) {
+    private void onAnswer(ProbeResult result, long certificateEndMillis) {
       running--;
       isRunning = false;
-      hasFailed = failure != null;
+      hasFailed = !result.equals(ProbeResult.PASSED);
       (hasFailed ? failed : succeeded).increment();
       if (isOver()) {
         return;
@@ -229,12 +218,12 @@ public final class Prober {
       }
       var spec = new ClientSpec(id, 0, 0, Transport.UDP, target.interval().toNanos(), false);
       Report report =
-          failure == null
+          !hasFailed
               ? new Report.DeclaredBeat(spec, Caller.UNKNOWN, Report.DeclaredBeat.PROBE, NOTHING, 0)
               : new Report.ProbeFailed(
                   spec,
-                  ProbeCalls.cause(target, failure) + " (" + target.address() + ")",
-                  ConnectFailures.isRefused(failure));
+                  result.cause() + " (" + target.address() + ")",
+                  result.outcome() == ProbeResult.Outcome.PORT_CLOSED);
       sink.request(report).onSuccess(this::onReply);
     }
 

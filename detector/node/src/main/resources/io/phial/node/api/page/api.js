@@ -17,11 +17,11 @@ export const session = { isSignedIn: false };
 export const mayLinkTo = (url) => url.startsWith(location.protocol);
 export const mayMoveTo = (url) => mayLinkTo(url) && !session.isSignedIn;
 
-async function request(method, url, signals, ownHeaders) {
+async function request(method, url, signals, ownHeaders, body) {
   const signal = AbortSignal.any(signals.filter(Boolean));
   const isOwn = new URL(url, location.href).origin === location.origin;
   const headers = isOwn ? { ...OWN_PAGE, ...ownHeaders } : {};
-  const response = await fetch(url, { method, signal, headers, cache: "no-store" });
+  const response = await fetch(url, { method, signal, headers, body, cache: "no-store" });
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
   const error = new Error(problem.detail ?? `${url} answered with status ${response.status}`);
@@ -34,8 +34,8 @@ export async function getJson(url, signal, timeoutMs = ANSWER_MS_MAX) {
 }
 
 /** Changes something. Nodes allow browsers to do so only for their own page, so `path` is relative. */
-export async function change(method, path, headers) {
-  return (await request(method, path, [AbortSignal.timeout(CHANGE_MS_MAX)], headers)).json();
+export async function change(method, path, headers, body) {
+  return (await request(method, path, [AbortSignal.timeout(CHANGE_MS_MAX)], headers, body)).json();
 }
 
 /** Words the failure of a change. */

@@ -6,6 +6,7 @@ const NOTES = [
   ["runbook", "Runbook", "Alerts link to it", { type: "url" }],
 ];
 const required = true;
+const SECRET = { type: "password", autocomplete: "new-password" };
 
 /** Each field is its parameter, its label, a hint and its attributes. `more` are folded away. */
 export const FORMS = {
@@ -19,7 +20,9 @@ export const FORMS = {
       ["text", "Required text", "The answer must contain it", { maxlength: 128 }],
     ],
     more: [
-      ["status", "Required status", "200 by default"],
+      ["status", "Required status", "Any 2xx by default"],
+      ["user", "User and password", "As name:password. It is never shown again.", SECRET],
+      ["header", "Secret header", "Such as X-Api-Key: 7f3a. If you fill in either, it replaces all secrets.", SECRET],
       ["timeout", "Timeout", "5s by default"],
       ["warn-before", "Warn before the certificate expires", "14d by default, 0s for never"],
       ["proxy", "Use the nodes' proxy", "true or false"],
@@ -65,10 +68,10 @@ function valuesOf({ schedule, probe, min, description, runbook }) {
   return { ...schedule, ...probe, cron, min, description, runbook };
 }
 
-/** Returns the query that declares what a form holds. */
+/** Returns the query and the body that declare what a form holds. */
 export function queryOf(form, before) {
   const entries = [...new FormData(form)].map(([name, value]) => [name, value.trim()]);
-  const { id, description, runbook, ...options } = Object.fromEntries(entries);
+  const { id, description, runbook, user, header, ...options } = Object.fromEntries(entries);
   if (/^[\d.]+[a-z][\da-z.]*$/.test(options.cron ?? "")) {
     Object.assign(options, { interval: options.cron, cron: "", tz: "" });
   }
@@ -76,8 +79,11 @@ export function queryOf(form, before) {
   if (options.url === before?.probe?.url) options.url = "";
   if (before?.probe) options.proxy ||= "false";
   if (before?.schedule) options["post-only"] ||= "false";
+  const body = [user && `user=${user}`, header].filter(Boolean).join("\n") || undefined;
+  if (body) options["with-secrets"] = "true";
+  if ("url" in options) options["first-call"] = "true";
   const given = Object.entries(options).filter(([, value]) => value);
-  return { id, query: new URLSearchParams([...given, ["description", description], ["runbook", runbook]]) };
+  return { id, body, query: new URLSearchParams([...given, ["description", description], ["runbook", runbook]]) };
 }
 
 /** The fields for a new expectation of a kind, or for one that exists. */

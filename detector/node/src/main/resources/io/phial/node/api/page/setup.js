@@ -56,6 +56,8 @@ export class Setup {
   #isConfirming = false;
   /** The answer to a change that has created a ping URL. It is shown only once. */
   #created;
+  /** The answer to a change of a probe whose first call has ended. */
+  #called;
   #testResults;
 
   constructor(page, { add, edit, name, search = "" }) {
@@ -81,13 +83,13 @@ export class Setup {
     this.page.redraw();
   }
 
-  async #change(method, path, onDone) {
+  async #change(method, path, onDone, body) {
     if (this.#isBusy) return;
     this.#isBusy = true;
     this.#error = null;
     this.page.redraw();
     try {
-      const answer = await change(method, path);
+      const answer = await change(method, path, {}, body);
       this.page.past.refresh();
       onDone(answer);
     } catch (error) {
@@ -99,6 +101,7 @@ export class Setup {
 
   render() {
     if (this.#created) return this.#pingUrl(this.#created);
+    if (this.#called) return this.#firstResult(this.#called);
     if (this.add) return [this.#form(this.add)];
     if (!this.#answer) return [warning(this.#loadError) || empty("Loading…")];
     if (!this.edit) return this.#list(this.#answer);
@@ -168,13 +171,14 @@ export class Setup {
     const { noun, about } = FORMS[kind];
     const onSaved = (answer) => {
       if (answer.pingPath) this.#created = answer;
+      else if (answer.firstResult) this.#called = answer;
       else location.hash = linkTo({ kind, id: answer.id }).attributes.href;
     };
     const onsubmit = async (event) => {
       event.preventDefault();
-      const { id, query } = queryOf(event.target, before);
+      const { id, query, body } = queryOf(event.target, before);
       if (!before && (await this.#isTaken(id))) return;
-      this.#change("PUT", `${pathOf(id)}?${query}`, onSaved);
+      this.#change("PUT", `${pathOf(id)}?${query}`, onSaved, body);
     };
     const action = (label, onclick) => h("button", { type: "button", onclick }, label);
     const forget = () => {
@@ -183,6 +187,7 @@ export class Setup {
       this.page.redraw();
     };
     const renew = () => this.#change("PUT", `${pathOf(before.id)}?new-url=true`, onSaved);
+    const dropSecrets = () => this.#change("PUT", `${pathOf(before.id)}?with-secrets=true&first-call=true`, onSaved);
     return h(
       "form.card.stack.form",
       { onsubmit },
@@ -193,6 +198,7 @@ export class Setup {
         "div.toolbar",
         h("button.primary", { "aria-disabled": this.#isBusy }, "Save"),
         before?.schedule && action("Replace the ping URL", renew),
+        before?.probe?.secrets && action("Remove the secrets", dropSecrets),
         before && action(this.#isConfirming ? `Really forget ${before.id}?` : "Forget", forget),
       ),
     );
@@ -206,6 +212,17 @@ export class Setup {
     this.#error = isTaken && `${id} is expected already. Choose another name, or change it under Setup.`;
     this.page.redraw();
     return isTaken;
+  }
+
+  #firstResult({ id, probe, firstResult: { outcome, cause } }) {
+    const failure = outcome === "NOT_MADE" ? "could not be made" : "failed";
+    return [
+      intro(["Probing ", h("span.id", id)], describe({ probe })),
+      outcome === "PASSED"
+        ? h("p", { role: "status", "data-first-result": "" }, "The first call passed.")
+        : h("p.banner", { role: "alert", "data-first-result": "" }, `The first call ${failure}: ${cause}`),
+      h("p", h("a.button.primary", linkTo({ id }).attributes, "Done")),
+    ];
   }
 
   #pingUrl({ id, pingUrl, pingPath, schedule }) {

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.phial.core.report.ProbeResult;
+import io.phial.node.config.Expectation;
 import io.phial.node.ingress.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
@@ -22,12 +25,17 @@ class HealthClientTest {
       HealthCheckResponse.newBuilder().setStatus(ServingStatus.SERVING).build();
 
   private final Vertx vertx = Vertx.vertx();
-  private final HealthClient client = new HealthClient(vertx, 30_000, true);
+  private final ProbeCalls calls = new ProbeCalls(vertx, true);
   private final Set<HttpConnection> gone = ConcurrentHashMap.newKeySet();
 
   @AfterEach
   void stop() throws Exception {
     Await.completed(vertx.close());
+  }
+
+  private ProbeResult check(int port, String timeout) throws Exception {
+    var options = Map.of("url", "grpc://127.0.0.1:" + port, "interval", "1m", "timeout", timeout);
+    return Await.completed(calls.call(Expectation.of("app", options).probe(), end -> {}));
   }
 
   // Simulates power loss after one response: the connection stays open but silent.
@@ -47,7 +55,7 @@ class HealthClientTest {
     HttpServer server = vertx.createHttpServer().requestHandler(this::answerOnce);
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     for (int i = 0; i < 3; i++) {
-      assertThat(Await.completed(client.isServing("127.0.0.1", port, "", 5_000))).isTrue();
+      assertThat(check(port, "15s")).isEqualTo(ProbeResult.PASSED);
     }
   }
 
@@ -65,9 +73,9 @@ class HealthClientTest {
             .requestHandler(request -> gone.add(request.connection()));
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     // On a slow machine, a call can time out before it has reached the server.
-    for (int calls = 0; gone.isEmpty(); calls++) {
-      assertThat(calls).isLessThan(100);
-      Await.failure(client.isServing("127.0.0.1", port, "", 200));
+    for (int tries = 0; gone.isEmpty(); tries++) {
+      assertThat(tries).isLessThan(100);
+      assertThat(check(port, "200ms").cause()).isEqualTo("timed out after 200ms");
     }
     Await.until(open::size, 0);
   }

@@ -11,7 +11,6 @@ import io.phial.node.ingress.Await;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpServer;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
@@ -20,7 +19,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -95,48 +93,6 @@ class ProberTest {
             "hangs: timed out after 500ms",
             "off: connection refused");
     Await.until(() -> expected.stream().filter(sink.calls::contains).toList(), expected);
-    assertThat(ProbeCalls.cause(targets.get(0).probe(), new UnknownHostException()))
-        .isEqualTo("no such host");
-  }
-
-  @Test
-  void shouldFollowRedirectsOnTheSameHost() throws Exception {
-    Map<String, String> locations =
-        Map.of(
-            "/sick",
-            "sick/",
-            "/well",
-            "/well/",
-            "/loop",
-            "/loop",
-            "/away",
-            "http://other.invalid/");
-    HttpServer server =
-        vertx
-            .createHttpServer()
-            .requestHandler(
-                request -> {
-                  String next = locations.getOrDefault(request.path(), "");
-                  int status = request.path().equals("/sick/") ? 503 : next.isEmpty() ? 200 : 302;
-                  request.response().setStatusCode(status).putHeader("location", next).end();
-                });
-    int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
-    List<Expectation> targets =
-        locations.keySet().stream()
-            .map(
-                path ->
-                    parse(path.substring(1) + " http://localhost:" + port + path + " interval=1s"))
-            .toList();
-    probe(targets, 64);
-
-    List<String> expected =
-        List.of(
-            "sick: status 503 instead of 200",
-            "well 1000 probe ",
-            "loop: 10 redirects in a row",
-            "away: status 302 instead of 200, a redirect to other.invalid");
-    Await.until(() -> expected.stream().filter(sink.calls::contains).toList(), expected);
-    Await.completed(server.close());
   }
 
   @Test
