@@ -2,6 +2,7 @@ package io.phial.node.config;
 
 import io.phial.common.DurationText;
 import io.phial.common.Secret;
+import io.phial.protocol.CheckResults;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,8 +15,10 @@ import java.util.Set;
  *     hold a secret.
  * @param interval between two probes, 100 ms to 24 h
  * @param timeout of one probe, at most the interval
- * @param status the HTTP status of a success, 100 to 599
+ * @param failures how many failed calls in a row make the client DEAD, 1 to 60
+ * @param status the HTTP status of a success, 100 to 599, or 0 for any 2xx
  * @param text what an HTTP answer must contain; may be empty
+ * @param secrets the headers that an HTTP probe sends to the origin of its URL, and to no other
  * @param warnBefore how long before its end a certificate raises a warning; zero for never
  * @param usesProxy whether an HTTP probe goes through the proxy of the settings
  */
@@ -23,13 +26,15 @@ public record ProbeTarget(
     Url url,
     Duration interval,
     Duration timeout,
+    int failures,
     int status,
     String text,
+    ProbeSecrets secrets,
     Duration warnBefore,
     boolean usesProxy) {
   /** The options that only probes have. */
   static final Set<String> OPTIONS =
-      Set.of("url", "timeout", "status", "text", "warn-before", "proxy");
+      Set.of("url", "timeout", "failures", "status", "text", "warn-before", "proxy");
 
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
   private static final Duration INTERVAL_MAX = Duration.ofHours(24);
@@ -45,9 +50,7 @@ public record ProbeTarget(
   public enum Kind {
     /** Succeeds if the target accepts a connection and does not close it at once. */
     TCP,
-    /**
-     * Succeeds if a GET returns the status and the text, maybe after redirects on the same host.
-     */
+    /** Succeeds if a GET returns the status and the text, maybe after redirects. */
     HTTP,
     /** Succeeds if the health check returns SERVING. */
     GRPC
@@ -67,13 +70,17 @@ public record ProbeTarget(
     require(
         timeout.toMillis() > 0 && timeout.compareTo(shorter(interval, TIMEOUT_MAX)) <= 0,
         "timeout must be 1ms to 60s, and at most the interval");
-    require(status >= 100 && status <= 599, "status must be 100 to 599");
+    require(
+        failures >= 1 && failures <= CheckResults.FAILURES_MAX,
+        "failures must be 1 to " + CheckResults.FAILURES_MAX);
+    require(status == 0 || (status >= 100 && status <= 599), "status must be 100 to 599");
     require(
         text.matches("\\P{Cntrl}{0," + TEXT_CHARS_MAX + "}"),
         "text must be one line of at most " + TEXT_CHARS_MAX + " characters");
     require(
-        url.isHttp() || (status == 200 && text.isEmpty() && !usesProxy),
+        url.isHttp() || ((status == 0 || status == 200) && text.isEmpty() && !usesProxy),
         "status, text and proxy need an http or https URL");
+    require(url.isHttp() || secrets.headers().isEmpty(), "secrets need an http or https URL");
   }
 
   /** Reads the {@link #options}, and ignores others. */
@@ -86,13 +93,16 @@ public record ProbeTarget(
       throw new IllegalArgumentException(URL_RULE, e);
     }
     Duration interval = Expectation.duration("interval", options, USUAL);
-    String status = options.getOrDefault("status", "200");
+    String failures = options.getOrDefault("failures", "" + CheckResults.FAILURES);
+    String status = options.getOrDefault("status", "");
     return new ProbeTarget(
         url,
         interval,
         Expectation.duration("timeout", options, shorter(interval, USUAL)),
-        status.matches("[0-9]{3}") ? Integer.parseInt(status) : 0,
+        failures.matches("[0-9]{1,2}") ? Integer.parseInt(failures) : 0,
+        status.isEmpty() ? 0 : status.matches("[1-9][0-9]{2}") ? Integer.parseInt(status) : -1,
         options.getOrDefault("text", ""),
+        ProbeSecrets.parse(options.getOrDefault(ProbeSecrets.OPTION, "")),
         Expectation.duration("warn-before", options, USUAL_WARNING),
         ValueTypes.truth().parse(options.getOrDefault("proxy", "false")));
   }
@@ -107,14 +117,23 @@ public record ProbeTarget(
     return one.compareTo(other) < 0 ? one : other;
   }
 
-  /** Returns how many failures in a row make it DEAD. */
-  public int failures() {
-    return 4;
-  }
-
   /** Returns the protocol. */
   public Kind kind() {
     return url.isHttp() ? Kind.HTTP : "tcp".equals(url.uri().getScheme()) ? Kind.TCP : Kind.GRPC;
+  }
+
+  /** Returns whether an HTTP status is that of a success. */
+  public boolean accepts(int answered) {
+    return status == 0 ? answered / 100 == 2 : answered == status;
+  }
+
+  /** Returns whether a URL has the same origin, so that the secrets may go there. */
+  boolean hasOriginOf(String other) {
+    try {
+      return Url.parse(other).origin().equals(url.origin());
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
   }
 
   /** Returns the host and the port. */
@@ -122,15 +141,17 @@ public record ProbeTarget(
     return url.host() + ":" + url.usedPort();
   }
 
-  /** Returns this target in the words of the settings and the API, with the whole URL. */
+  /** Returns this target in the words of the settings and the API, with all that is secret. */
   Map<String, String> options() {
     Map<String, String> options = new LinkedHashMap<>();
     options.put("url", url.uri().toString());
     options.put("interval", DurationText.exact(interval));
     options.put(
         "timeout", timeout.equals(shorter(interval, USUAL)) ? "" : DurationText.exact(timeout));
-    options.put("status", status == 200 ? "" : Integer.toString(status));
+    options.put("failures", failures == CheckResults.FAILURES ? "" : Integer.toString(failures));
+    options.put("status", status == 0 ? "" : Integer.toString(status));
     options.put("text", text);
+    options.put(ProbeSecrets.OPTION, secrets.text());
     options.put(
         "warn-before", warnBefore.equals(USUAL_WARNING) ? "" : DurationText.exact(warnBefore));
     options.put("proxy", usesProxy ? "true" : "");
@@ -138,10 +159,11 @@ public record ProbeTarget(
     return options;
   }
 
-  /** As {@link #options}, with the URL's query masked. */
+  /** As {@link #options}, with the URL's query and the secrets masked. */
   public Map<String, String> shownOptions() {
     Map<String, String> options = options();
     options.put("url", url.uri().toString().replaceFirst("\\?.*", "?" + Secret.MASK));
+    options.replace(ProbeSecrets.OPTION, Secret.MASK);
     return options;
   }
 

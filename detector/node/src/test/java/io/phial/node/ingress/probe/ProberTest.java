@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs a prober in virtual time. All targets have an interval and a timeout of one second. */
-class ProberRulesTest implements Loop, Prober.Port {
+class ProberTest implements Loop, Prober.Port {
   private final TreeMap<Long, Queue<Runnable>> tasks = new TreeMap<>();
   private final Prober prober = new Prober("n1", this, this, 8, new SimpleMeterRegistry());
   private final Map<String, Outcome> byHost = new HashMap<>();
