@@ -180,6 +180,7 @@ final class ClientMonitor {
             nodeMemory.history,
             uptime,
             expectations,
+            store.jobs()::contains,
             new AvailabilityQuery.Worker() {
               @Override
               public <T> Future<T> compute(Callable<T> work) {

@@ -213,8 +213,10 @@ public final class PhialNode implements NodeHandle {
   @Override
   public Future<Void> stop() {
     memory.memory.beginToStop();
+    // If all nodes stop, the last one takes over nobody, so its time proves nothing.
+    clients.uptime().stop();
     clients.machines().stop();
-    clients.stopProbes();
+
     Future<?> alertsSaved = clients.alerts().stop();
     ingresses.drain(clients.queries().peers());
     clients.saveNodes();
@@ -225,6 +227,8 @@ public final class PhialNode implements NodeHandle {
         .timer(DRAIN_NOTICE_MILLIS)
         .eventually(ingresses::leaveBroker)
         .eventually(view::drain)
+        .andThen(drained -> clients.stopProbes())
+
         // From here on, closing sockets must not look like dying clients.
         .andThen(drained -> clients.routing().releaseAll())
         .eventually(() -> alertsSaved)
@@ -233,7 +237,6 @@ public final class PhialNode implements NodeHandle {
         .eventually(clients.routing()::stop)
         // The goodbye makes the others read the store, without asking for a handover.
         .eventually(clients::whenStored)
-        .andThen(stored -> clients.uptime().stop())
         .eventually(memory::leave)
         .eventually(gossip::leave)
         .eventually(clients::stopRecording)

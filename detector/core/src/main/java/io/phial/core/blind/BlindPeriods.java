@@ -416,6 +416,26 @@ public final class BlindPeriods {
   }
 
   /**
+   * Returns when the blind time began that has ended shortly before an instant, or else that
+   * instant. Only this node's own trouble counts, and no short stall.
+   */
+  public long startBefore(long nanos, long shortlyNanos) {
+    long startNanos = nanos;
+    for (BlindPeriod period : periods) {
+      boolean isOwn =
+          switch (period.cause()) {
+            case CROWD, BROKER_AWAY, RESTART -> false;
+            case STALL -> period.untilNanos() - period.fromNanos() >= GIVE_UP_NANOS_MIN;
+            default -> true;
+          };
+      if (isOwn && period.endsAfter(nanos - shortlyNanos - MOVE_NANOS)) {
+        startNanos = Nanos.earlier(startNanos, period.fromNanos());
+      }
+    }
+    return startNanos;
+  }
+
+  /**
    * Returns the period whose cause has ended last, of those that end after an instant and whose
    * cause has lasted for {@link #PATIENCE_NANOS}; or null.
    */

@@ -10,6 +10,7 @@ import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
+import io.phial.core.shard.CheckWindow;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 
@@ -48,7 +49,13 @@ final class WitnessReports extends ReportRules {
         || shard.verdict(row) == Verdict.LEFT) {
       return Status.OUTDATED;
     }
+    CheckWindow window = shard.checks().of(row);
+    boolean wasDown = shard.verdict(row) == Verdict.DEAD && window != null && window.isFailing();
     shard.onChecks(row, checks.results(), delivery.readNanos(), nowNanos);
+    if (wasDown && window != null && !window.isFailing()) {
+      // The first beat on a new connection may only precede a repeated failure. A pass does not.
+      shard.onLateBeat(row, -1, Math.max(0, nowNanos - delivery.readNanos()), nowNanos);
+    }
     return Reply.APPLIED;
   }
 

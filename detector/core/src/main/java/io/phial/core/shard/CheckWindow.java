@@ -2,6 +2,7 @@ package io.phial.core.shard;
 
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.common.Nanos;
 import io.phial.protocol.CheckResults;
 
 /**
@@ -35,9 +36,10 @@ public final class CheckWindow {
   void update(CheckResults next, long latestNanos) {
     int inARow = next.failuresInARow();
     long added = next.count() - results.count();
-    if (results.failuresInARow() == 0 || added <= 0 || inARow < Math.min(added + 1, Long.SIZE)) {
-      failingSinceNanos = latestNanos - (inARow - 1L) * next.periodMillis() * MILLI;
-    }
+    long sinceNanos = latestNanos - (inARow - 1L) * next.periodMillis() * MILLI;
+    boolean goesOn = isFailing() && added > 0 && inARow >= Math.min(added + 1, Long.SIZE);
+    // Results can be read late, but never early.
+    failingSinceNanos = goesOn ? Nanos.earlier(failingSinceNanos, sinceNanos) : sinceNanos;
     results = next;
     atNanos = latestNanos;
     int stretches = stretches(next.failed());

@@ -584,13 +584,18 @@ final class ClientJudge {
           probe == null
               ? window.failingSinceNanos()
               : Nanos.later(window.failingSinceNanos(), probe.blindUntilNanos);
-      return new Onset(sinceNanos, sinceNanos);
+      return new Onset(sinceNanos - (probe == null ? 0 : probe.gapNanos), sinceNanos);
     } else if (probe != null && probe.isBlind()) {
       return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
+    } else if (probe != null && to == Verdict.ALIVE && verdict(row) == Verdict.DEAD) {
+      return new Onset(nowNanos - probe.gapNanos, nowNanos);
     } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
       return new Onset(nowNanos, nowNanos);
     } else if (clients.is(row, RowFlags.CLOSED)) {
       missedNanos = Nanos.earlier(missedNanos, clients.absence(row).closedNanos);
+    } else if (missedNanos == nowNanos) {
+      // It has reported its failure, and may have tried to for as long as this node was blind.
+      return new Onset(blind.startBefore(nowNanos, clients.intervalNanos(row)), nowNanos);
     }
     // A beat that was due while this node was blind may have come.
     long seenNanos = deadlines.blindTime(row).withoutCrowds().firstSeen(missedNanos);

@@ -11,6 +11,9 @@ final class Probe {
   /** When the last trouble ended, or long ago. */
   long blindUntilNanos;
 
+  /** For how long calls were missing when its results last changed. */
+  long gapNanos;
+
   Probe(long nowNanos) {
     blindUntilNanos = nowNanos - Long.MAX_VALUE / 4;
   }

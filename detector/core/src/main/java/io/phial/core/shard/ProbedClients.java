@@ -1,6 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
+import io.phial.common.Nanos;
 import io.phial.core.report.ProbeResult;
 import io.phial.core.saved.Evidence;
 import io.phial.core.spec.ClientSpec;
@@ -57,7 +58,7 @@ public final class ProbedClients {
     return clients.isProbed(row);
   }
 
-  private void mark(int row, boolean isProbed) {
+  void mark(int row, boolean isProbed) {
     if (row != ClientTable.NONE && clients.isProbed(row) != (isProbed && !judge.isJob(row))) {
       clients.probe(row, clients.isProbed(row) ? null : new Probe(clock.nowNanos()));
       if (!judge.verdict(row).isOver()) {
@@ -90,6 +91,7 @@ public final class ProbedClients {
     boolean isUnproven = isNew || judge.probes().neverAnswered(row);
     boolean isMade = result.outcome() != ProbeResult.Outcome.NOT_MADE;
     if (isMade) {
+      noteGap(row, result.outcome() != ProbeResult.Outcome.PASSED, beganNanos);
       judge.checks().add(row, result.cause(), beganNanos);
       judge.endAbsence(row);
       if (result.outcome() == ProbeResult.Outcome.PASSED) {
@@ -114,6 +116,20 @@ public final class ProbedClients {
       judge.onUnprobed(row, result.cause());
     }
     return isChanged;
+  }
+
+  /** A result that differs from the last one may have been true ever since the calls stopped. */
+  private void noteGap(int row, boolean isFailing, long beganNanos) {
+    CheckWindow window = judge.checks().of(row);
+    if (isFailing != (window != null && window.isFailing())) {
+      long intervalNanos = clients.intervalNanos(row);
+      // A record may be much older than the last call of the previous owner.
+      long fromNanos =
+          Nanos.later(
+              clients.lastArrivalNanos(row) + intervalNanos,
+              judge.blind().startBefore(beganNanos, intervalNanos));
+      Objects.requireNonNull(clients.probe(row)).gapNanos = Math.max(0, beganNanos - fromNanos);
+    }
   }
 
   private void onPassed(int row, boolean isFirst) {

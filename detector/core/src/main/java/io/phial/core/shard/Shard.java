@@ -133,7 +133,12 @@ public final class Shard {
   public int restore(ClientRecord record, long returnNanos, long nowNanos, long nowEpochMillis) {
     SpecBounds.check(record.spec());
     clock.input(nowNanos);
-    return registrations.restore(record, returnNanos, nowEpochMillis);
+    int row = registrations.restore(record, returnNanos, nowEpochMillis);
+    if (probed.isExpected(record.spec().id())) {
+      // Its record does not say so, and phi may be due before the next call of expect.
+      probed.mark(row, true);
+    }
+    return row;
   }
 
   /**

@@ -33,6 +33,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** In the patterns, each character is one second: x for a failed check, and a dot for a pass. */
@@ -174,6 +175,57 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldNotJudgeAProbeByItsSilenceAfterATakeover() {
+    probe("...");
+    f.everySecond(40, () -> f.n1.send(NOT_MADE));
+    List.of(f.n2, f.n3).forEach(node -> node.owner.shard().probed().expect(Set.of(ID)));
+    f.kill(f.n1);
+    f.pass(20_000);
+
+    assertThat(f.verdicts()).containsOnly(ALIVE, UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"..., xxxx", "xxxx, ."})
+  void shouldNotClaimToKnowWhatHappenedBetweenTwoCalls(String before, String after) {
+    probe(before);
+    f.n1.owner.impaired(true, f.now);
+    f.pass(5_000);
+    f.n1.owner.impaired(false, f.now);
+    probe(after);
+
+    assertThat((last().onset().sinceNanos() - last().onset().knownUntilNanos()) / MILLI)
+        .isBetween(4_900L, 5_100L);
+  }
+
+  @Test
+  void shouldNotClaimToKnowWhenAClientFailedWhileItsOwnerWasBlind() {
+    f.n1.owner.impaired(true, f.now);
+    f.pass(5_000);
+    f.n1.owner.impaired(false, f.now);
+    check(false, false);
+    f.n3.request(new Report.Failure(new Sender.Named(ID), "crashed"));
+
+    assertThat(last().atNanos() - last().onset().knownUntilNanos()).isGreaterThan(5 * SECOND);
+  }
+
+  @Test
+  void shouldEndTheOutageOfAnAgentWithItsFirstPass() {
+    ClusterFixture.Connection first = f.n3.connect(tcp(1));
+    own = new CheckResults(5, 0b1111, 1_000, "answered 502");
+    f.n3.send(new Report.Checks(first.routed.sender(), own));
+    f.n3.request(new Report.Failure(first.routed.sender(), own.describe()));
+    f.pass(1_000);
+    ClusterFixture.Connection second = f.n3.connect(tcp(1));
+    f.n3.send(new Report.Checks(second.routed.sender(), own));
+    assertThat(f.verdict()).isEqualTo(DEAD);
+
+    f.n3.send(new Report.Checks(second.routed.sender(), own.after("")));
+
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+  }
+
+  @Test
   void shouldLetNoClientChangeAProbe() {
     ClusterFixture.Connection before = f.n3.connect(tcp(1));
     f.n1.owner.shard().probed().expect(Set.of(ID));
@@ -227,6 +279,16 @@ class CheckResultsTest {
     f.n3.request(new Report.Failure(new Sender.Named(ID), own.describe()));
 
     assertThat(last().reason()).isEqualTo("failed its last 4 checks: answered 502");
+    assertThat((last().atNanos() - last().onset().sinceNanos()) / MILLI).isBetween(3_000L, 3_030L);
+  }
+
+  @Test
+  void shouldDateTheFailureOfAnAgentFromItsPromptestResults() {
+    check(false, false);
+    f.n3.send(new Report.Checks(new Sender.Named(ID), new CheckResults(2, 0b1, 1_000, "502")));
+    f.n3.send(new Report.Checks(new Sender.Named(ID), new CheckResults(5, 0b1111, 1_000, "502")));
+    f.n3.request(new Report.Failure(new Sender.Named(ID), "502"));
+
     assertThat((last().atNanos() - last().onset().sinceNanos()) / MILLI).isBetween(3_000L, 3_030L);
   }
 

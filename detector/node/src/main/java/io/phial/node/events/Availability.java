@@ -161,7 +161,7 @@ public record Availability(
         // No verdict reaches back beyond the one before, even if a wall clock is behind.
         long earliestMillis = last == null ? Long.MIN_VALUE : last.getKey();
         long sinceMillis = step.sinceMillis() == 0 ? step.atMillis() : step.sinceMillis();
-        if (last != null && step.knownUntilMillis() != 0) {
+        if (step.knownUntilMillis() != 0) {
           states.put(
               Math.max(earliestMillis, Math.min(step.knownUntilMillis(), sinceMillis)),
               State.UNKNOWN);

@@ -5,6 +5,7 @@ import io.phial.core.alert.Incident;
 import io.phial.core.memory.Row;
 import io.phial.node.config.Expectation;
 import io.phial.node.disk.Past;
+import io.phial.node.disk.Past.Timeline;
 import io.phial.node.disk.Subjects;
 import io.phial.node.events.Availability.Downtime;
 import io.phial.node.expect.Changes;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * Works out the {@link Availability} from this node's history, for the API and for the alerts.
@@ -44,11 +46,17 @@ public final class AvailabilityQuery {
   private final Past past;
   private final UptimeRecorder uptime;
   private final Expectations expectations;
+  private final Predicate<String> isJob;
   private final Worker worker;
 
   /** Creates it without asking anything. */
   public AvailabilityQuery(
-      Past past, UptimeRecorder uptime, Expectations expectations, Worker worker) {
+      Past past,
+      UptimeRecorder uptime,
+      Expectations expectations,
+      Predicate<String> isJob,
+      Worker worker) {
+    this.isJob = isJob;
     this.past = past;
     this.uptime = uptime;
     this.expectations = expectations;
@@ -78,9 +86,13 @@ public final class AvailabilityQuery {
           rows.addAll(unwritten);
           var unknown =
               new UnknownTimes(rows, fromMillis, toMillis, Math.max(keptMillis, readMillis));
+          Map<String, Timeline> members = new TreeMap<>(timelines.result());
+          if (expectations.groups().containsKey(Expectation.groupOf(group))) {
+            // A job does not count for a minimum, so it is no member here either.
+            members.keySet().removeIf(isJob);
+          }
           return new Answer(
-              Availability.of(
-                  timelines.result(), unknown, fromMillis, toMillis, minimums.result(), parts),
+              Availability.of(members, unknown, fromMillis, toMillis, minimums.result(), parts),
               unknown);
         };
     return Future.all(own, minimums).compose(read -> worker.compute(answer));

@@ -3,8 +3,10 @@ package io.phial.node.events;
 import static io.phial.common.Nanos.MILLI;
 
 import io.phial.core.blind.BlindCause;
+import io.phial.core.blind.BlindPeriods;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
+import io.phial.core.shard.Shard;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.vertx.core.json.JsonObject;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -55,6 +58,19 @@ public final class UptimeRecorder {
 
   /** A shard was blind between two instants of the monotonic clock. */
   public record Blind(BlindCause cause, long sinceNanos, long untilNanos) {
+    /** Returns a shard's blind times that have reached beyond an instant. Shard thread only. */
+    public static List<Blind> since(Shard shard, long lastNanos, long nowNanos) {
+      Map<BlindCause, Long> sinceNanos = shard.blind().causesAfter(lastNanos);
+      // Reports that are still missing have no lasting period.
+      if (shard.blindness(nowNanos).stream()
+          .anyMatch(it -> it.isOngoing() && it.cause() == BlindCause.LATE_REPORTS)) {
+        sinceNanos.putIfAbsent(BlindCause.LATE_REPORTS, nowNanos - BlindPeriods.PATIENCE_NANOS);
+      }
+      return sinceNanos.entrySet().stream()
+          .map(it -> new Blind(it.getKey(), it.getValue(), nowNanos))
+          .toList();
+    }
+
     /** Returns the time that covers this one and another of the same cause. */
     public Blind with(Blind other) {
       return new Blind(
@@ -145,10 +161,15 @@ public final class UptimeRecorder {
     for (Row row : rows) {
       isProofDue |=
           row.text().kind().equals(KIND)
-              && (row.text().state().equals(STARTED) || row.text().state().equals(BLIND))
+              && (row.text().state().equals(BLIND) || isBeginning(row))
               && !memory.isOwn(row)
               && row.atMillis() >= provenMillis;
     }
+  }
+
+  /** A node begins a new proof when it starts, and after a step of its clock. */
+  private static boolean isBeginning(Row row) {
+    return Objects.equals(sinceMillis(row), row.atMillis());
   }
 
   private synchronized void tick() {

@@ -2,7 +2,6 @@ package io.phial.node.owner;
 
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
-import io.phial.core.blind.BlindPeriods;
 import io.phial.core.blind.Blindness;
 import io.phial.core.owner.Owner;
 import io.phial.core.shard.BeatStatistics;
@@ -94,14 +93,8 @@ final class ShardGauges {
 
   void onSecond(Shard shard, long nowNanos) {
     blindnessSeen = shard.blindness(nowNanos);
-    Map<BlindCause, Long> sinceNanos = shard.blind().causesAfter(secondNanos);
-    // Reports that are still missing have no lasting period.
-    if (blindnessSeen.stream()
-        .anyMatch(it -> it.isOngoing() && it.cause() == BlindCause.LATE_REPORTS)) {
-      sinceNanos.putIfAbsent(BlindCause.LATE_REPORTS, nowNanos - BlindPeriods.PATIENCE_NANOS);
-    }
-    sinceNanos.forEach(
-        (cause, since) -> blindTimes.merge(cause, new Blind(cause, since, nowNanos), Blind::with));
+    Blind.since(shard, secondNanos, nowNanos)
+        .forEach(it -> blindTimes.merge(it.cause(), it, Blind::with));
     EventLoopLoad own = load;
     if (own != null) {
       int steps = own.onSecond(nowNanos, shard.pacing().reachNanos());

@@ -76,6 +76,14 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldShowTheUnknownTimeBeforeAnOutageWithoutTheVerdictBeforeIt() {
+    var both = Map.of("1", steps("0 ALIVE"), "2", steps("-5 SUSPECT", "40 DEAD -5 30"));
+
+    assertThat(of(both, NONE, Map.of(0L, 2), 0).group())
+        .isEqualTo(new Shares(0, 70, 0, 30, 1, 0.0));
+  }
+
+  @Test
   void shouldDoubtAVerdictThatItsOwnerHasCorrected() {
     assertThat(of(NONE, "0 ALIVE", "40 DEAD 0 30", "60 ALIVE 1 0"))
         .isEqualTo(new Shares(70, 0, 0, 30, 0, 1.0));

@@ -280,9 +280,8 @@ public final class Prober {
       List<Long> ends = Collections.synchronizedList(new ArrayList<>());
       Future<ProbeResult> own = call(target, ends::add);
       // Witnesses that always waited for this node's timeout would double the time to a DEAD.
-      (unanswered > 0
-              ? askWitnesses()
-              : own.compose(it -> it.outcome().isAnswer() ? nobody() : askWitnesses()))
+      var asked = unanswered > 0 ? askWitnesses() : null;
+      own.compose(it -> it.outcome().isAnswer() ? nobody() : asked == null ? askWitnesses() : asked)
           .compose(others -> own.map(it -> weigh(it, others)))
           .onSuccess(
               result -> {

@@ -105,6 +105,21 @@ class ProberTest implements Loop, Prober.Port {
   }
 
   @Test
+  void shouldNotWaitForWitnessesOnceItHasAnAnswer() {
+    witnesses.put("n2", NO_ANSWER);
+    witnesses.put("n3", null);
+    follow(Map.of("web", NO_ANSWER));
+    pass(3_000);
+    byHost.put("web", PASSED);
+    pass(5_000);
+
+    assertThat(reports)
+        .filteredOn(it -> it.result().outcome() == PASSED)
+        .map(Report.Probed::ageMillis)
+        .containsOnly(10);
+  }
+
+  @Test
   void shouldNameTheNodesThatCannotReachATarget() {
     witnesses.putAll(Map.of("n2", NO_ANSWER, "n3", PASSED));
     follow(Map.of("web", NO_ANSWER));
