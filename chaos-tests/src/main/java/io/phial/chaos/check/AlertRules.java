@@ -41,6 +41,9 @@ final class AlertRules {
 
   private static final int CROWD_MIN = 20;
 
+  /** A first alert closes after this much health, unless the settings say less. */
+  static final long FIRST_CLOSE_MILLIS = 30_000;
+
   /** A message may cross a verdict by this much. */
   private static final long CROSSING_MILLIS = 4_000;
 
@@ -78,6 +81,7 @@ final class AlertRules {
     for (AlertRules rules : all) {
       rules.checkDeaths();
       rules.checkGroups();
+      rules.checkSites();
       rules.checkPromise();
       rules.checkCauses();
       rules.findings.forEach(findings::putIfAbsent);
@@ -134,6 +138,42 @@ final class AlertRules {
         String text = "below its minimum since " + seconds(lack.fromMillis());
         mustKnow(group, text, lack, n -> n.kind() == Kind.GROUP && n.subject().equals(group + "/"));
       }
+    }
+  }
+
+  /** A site that is down or keeps failing has one alert, and one that cannot be called has too. */
+  private void checkSites() {
+    for (Site site : history.sites()) {
+      Predicate<Notice> covers = notice -> covers(notice, site.id());
+      for (Fate.Period alarm : SiteRules.alarms(history, site, endMillis)) {
+        mustKnow(site.id(), "failing " + alarm, alarm, covers);
+      }
+      if (reader != Reader.LIST) {
+        for (Fate.Period wait : SiteRules.uncalled(history, site)) {
+          mustExplain(site.id(), "not called", wait, notice -> notice.kind() == Kind.BLIND);
+        }
+        if (site.phases().size() == 1 && site.phases().get(0).isOutage()) {
+          checkFirstClose(site, site.phases().get(0).untilMillis(), covers);
+        }
+      }
+    }
+  }
+
+  /** The alert about a single outage closes neither sooner nor much later than it should. */
+  private void checkFirstClose(Site site, long wellMillis, Predicate<Notice> covers) {
+    long dueMillis = wellMillis + Math.min(FIRST_CLOSE_MILLIS, history.closeAfterMillis());
+    long limitMillis = dueMillis + site.intervalMillis() + reader.boundMillis;
+    // A node that takes over may see the outage once more, which is a relapse.
+    if (history.isLossy()
+        || !history.outages(site.phases().get(0).fromMillis(), limitMillis).isEmpty()) {
+      return;
+    }
+    // A call that has no answer counts as passed if a witness gets one.
+    long earliestMillis = dueMillis - site.intervalMillis();
+    if (between(0, earliestMillis, covers).stream().anyMatch(it -> !it.isOpen())) {
+      find(Rule.RESOLUTION, site.id(), "resolved before " + seconds(earliestMillis));
+    } else if (limitMillis < endMillis && !openAt(limitMillis, covers).isEmpty()) {
+      find(Rule.RESOLUTION, site.id(), "not resolved by " + seconds(limitMillis));
     }
   }
 
@@ -233,7 +273,7 @@ final class AlertRules {
     }
     open.remove("");
     open.values().removeIf(notice -> FinePrint.isLostWithFullDisk(history, notice));
-    long fromMillis = sinceMillis(endMillis, Notice.CLOSE_AFTER_MILLIS + reader.closeMillis());
+    long fromMillis = sinceMillis(endMillis, history.closeAfterMillis() + reader.closeMillis());
     for (Notice notice : open.values()) {
       // The examples and the count are as old as the last message.
       lackOfCause(notice.withoutNumbers(), fromMillis, endMillis)
@@ -248,7 +288,12 @@ final class AlertRules {
     String subject = notice.subject();
     String lack =
         switch (notice.kind()) {
-          case CLIENT -> isAny(subject, mayHaveFailed) ? "" : "it was well";
+          case CLIENT -> {
+            Site site = history.site(subject);
+            boolean hasFailedChecks =
+                site != null && SiteRules.mayHaveFailed(history, site, fromMillis, untilMillis);
+            yield hasFailedChecks || isAny(subject, mayHaveFailed) ? "" : "it was well";
+          }
           case MANY -> {
             long failed =
                 fates.values().stream()
@@ -270,7 +315,7 @@ final class AlertRules {
                     .count();
             yield live < Story.GROUP_MIN ? "" : live + " members were live";
           }
-          case MACHINE, CERTIFICATE -> "there is no machine and no probe";
+          case MACHINE, CERTIFICATE -> "there is no machine and no certificate";
           case PHIAL, BLIND ->
               hasFault(notice, fromMillis, untilMillis) ? "" : "there was no such fault";
         };
@@ -280,6 +325,10 @@ final class AlertRules {
   private boolean hasFault(Notice notice, long fromMillis, long untilMillis) {
     if (notice.kind() == Kind.BLIND && notice.subject().equals("clock-jump")) {
       return history.outages(0, untilMillis).stream().anyMatch(it -> it.fault().kind().isOfClock());
+    } else if (notice.kind() == Kind.BLIND
+        && notice.subject().equals("not-probed")
+        && SiteRules.hasAny(history, Site.Trouble.NO_ROUTE, fromMillis, untilMillis)) {
+      return true;
     } else if (notice.kind() == Kind.BLIND) {
       // Its cause may be as old as a postponed verdict, but something must still postpone that.
       return mayBeBlind(fromMillis, untilMillis) && hasHappened(notice.subject(), untilMillis);
@@ -399,7 +448,9 @@ final class AlertRules {
   /** Returns the client or group whose trace explains a notice, or an empty text. */
   private String idOf(Notice notice) {
     String id = notice.kind() == Kind.GROUP ? Story.groupOf(notice.subject()) : notice.subject();
-    return fates.containsKey(id) || history.groups().contains(id) ? id : "";
+    return fates.containsKey(id) || history.groups().contains(id) || history.site(id) != null
+        ? id
+        : "";
   }
 
   private static String told(Notice notice) {

@@ -2,6 +2,7 @@ package io.phial.chaos.check;
 
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
@@ -19,6 +20,15 @@ public interface Backend {
 
     /** Starts it again. */
     void start();
+  }
+
+  /** Serves the sites that the nodes probe. */
+  interface Sites {
+    /** Returns whether it can play all phases of a site. */
+    boolean canPlay(Site site);
+
+    /** Asks a node to probe a site, and tells whether it has confirmed that. */
+    void probe(int node, Site site, Consumer<Boolean> onAnswer);
   }
 
   /** Returns the name of a node, which is n1 for node 0. */
@@ -50,6 +60,11 @@ public interface Backend {
 
   /** Returns the API for the {@link Operator}. Without one, the run has none. */
   Optional<Api> api();
+
+  /** Returns the server of the probed sites. Without one, the run has no sites and no agents. */
+  default Optional<Sites> sites() {
+    return Optional.empty();
+  }
 
   /** Returns the nodes that a partition has cut off now. */
   Set<Integer> cutOffNodes();

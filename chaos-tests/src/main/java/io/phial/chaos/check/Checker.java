@@ -11,6 +11,7 @@ import io.phial.chaos.check.Result.Detection;
 import io.phial.chaos.check.Result.Finding;
 import io.phial.chaos.check.Result.Rule;
 import io.phial.chaos.check.Story.Action;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -79,6 +80,11 @@ public final class Checker {
 
   /** Checks a finished run, which ends with its first snapshot. */
   public static Result check(History history) {
+    return check(history, null);
+  }
+
+  /** Also checks the numbers of nodes that still run. That blocks while they answer. */
+  public static Result check(History history, @Nullable Numbers numbers) {
     List<Finding> findings = new ArrayList<>();
 
     List<Detection> detections = new ArrayList<>();
@@ -117,12 +123,23 @@ public final class Checker {
     findings.addAll(AlertRules.check(history, fates, endMillis));
     findings.addAll(MemoryRules.check(history));
     findings.addAll(CannotTell.check(history));
+    findings.addAll(SiteRules.check(history, delays, endMillis));
+    try {
+      if (numbers != null && !snapshots.isEmpty()) {
+        findings.addAll(new NumberRules(history, delays, numbers, endMillis).check());
+      }
+    } catch (IOException e) {
+      gaps.add("cannot read the numbers: " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      gaps.add("interrupted while reading the numbers");
+    }
     long lastMillis = history.overMillis() - BOUND_MILLIS;
     if (!groups.isEmpty()
         && history.counts().stream().allMatch(c -> c.askedMillis() < lastMillis)) {
       gaps.add("no node counted the groups at the end");
     }
-    if (history.ids().isEmpty() && history.operatedIds().isEmpty()) {
+    if (history.ids().isEmpty() && history.operatedIds().isEmpty() && history.sites().isEmpty()) {
       gaps.add("the run had no clients");
     }
     return new Result(history, findings, detections, gaps);

@@ -21,7 +21,9 @@ public enum ClientKind {
   /** Clients of the MQTT broker. */
   DEVICES,
   /** People who change jobs and mutes. */
-  OPERATORS;
+  OPERATORS,
+  /** Probed sites and agents, whose checks fail wholly, partly or in bursts. */
+  SITES;
 
   @Override
   public String toString() {

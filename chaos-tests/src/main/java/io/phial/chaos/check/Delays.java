@@ -82,6 +82,11 @@ final class Delays {
     }
   }
 
+  /** Returns the periods in which so many services are silent that the nodes may doubt it. */
+  List<Fate.Period> crowds() {
+    return crowds.stream().map(it -> new Fate.Period(it.beginMillis, it.endMillis)).toList();
+  }
+
   private static Period periodOf(Outage outage) {
     long begin = outage.beginMillis();
     long end = outage.endMillis() + RETURN_MILLIS;

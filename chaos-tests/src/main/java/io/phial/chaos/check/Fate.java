@@ -31,7 +31,12 @@ final class Fate {
   private static final String LEFT = "LEFT";
 
   /** A stretch of the run. */
-  record Period(long fromMillis, long untilMillis) {}
+  record Period(long fromMillis, long untilMillis) {
+    @Override
+    public String toString() {
+      return "from " + History.seconds(fromMillis) + " to " + History.seconds(untilMillis);
+    }
+  }
 
   private final History history;
   private final String id;

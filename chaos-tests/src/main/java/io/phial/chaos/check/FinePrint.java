@@ -14,7 +14,9 @@ import java.util.stream.Stream;
  * away, it can be more.
  */
 final class FinePrint {
-  private static final long UNSAVED_MILLIS = 2_000;
+  static final long UNSAVED_MILLIS = 2_000;
+
+  private static final long SAMPLE_MILLIS = 250;
 
   private FinePrint() {}
 
@@ -60,6 +62,34 @@ final class FinePrint {
     return history.outages(notice.atMillis(), notice.atMillis()).stream()
             .anyMatch(it -> it.is(NodeFault.Kind.FULL_DISK))
         && crashesAfter(history, notice.atMillis(), notice.atMillis()).findAny().isPresent();
+  }
+
+  /** Returns how much of a period crashes may have taken from the history. */
+  static long unsavedMillis(History history, Fate.Period period) {
+    long millis = 0;
+    for (long at = period.fromMillis();
+        at < period.untilMillis() && !history.crashes().isEmpty();
+        at += SAMPLE_MILLIS) {
+      millis += crashesAfter(history, at, at).findAny().isPresent() ? SAMPLE_MILLIS : 0;
+    }
+    return millis;
+  }
+
+  /**
+   * True if no majority of right clocks could outvote a wrong one at some time in a period. The
+   * history has only the wall clock to go by.
+   */
+  static boolean isWronglyDated(History history, long fromMillis, long untilMillis) {
+    return history.outages(0, untilMillis).stream()
+        .filter(it -> it.fault().kind().isOfClock())
+        .filter(
+            it ->
+                it.fault().isOfAllNodes()
+                    || history.snapshots().size() < 3
+                    || history.outages(it.beginMillis(), it.endMillis()).size() > 1)
+        // Nodes that cannot compare their clocks keep the time that they have agreed on.
+        .flatMap(it -> history.outages(it.beginMillis(), it.endMillis()).stream())
+        .anyMatch(it -> it.overlaps(fromMillis, untilMillis));
   }
 
   /** True if the owner may have been away at a start, and the node that kept it went down too. */

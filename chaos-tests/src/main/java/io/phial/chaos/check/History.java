@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** What the clients really did, what happened to the nodes, and what those said. Thread-safe. */
 public final class History {
@@ -267,6 +268,12 @@ public final class History {
   private final Set<String> groups = new LinkedHashSet<>();
   private final Map<String, List<Operator.Attempt>> attempts = new LinkedHashMap<>();
   private final List<Api.Kept> kept = new ArrayList<>();
+  private final Map<String, Site> sites = new LinkedHashMap<>();
+  private final Map<String, List<Site.Call>> calls = new HashMap<>();
+  private final Map<String, Numbers.Incident> listedIncidents = new LinkedHashMap<>();
+  private final List<Numbers.Length> lengths = new ArrayList<>();
+  private final long closeAfterMillis;
+  private int measured;
   private boolean hasEarlierFaults;
   private long overMillis;
 
@@ -277,7 +284,62 @@ public final class History {
    *     unanswered without any other fault
    */
   public History(boolean isLossy) {
+    this(isLossy, Notice.CLOSE_AFTER_MILLIS);
+  }
+
+  /** Creates an empty history of nodes with another {@code alerts.close-after}. */
+  public History(boolean isLossy, long closeAfterMillis) {
     this.isLossy = isLossy;
+    this.closeAfterMillis = closeAfterMillis;
+  }
+
+  /** Returns the nodes' {@code alerts.close-after}. */
+  public long closeAfterMillis() {
+    return closeAfterMillis;
+  }
+
+  /** Returns the site with an id, or null. */
+  public synchronized @Nullable Site site(String id) {
+    return sites.get(id);
+  }
+
+  synchronized List<Site> sites() {
+    return List.copyOf(sites.values());
+  }
+
+  synchronized List<Site.Call> calls(String id) {
+    return List.copyOf(calls.getOrDefault(id, List.of()));
+  }
+
+  /** Keeps what {@code /v1/alerts} has last said about an episode whose subject has recovered. */
+  public synchronized void addListed(String episode, Numbers.Incident incident) {
+    listedIncidents.put(episode, incident);
+  }
+
+  synchronized List<Numbers.Incident> listedIncidents() {
+    return List.copyOf(listedIncidents.values());
+  }
+
+  synchronized List<Numbers.Length> lengths() {
+    return List.copyOf(lengths);
+  }
+
+  synchronized void countMeasured() {
+    measured++;
+  }
+
+  /** Returns how many outages were compared with the availability. */
+  public synchronized int measured() {
+    return measured;
+  }
+
+  synchronized void add(Site site) {
+    sites.put(site.id(), site);
+  }
+
+  /** Adds the length of an incident that a person has read. */
+  public synchronized void add(Numbers.Length length) {
+    lengths.add(length);
   }
 
   /** Adds an event that some node has passed to its readers. Ignores further copies. */
@@ -427,6 +489,10 @@ public final class History {
     return List.copyOf(sentAwayMillis.getOrDefault(id, List.of()));
   }
 
+  synchronized void add(String id, Site.Call call) {
+    calls.computeIfAbsent(id, unused -> new ArrayList<>()).add(call);
+  }
+
   synchronized void add(String id, Beat beat) {
     beats.computeIfAbsent(id, unused -> new ArrayList<>()).add(beat);
   }
@@ -498,6 +564,11 @@ public final class History {
 
   synchronized List<Count> counts() {
     return List.copyOf(counts);
+  }
+
+  /** Returns whether any node has answered at the end. */
+  public synchronized boolean hasSnapshots() {
+    return !snapshots.isEmpty();
   }
 
   synchronized List<Snapshot> snapshots() {

@@ -1,6 +1,8 @@
 package io.phial.chaos.check;
 
+import io.phial.protocol.CheckResults;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One client's socket for one protocol. It connects and registers when it needs to. Timeouts,
@@ -40,8 +42,18 @@ public interface Link {
    *
    * @param number stays the same when the message is repeated
    * @param quietMillis 0 unless it announces a silence
+   * @param results of an agent's checks. They follow a beat, and come before a failure.
    */
-  record Message(Kind kind, long number, long quietMillis) {}
+  record Message(Kind kind, long number, long quietMillis, @Nullable CheckResults results) {
+    /** Creates a message without results. */
+    public Message(Kind kind, long number, long quietMillis) {
+      this(kind, number, quietMillis, null);
+    }
+
+    Message with(@Nullable CheckResults latest) {
+      return new Message(kind, number, quietMillis, latest);
+    }
+  }
 
   /** What became of a message. */
   enum Outcome {
@@ -59,6 +71,9 @@ public interface Link {
    * @param onOutcome is called once at most, and need not be called if no answer comes
    */
   void send(int node, Message message, Consumer<Outcome> onOutcome);
+
+  /** Sends the results of checks over TCP, if the client is connected. Nothing confirms them. */
+  default void tell(CheckResults results) {}
 
   /** Closes the socket without a goodbye, as a crash does. */
   void close();

@@ -35,6 +35,10 @@ public record Plan(long seed, long durationMillis, int nodes, Faults faults, Cli
   private static final List<Protocol> PROTOCOLS =
       List.copyOf(EnumSet.complementOf(EnumSet.of(Protocol.BROKER)));
 
+  /** Sites are drawn last, so that they do not change what else a seed picks. */
+  private static final List<ClientKind> KINDS =
+      List.copyOf(EnumSet.complementOf(EnumSet.of(ClientKind.SITES)));
+
   /**
    * The mix of faults.
    *
@@ -74,26 +78,33 @@ public record Plan(long seed, long durationMillis, int nodes, Faults faults, Cli
     }
     Set<ClientKind> kinds;
     do {
-      kinds = EnumSet.copyOf(some(random, List.of(ClientKind.values())));
+      kinds = EnumSet.copyOf(some(random, KINDS));
     } while (kinds.equals(Set.of(ClientKind.GROUPS))
         || (kinds.contains(ClientKind.FLEETS) && random.nextInt(FLEET_RARITY) > 0));
     Set<BrokerFault> ofBroker =
         kinds.contains(ClientKind.DEVICES) && random.nextBoolean()
             ? EnumSet.copyOf(some(random, List.of(BrokerFault.values())))
             : Set.of();
-    return new Plan(
-        seed,
-        durationMillis,
-        nodes,
-        new Faults(ofNodes, ofBroker, random.nextInt(1, OVERLAP_MAX + 1)),
-        new Clients(
-            kinds, some(random, PROTOCOLS), GAPS_MILLIS.get(random.nextInt(GAPS_MILLIS.size()))));
+    Faults faults = new Faults(ofNodes, ofBroker, random.nextInt(1, OVERLAP_MAX + 1));
+    List<Protocol> protocols = some(random, PROTOCOLS);
+    long gapMillis = GAPS_MILLIS.get(random.nextInt(GAPS_MILLIS.size()));
+    if (random.nextBoolean()) {
+      kinds.add(ClientKind.SITES);
+    }
+    return new Plan(seed, durationMillis, nodes, faults, new Clients(kinds, protocols, gapMillis));
   }
 
   /** Tosses a coin for each element, and keeps at least one. */
   private static <T> List<T> some(RandomGenerator random, List<T> all) {
     List<T> kept = all.stream().filter(any -> random.nextBoolean()).toList();
     return kept.isEmpty() ? some(random, all) : kept;
+  }
+
+  /**
+   * Returns the nodes' {@code alerts.close-after}. Most runs shorten it, to see more alerts end.
+   */
+  public long closeAfterMillis() {
+    return has(ClientKind.SITES) && seed % 3 == 2 ? 300_000 : Notice.CLOSE_AFTER_MILLIS;
   }
 
   boolean has(ClientKind kind) {

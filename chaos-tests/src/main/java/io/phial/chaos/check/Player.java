@@ -6,6 +6,7 @@ import io.phial.chaos.check.Link.Message;
 import io.phial.chaos.check.Link.Outcome;
 import io.phial.chaos.check.Story.Action;
 import io.phial.chaos.check.Story.Step;
+import io.phial.protocol.CheckResults;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -38,6 +39,8 @@ final class Player {
   private Protocol protocol = Protocol.HTTP;
   private Timing timing = Timing.USUAL;
   private @Nullable Action previous;
+  private @Nullable CheckResults results;
+  private double lossShare;
   private long incarnation;
   private int node;
   private int misses;
@@ -73,7 +76,24 @@ final class Player {
     if (!steps.hasNext() || backend.nowMillis() >= endMillis) {
       return;
     }
-    Step step = steps.next();
+    turnTo(steps.next());
+  }
+
+  /** Drops a share of its messages from now on. */
+  void lose(double share) {
+    lossShare = share;
+  }
+
+  /** Sends the results of a check, and repeats them with each message while they have a failure. */
+  void tell(CheckResults latest) {
+    results = latest.failed() == 0 ? null : latest;
+    if (link != null && isBeating) {
+      link.tell(latest);
+    }
+  }
+
+  /** Ends the present step, and begins another. */
+  void turnTo(Step step) {
     rhythm++;
     isBeating = false;
     if (awaited == 0 || step.action() == Action.CRASH || step.action() == Action.HANG) {
@@ -234,7 +254,9 @@ final class Player {
               onOutcome(target, outcome);
             }
           };
-      Objects.requireNonNull(link).send(target, message, once);
+      if (lossShare == 0 || random.nextDouble() >= lossShare) {
+        Objects.requireNonNull(link).send(target, message.with(results), once);
+      }
       backend.later(protocol.timeoutMillis(timing), () -> once.accept(Outcome.UNANSWERED));
     }
 

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.chaos.check.Notice.News;
 import io.phial.chaos.check.Notice.Reader;
 import io.phial.core.alert.Alert.Kind;
+import io.phial.node.config.Durations;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
@@ -31,6 +32,8 @@ public final class Receivers {
           "PhialCannotTell", Kind.BLIND);
 
   private static final Pattern LINE = Pattern.compile("([A-Z]+)[^:]*: (.*?)(?:: (.*))?");
+  private static final Pattern RESOLVED =
+      Pattern.compile("(?:OPENED AND )?RESOLVED (?:after|within) ([^ :]+)");
   private static final Pattern FOLD = Pattern.compile("([0-9]+) clients? ha(?:s|ve) failed");
 
   private final History history;
@@ -107,6 +110,11 @@ public final class Receivers {
     }
     Kind kind = isFold ? Kind.MANY : kindOf(title);
     String subject = title.replaceFirst("^(clients$|Phial )", "");
+    Matcher resolved = RESOLVED.matcher(line);
+    if (resolved.lookingAt() && (kind == Kind.CLIENT || kind == Kind.GROUP)) {
+      long millis = Durations.parse(resolved.group(1)).toMillis();
+      history.add(new Numbers.Length("the chat", subject, atMillis, millis));
+    }
     String key = kind == Kind.PHIAL ? "" : kind + " " + title;
     history.add(
         new Notice(

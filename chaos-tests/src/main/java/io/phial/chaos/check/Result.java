@@ -50,6 +50,14 @@ public record Result(
     FALSE_ALARMS,
     /** What has recovered is resolved in the end, and nothing else is. */
     RESOLUTION,
+    /** An outage is shown within two intervals of its length, apart from unknown time. */
+    LENGTH,
+    /** Time is shown as unknown only if a fault explains it. */
+    UNKNOWN_TIME,
+    /** The availability of a site is the share of the checks that it has passed. */
+    SHARE,
+    /** All nodes, the alerts, the history and the chat give an outage the same length. */
+    SAME_NUMBERS,
     /** Every node keeps each acknowledged job, ping URL, mute and run. */
     MEMORY,
     /** No job, ping URL or mute comes back after its removal was acknowledged. */
@@ -71,6 +79,7 @@ public record Result(
     JOBS,
     GROUPS,
     OPERATORS,
+    SITES,
     NODES;
 
     String nameOf(Rule rule) {
@@ -114,6 +123,8 @@ public record Result(
       return Subject.NODES.nameOf(finding.rule());
     } else if (id.startsWith(Operator.PREFIX)) {
       return Subject.OPERATORS.nameOf(finding.rule());
+    } else if (history.site(id) != null) {
+      return Subject.SITES.nameOf(finding.rule());
     } else if (history.groups().contains(id)) {
       return Subject.GROUPS.nameOf(finding.rule());
     }
@@ -155,9 +166,14 @@ public record Result(
 
   /** Returns the traces of all clients. */
   public String traces() {
-    return Stream.concat(history.ids().stream(), history.operatedIds().stream())
-        .map(id -> id + "\n" + trace(id))
-        .collect(Collectors.joining());
+    return ids().map(id -> id + "\n" + trace(id)).collect(Collectors.joining());
+  }
+
+  private Stream<String> ids() {
+    return Stream.of(
+            history.ids(), history.operatedIds(), history.sites().stream().map(Site::id).toList())
+        .flatMap(List::stream)
+        .distinct();
   }
 
   /** Lists all that the receivers were told, in the order of time. */
@@ -182,13 +198,17 @@ public record Result(
   /** Lists all that happened in the order of time. Only a small run is readable like this. */
   public String story() {
     List<Line> lines = faults(0, true);
-    Stream.concat(history.ids().stream(), history.operatedIds().stream())
-        .forEach(id -> lines.addAll(lines(id, id + ": ")));
+    ids().forEach(id -> lines.addAll(lines(id, id + ": ")));
     return inOrder(Stream.concat(lines.stream(), notices().map(Result::line)));
   }
 
   private List<Line> lines(String id, String prefix) {
     List<Line> lines = new ArrayList<>();
+    Site site = history.site(id);
+    if (site != null) {
+      lines.add(new Line(0, "site", prefix + "checked every " + seconds(site.intervalMillis())));
+      site.phases().forEach(it -> lines.add(new Line(it.fromMillis(), "site", prefix + it)));
+    }
     history.acts(id).forEach(it -> lines.add(new Line(it.beginMillis(), "client", prefix + it)));
     history.attempts(id).forEach(it -> lines.add(new Line(it.beginMillis(), "call", prefix + it)));
     history.events(id).forEach(it -> lines.add(new Line(it.atMillis(), "event", prefix + it)));
@@ -251,6 +271,13 @@ public record Result(
     for (Notice.Reader reader : history.readers()) {
       lines.add(history.notices(reader).size() + " notices to the " + reader);
     }
+    lines.add(
+        history.sites().size()
+            + " sites, "
+            + history.measured()
+            + " outages measured, "
+            + history.lengths().size()
+            + " lengths in messages");
     lines.addAll(describe(detections));
     for (Rule rule : Rule.values()) {
       long count = findings.stream().filter(finding -> finding.rule() == rule).count();

@@ -10,6 +10,7 @@ public final class Run {
   private static final long SETTLE_MILLIS = 30_000;
 
   private static final long COUNT_MILLIS = 250;
+  private static final int PROBE_ATTEMPTS = 5;
 
   private final Script script;
   private final Plan plan;
@@ -41,8 +42,36 @@ public final class Run {
     }
     backend.broker().ifPresent(this::planAbsences);
     backend.api().ifPresent(api -> Operator.play(script, backend, api, history));
+    backend.sites().ifPresent(this::startSites);
     new Nemesis(plan, script.faults().values(), backend, history, this::settle).start();
     count(0);
+  }
+
+  private void startSites(Backend.Sites server) {
+    for (Site site : script.sites().stream().filter(server::canPlay).toList()) {
+      history.add(site);
+      if (site.isProbed()) {
+        probe(server, site, 0);
+      } else {
+        RandomGenerator random = Script.random(plan, site.id());
+        backend.later(
+            random.nextLong(Story.INTERVAL_MILLIS),
+            new Agent(site, backend, history, random)::start);
+      }
+    }
+  }
+
+  private void probe(Backend.Sites server, Site site, int attempt) {
+    server.probe(
+        attempt % plan.nodes(),
+        site,
+        isDone -> {
+          if (!isDone && attempt < PROBE_ATTEMPTS) {
+            probe(server, site, attempt + 1);
+          } else if (!isDone) {
+            history.couldNotCheck("no node took the probe of " + site.id());
+          }
+        });
   }
 
   private void planAbsences(Backend.Broker broker) {

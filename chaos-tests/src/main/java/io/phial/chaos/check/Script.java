@@ -22,7 +22,8 @@ public record Script(
     Map<String, NodeFault> faults,
     Map<String, Absence> absences,
     List<Story> stories,
-    List<String> operated) {
+    List<String> operated,
+    List<Site> sites) {
 
   /** Draws the script of a plan. The same plan gives the same script. */
   public static Script of(Plan plan) {
@@ -36,7 +37,8 @@ public record Script(
         named("f", NodeFault.random(random(plan, "faults"), plan)),
         named("b", BrokerFault.random(random(plan, "broker"), ofBroker, plan.durationMillis())),
         stories,
-        plan.has(ClientKind.OPERATORS) ? Operator.ids(plan) : List.of());
+        plan.has(ClientKind.OPERATORS) ? Operator.ids(plan) : List.of(),
+        plan.has(ClientKind.SITES) ? Site.random(random(plan, "sites"), plan) : List.of());
   }
 
   private static <T> Map<String, T> named(String prefix, List<T> faults) {
@@ -55,9 +57,12 @@ public record Script(
     return Stream.concat(faults.keySet().stream(), absences.keySet().stream()).toList();
   }
 
-  /** Returns the ids of the clients, groups, jobs and mutes. */
+  /** Returns the ids of the clients, groups, jobs, mutes and sites. */
   public List<String> clientNames() {
-    return Stream.concat(stories.stream().map(Story::id), operated.stream()).toList();
+    return Stream.of(
+            stories.stream().map(Story::id), operated.stream(), sites.stream().map(Site::id))
+        .flatMap(ids -> ids)
+        .toList();
   }
 
   /** Returns the names of all parts. */
@@ -72,7 +77,8 @@ public record Script(
         only(faults, isKept),
         only(absences, isKept),
         stories.stream().filter(story -> isKept.test(story.id())).toList(),
-        operated.stream().filter(isKept).toList());
+        operated.stream().filter(isKept).toList(),
+        sites.stream().filter(site -> isKept.test(site.id())).toList());
   }
 
   private static <T> Map<String, T> only(Map<String, T> all, Predicate<String> isKept) {
@@ -105,6 +111,7 @@ public record Script(
         named("f", one),
         absences,
         stories.stream().map(story -> story.withSuffix(suffix)).toList(),
-        operated.stream().map(id -> id + suffix).toList());
+        operated.stream().map(id -> id + suffix).toList(),
+        List.of());
   }
 }

@@ -1,5 +1,6 @@
 package io.phial.chaos.check;
 
+import io.phial.protocol.CheckResults;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,13 @@ final class SidedLink implements Link {
             onOutcome.accept(outcome);
           }
         });
+  }
+
+  @Override
+  public void tell(CheckResults results) {
+    if (link != null && !isCutOff(node)) {
+      link.tell(results);
+    }
   }
 
   private void onSentAway(int from) {

@@ -4,10 +4,12 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.chaos.check.Notice;
+import io.phial.chaos.check.Numbers;
 import io.phial.chaos.check.Receivers;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.Findings;
+import io.phial.core.alert.Incident;
 import io.phial.core.alert.Problem;
 import io.phial.core.alert.Survey;
 import io.phial.core.alert.Survey.Answer;
@@ -20,6 +22,7 @@ import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Receiver;
+import io.phial.node.memory.Notices;
 import io.phial.node.outbound.HttpReceiver;
 import io.phial.node.owner.Shards;
 import io.vertx.core.Future;
@@ -28,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -53,7 +57,12 @@ final class SimAlerts implements AlertEvaluator.Port {
     var delivery = new Delivery(CONFIG, this::post, () -> "http://page", new SimpleMeterRegistry());
     evaluator =
         new AlertEvaluator(
-            process.id, Notice.CLOSE_AFTER_MILLIS, false, delivery, process.memory, this);
+            process.id,
+            process.run.history.closeAfterMillis(),
+            false,
+            delivery,
+            process.memory,
+            this);
   }
 
   Future<?> load() {
@@ -90,12 +99,34 @@ final class SimAlerts implements AlertEvaluator.Port {
       process.log(wasEvaluating ? "no longer evaluates the alerts" : "evaluates the alerts");
     }
     return next.onSuccess(done -> logChanges())
+        .onSuccess(done -> noteIncidents())
         .onFailure(
             cause -> {
               if (cause instanceof RuntimeException) {
                 process.run.history.nodeFailed(process.id + " cannot update the alerts: " + cause);
               }
             });
+  }
+
+  /** Records the lengths that the API lists. */
+  private void noteIncidents() {
+    long toRunMillis = evaluator.toEpochMillis() - process.run.originMillis();
+    for (AlertTable.Row row : evaluator.rows()) {
+      Incident incident = row.incident();
+      if (incident != null
+          && row.isListed()
+          && evaluator.isEvaluating()
+          && !evaluator.isPartial()) {
+        process.run.history.addListed(
+            Notices.episodeOf(row.alert()),
+            Numbers.Incident.listed(
+                row.alert().subject(),
+                row.beganAtMillis() + toRunMillis,
+                row.recoveredAtMillis() + toRunMillis,
+                incident.downMillis(),
+                process.run.nowMillis()));
+      }
+    }
   }
 
   /** Traces how the evaluating node's alerts change. */
@@ -239,6 +270,11 @@ final class SimAlerts implements AlertEvaluator.Port {
   @Override
   public Predicate<Alert> muted(List<AlertTable.Row> rows) {
     return process.mutes.apply(rows, process.epochMillis());
+  }
+
+  @Override
+  public Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis) {
+    return process.availability.incident(alert, foundMillis, nowMillis);
   }
 
   @Override

@@ -21,12 +21,16 @@ record SimBus(SimProcess process) {
 
   /** Calls another node. Fails if the answer takes too long. */
   <T> Future<T> request(String node, Function<SimProcess, Future<T>> handler) {
+    return request(node, handler, Peers.TIMEOUT_MILLIS);
+  }
+
+  <T> Future<T> request(String node, Function<SimProcess, Future<T>> handler, long timeoutMillis) {
     Promise<T> reply = Promise.promise();
     SimProcess target = process.run.process(node);
     if (target != null) {
       send(target, other -> answer(other, handler.apply(other), reply));
     }
-    return limited(reply.future());
+    return limited(reply.future(), timeoutMillis);
   }
 
   private <T> void answer(SimProcess other, Future<T> result, Promise<T> reply) {
@@ -42,10 +46,14 @@ record SimBus(SimProcess process) {
 
   /** Returns a result that fails if some work takes longer than a request may. */
   <T> Future<T> limited(Future<T> work) {
+    return limited(work, Peers.TIMEOUT_MILLIS);
+  }
+
+  private <T> Future<T> limited(Future<T> work, long timeoutMillis) {
     Promise<T> result = Promise.promise();
     work.onComplete(result::tryComplete, result::tryFail);
     process.inbox.later(
-        Peers.TIMEOUT_MILLIS * MILLI,
+        timeoutMillis * MILLI,
         () -> {
           if (!result.future().isComplete()) {
             result.fail(new TimeoutException());

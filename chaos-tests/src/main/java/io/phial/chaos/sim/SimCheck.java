@@ -17,12 +17,14 @@ import io.phial.chaos.check.Receivers;
 import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
 import io.phial.chaos.check.Script;
+import io.phial.chaos.check.Site;
 import io.phial.chaos.check.Timing;
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.core.placement.Slots;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.membership.gossip.GossipOptions;
+import io.phial.node.config.Expectation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -42,7 +44,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Plays a run of the {@link Checker} on simulated nodes. The same script gives the same result. */
-public final class SimCheck implements Backend, Machines {
+public final class SimCheck implements Backend, Backend.Sites, Machines {
   private static final long EPOCH_MILLIS_AT_START = 1_700_000_000_000L;
   private static final long RECOVERY_NANOS = 120 * SECOND;
   private static final long POLL_NANOS = 400 * MILLI;
@@ -91,7 +93,7 @@ public final class SimCheck implements Backend, Machines {
     cluster =
         new SimCluster(~script.plan().seed(), GossipOptions.defaults(), Network.Profile.LAN, 1);
     time = cluster.time;
-    history = new History(lossShare > 0);
+    history = new History(lossShare > 0, script.plan().closeAfterMillis());
     receivers = new Receivers(history);
     storeLatencyNanos = STORE_LATENCIES.get(cluster.random.nextInt(STORE_LATENCIES.size()));
   }
@@ -131,7 +133,7 @@ public final class SimCheck implements Backend, Machines {
       var error = new Result.Finding(Result.Rule.ERRORS, "", text);
       return new Result(history, List.of(error), List.of(), List.of());
     }
-    return Checker.check(history);
+    return Checker.check(history, new SimNumbers(this));
   }
 
   private void begin() {
@@ -308,6 +310,30 @@ public final class SimCheck implements Backend, Machines {
   }
 
   @Override
+  public Optional<Sites> sites() {
+    return Optional.of(this);
+  }
+
+  boolean hasSites() {
+    return !script.sites().isEmpty();
+  }
+
+  @Override
+  public boolean canPlay(Site site) {
+    return true;
+  }
+
+  @Override
+  public void probe(int node, Site site, Consumer<Boolean> onAnswer) {
+    var probe = Expectation.of(site.id(), site.options("http://sites"));
+    processOf(node)
+        .expectations
+        .table
+        .put(probe, false, SimExpectations.OPERATOR, any -> true)
+        .onComplete(done -> later(0, () -> onAnswer.accept(done.succeeded())));
+  }
+
+  @Override
   public Set<Integer> cutOffNodes() {
     return cutOffNodes;
   }
@@ -385,6 +411,11 @@ public final class SimCheck implements Backend, Machines {
         .min(Comparator.comparingLong(Math::abs))
         .map(trueAgoMillis -> nowMillis() - trueAgoMillis)
         .orElseThrow();
+  }
+
+  /** Returns the true time of day at which the run began. */
+  long originMillis() {
+    return EPOCH_MILLIS_AT_START + originNanos / MILLI;
   }
 
   /** Returns the true time of day. */

@@ -48,6 +48,7 @@ public final class SimChecks {
   private final long startNanos = System.nanoTime();
   private int played;
   private int failed;
+  private long measured;
 
   /** Plays scripts on all cores. The calling thread gets the results, in the scripts' order. */
   public static void play(
@@ -78,6 +79,7 @@ public final class SimChecks {
   /** Counts a run. Returns a line for each gap, and for the first finding of each rule. */
   public List<String> add(Script script, Result result) {
     played++;
+    measured += result.history().measured();
     failed += result.findings().isEmpty() ? 0 : 1;
     detections.addAll(result.detections());
     long seed = script.plan().seed();
@@ -97,6 +99,7 @@ public final class SimChecks {
   /** Returns the detection times, a table of the broken rules, and the speed. */
   public String summary(FailingRules known) {
     List<String> lines = new ArrayList<>(Result.describe(detections));
+    lines.add(measured + " outages measured");
     String row = "%-32s %8s %6s %11s  %s";
     if (!tallies.isEmpty()) {
       lines.add(String.format(Locale.ROOT, row, "rule", "findings", "seeds", "first seed", ""));

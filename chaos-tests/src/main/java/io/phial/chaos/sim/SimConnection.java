@@ -14,6 +14,7 @@ import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.CheckResults;
 import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,17 @@ final class SimConnection implements ConnectionListener {
     input(() -> onMessage(message));
   }
 
+  /** The client sends the results of its checks. */
+  void tell(CheckResults results) {
+    input(() -> passOn(results));
+  }
+
+  private void passOn(@Nullable CheckResults results) {
+    if (results != null && routed != null && routed.number() != 0) {
+      routing.send(new Report.Checks(routed.sender(), results));
+    }
+  }
+
   /** The client closes its socket. */
   void close() {
     input(() -> end(Cause.LOST));
@@ -111,8 +123,10 @@ final class SimConnection implements ConnectionListener {
       if (!isFirst) {
         beat(connection);
       }
+      passOn(message.results());
       acknowledge();
     } else if (from.number() != 0) {
+      passOn(message.results());
       state(from, message);
     }
   }

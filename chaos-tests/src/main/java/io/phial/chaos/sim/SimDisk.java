@@ -6,17 +6,24 @@ import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
 import io.phial.core.placement.Slots;
+import io.phial.core.saved.ClientRecordCodec;
+import io.phial.core.saved.MalformedRecordException;
+import io.phial.core.saved.SavedChecks;
 import io.phial.node.memory.NotKeptException;
 import io.phial.node.memory.StatePage;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One node's database, as {@code SavedMemory} uses it. */
 final class SimDisk {
@@ -29,6 +36,11 @@ final class SimDisk {
 
   boolean isFull;
 
+  /** The wall clock at the last write. */
+  long seenAtMillis;
+
+  private final Map<String, Map<String, List<Row>>> byKindAndSubject = new HashMap<>();
+
   private long clock;
   private long runningMillis;
 
@@ -39,6 +51,7 @@ final class SimDisk {
     copy.write(new DiskState(clock, runningMillis, List.of(), rows, all(held), all(expired)));
     copy.services.putAll(services);
     copy.timings.putAll(timings);
+    copy.seenAtMillis = seenAtMillis;
     return copy;
   }
 
@@ -60,9 +73,7 @@ final class SimDisk {
       if (row.lane() == Lane.FACTS) {
         facts.put(nameOf(row), row);
       } else if (row.belongsInHistory()) {
-        history
-            .computeIfAbsent(row.stream(), first -> new TreeMap<>())
-            .put(row.number(), row.withState(0, ""));
+        add(row.withState(0, ""));
       }
       if (row.hasServiceState()) {
         services.merge(row.serviceKey(), row, Row::merge);
@@ -73,6 +84,31 @@ final class SimDisk {
     clock = changes.clock();
     runningMillis = changes.runningMillis();
     return Future.succeededFuture();
+  }
+
+  private void add(Row row) {
+    if (history.computeIfAbsent(row.stream(), first -> new TreeMap<>()).put(row.number(), row)
+        == null) {
+      rowsOf(row.text().kind())
+          .computeIfAbsent(row.text().subject(), first -> new ArrayList<>())
+          .add(row);
+    }
+  }
+
+  /** Returns the history's rows of a kind, by subject. */
+  Map<String, List<Row>> rowsOf(String kind) {
+    return byKindAndSubject.computeIfAbsent(kind, first -> new TreeMap<>());
+  }
+
+  @Nullable SavedChecks checksOf(String id) {
+    Row row = services.get(List.of(Row.SERVICE, id));
+    try {
+      return row == null || row.isRemoval()
+          ? null
+          : ClientRecordCodec.decode(Base64.getDecoder().decode(row.text().record())).checks();
+    } catch (MalformedRecordException e) {
+      throw new IllegalStateException("cannot decode the state of " + id, e);
+    }
   }
 
   private static List<String> nameOf(Row fact) {

@@ -65,6 +65,7 @@ final class SimMemory implements Loop, Disk, Peers, TimingStore {
   public Future<Void> write(DiskState changes) {
     return afterDiskAccess()
         .compose(committing -> process.disk.write(changes))
+        .onSuccess(committed -> process.disk.seenAtMillis = epochMillis())
         .compose(committed -> afterDiskAccess());
   }
 

@@ -15,7 +15,9 @@ import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
+import io.phial.node.events.AvailabilityQuery;
 import io.phial.node.events.EventService;
+import io.phial.node.events.UptimeRecorder;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.Mutes;
 import io.phial.node.memory.Memory;
@@ -58,6 +60,9 @@ final class SimProcess {
   final SimRouting routing;
   final SimExpectations expectations;
   final SimAlerts alerts;
+  final SimProbes probes;
+  final AvailabilityQuery availability;
+  private final UptimeRecorder uptime;
   final List<SimShard> shards;
   final Set<SimConnection> connections = new LinkedHashSet<>();
 
@@ -109,6 +114,15 @@ final class SimProcess {
     expectations = new SimExpectations(this);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
+    probes = new SimProbes(this);
+    uptime =
+        new UptimeRecorder(
+            memory, id, () -> shards.stream().flatMap(it -> it.takeBlindTimes().stream()).toList());
+    SimPast past = new SimPast(disk);
+    availability =
+        new AvailabilityQuery(
+            past, uptime, expectations.table, clients.jobs()::contains, alerts::compute);
+    long seenAtMillis = disk.seenAtMillis;
     connector = new SimConnector(this);
     followMemory();
     memory
@@ -118,6 +132,8 @@ final class SimProcess {
               expectations.start();
               inbox.every(SECOND, this::followMemory);
             })
+        .compose(loaded -> past.latest(UptimeRecorder.KIND, id, Integer.MAX_VALUE))
+        .onSuccess(rows -> uptime.onPrevious(rows, seenAtMillis))
         .compose(loaded -> alerts.load())
         .compose(loaded -> store.start())
         .onSuccess(joined -> join());
@@ -149,6 +165,8 @@ final class SimProcess {
     events.service.start(this::offerToOwner);
     node.start(birth);
     alerts.start();
+    uptime.start();
+    probes.start();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
   }
@@ -358,8 +376,10 @@ final class SimProcess {
       return Future.succeededFuture();
     }
     memory.beginToStop();
+    uptime.stop();
     Future<?> alertsSaved = alerts.stop();
     isDraining = true;
+
     Promise<Void> drained = Promise.promise();
     viewLoop.later(300 * MILLI, () -> views.drain(drained));
     return drained
@@ -368,6 +388,8 @@ final class SimProcess {
         .compose(done -> timer(MILLI))
         .compose(
             done -> {
+              probes.prober.stop();
+
               routing.takeover.releaseAll();
               hasClosedPorts = true;
               List.copyOf(connections).forEach(SimConnection::release);

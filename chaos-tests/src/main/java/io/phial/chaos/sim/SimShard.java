@@ -5,6 +5,7 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 
 import io.phial.chaos.check.Story;
 import io.phial.core.alert.FailureScan;
+import io.phial.core.blind.BlindCause;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.limits.SharedCapacity;
 import io.phial.core.memory.Row;
@@ -26,9 +27,11 @@ import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.events.EventService;
 import io.phial.node.events.FailedCheckRows;
+import io.phial.node.events.UptimeRecorder.Blind;
 import io.phial.node.events.VerdictEvent;
 import io.phial.protocol.SessionMasterSecret;
 import java.util.BitSet;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -60,6 +63,8 @@ final class SimShard implements Owner.Actions {
   private final Map<String, PastVerdict> lastVerdicts = new HashMap<>();
   private long horizonNanos;
   private long lagSeconds;
+  private long secondNanos;
+  private final Map<BlindCause, Blind> blindTimes = new EnumMap<>(BlindCause.class);
 
   SimShard(SimProcess process) {
     this.process = process;
@@ -73,7 +78,8 @@ final class SimShard implements Owner.Actions {
     failures = new FailureScan(owner.shard(), health, SimProcess.SHARDS);
     owner.impaired(true, horizonNanos);
     process.inbox.every(TICK_NANOS, this::tick);
-    process.inbox.every(SECOND, () -> run((own, now) -> health.sweep(now)));
+    secondNanos = horizonNanos;
+    process.inbox.every(SECOND, () -> run((own, now) -> onSecond(now)));
   }
 
   private static ShardOptions options() {
@@ -104,6 +110,20 @@ final class SimShard implements Owner.Actions {
     lagSeconds = seconds;
     owner.onTick(lagNanos, process.clock());
     horizonNanos = process.routing.horizonNanos();
+  }
+
+  private void onSecond(long nowNanos) {
+    health.sweep(nowNanos);
+    Blind.since(owner.shard(), secondNanos, nowNanos)
+        .forEach(it -> blindTimes.merge(it.cause(), it, Blind::with));
+    secondNanos = nowNanos;
+  }
+
+  /** Returns the blind times since the last call. */
+  List<Blind> takeBlindTimes() {
+    List<Blind> taken = List.copyOf(blindTimes.values());
+    blindTimes.clear();
+    return taken;
   }
 
   /** Queues a task for the owner's thread. */

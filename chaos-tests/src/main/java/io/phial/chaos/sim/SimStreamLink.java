@@ -6,6 +6,7 @@ import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.Protocol;
 import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.CheckResults;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,13 @@ final class SimStreamLink implements Link {
       socket.exchange(message, onOutcome);
     } else {
       socket.greetAndExchange(message, onOutcome);
+    }
+  }
+
+  @Override
+  public void tell(CheckResults results) {
+    if (socket != null && !socket.isClosed) {
+      socket.peer.tell(results);
     }
   }
 

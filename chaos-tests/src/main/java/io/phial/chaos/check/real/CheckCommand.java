@@ -130,7 +130,7 @@ public final class CheckCommand implements Callable<Integer> {
       paramLabel = "KIND",
       split = ",",
       description =
-          "Some of steady, services, crash-loops, expected, jobs, fleets, groups, devices and operators, or all (default: by seed).")
+          "Some of steady, services, crash-loops, expected, jobs, fleets, groups, devices, operators and sites, or all (default: by seed).")
   private @Nullable List<String> clients;
 
   @Option(
@@ -437,7 +437,7 @@ public final class CheckCommand implements Callable<Integer> {
         Files.createTempDirectory(Files.createDirectories(logs), "phial-check-" + seed + "-");
 
     out.println("logs in " + directory);
-    History history = new History(lossPercent > 0);
+    History history = new History(lossPercent > 0, plan.closeAfterMillis());
     Isolation isolation = isInOwnNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
     try (Cluster cluster = Cluster.open(plan.nodes() + 1, "n", isolation, directory)) {
       allowClockSteps(cluster, out);
@@ -450,9 +450,13 @@ public final class CheckCommand implements Callable<Integer> {
               new ProcessBackend(
                   nodes(cluster, directory, receivers, broker), broker, history, out)) {
         receivers.time(backend::nowMillis);
+        backend.serveSites(host);
         backend.play(script(seed), lossPercent / 1e2);
+        if (history.hasSnapshots()) {
+          backend.numbers().readCommandLine(history);
+        }
         // Closing the clients' sockets causes verdicts, which must not reach the checker.
-        Result result = Checker.check(history).demanding(namedFaults());
+        Result result = Checker.check(history, backend.numbers()).demanding(namedFaults());
         String report = result.details() + result.summary();
         out.println("\n" + report);
         Files.writeString(directory.resolve("report.txt"), report + "\n");

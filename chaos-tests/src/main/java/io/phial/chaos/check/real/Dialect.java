@@ -9,6 +9,7 @@ import io.phial.chaos.check.Link.Message;
 import io.phial.chaos.check.Link.Sender;
 import io.phial.chaos.check.Story;
 import io.phial.chaos.check.Timing;
+import io.phial.protocol.CheckResults;
 import io.phial.testkit.Mqtt;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -56,10 +57,11 @@ enum Dialect {
     Exchange encode(Sender sender, Message message, String token) {
       String beat = "HEARTBEAT " + sender.id() + " " + keys(sender, message, " ") + "\n";
       return switch (message.kind()) {
-        case BEAT -> Exchange.of(beat, "ACK\n");
+        case BEAT -> Exchange.of(beat + line(message.results()), "ACK\n");
         case QUIET -> Exchange.of(beat + "PING\n", "ACK\nPONG\n");
         case GOODBYE -> Exchange.of("BYE\n", "OK\n");
-        default -> Exchange.of("GONE " + Link.FAILURE_REASON + "\n", "OK\n");
+        default ->
+            Exchange.of(line(message.results()) + "GONE " + Link.FAILURE_REASON + "\n", "OK\n");
       };
     }
   },
@@ -167,6 +169,14 @@ enum Dialect {
   }
 
   abstract Exchange encode(Sender sender, Message message, String token);
+
+  /** Returns the results of checks as TCP has them, or an empty text. */
+  static String line(@Nullable CheckResults it) {
+    return it == null
+        ? ""
+        : ("CHECKS count=" + it.count() + " failed=" + Long.toHexString(it.failed()))
+            + (" period=" + it.periodMillis() + "ms reason=" + it.cause() + "\n");
+  }
 
   private static String head(String token) {
     String login = token.isEmpty() ? "" : "Authorization: Bearer " + token + "\r\n";

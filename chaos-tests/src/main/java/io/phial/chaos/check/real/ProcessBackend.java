@@ -11,6 +11,7 @@ import io.phial.chaos.check.History.Event;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.Machines;
 import io.phial.chaos.check.Notice;
+import io.phial.chaos.check.Numbers;
 import io.phial.chaos.check.Protocol;
 import io.phial.chaos.check.Run;
 import io.phial.chaos.check.Script;
@@ -60,6 +61,7 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private static final long CATCH_UP_MILLIS = 15_000;
 
   private static final long WATCH_MILLIS = 100;
+  private static final int COUNTS_PER_LIST = 7;
   private static final int LIST_MAX = 10_000;
   private static final int SNAPSHOT_ATTEMPTS = 10;
   private static final int CONNECTIONS_PER_NODE = 8;
@@ -88,6 +90,8 @@ final class ProcessBackend implements Backend, AutoCloseable {
   private final @Nullable Mosquitto broker;
   private volatile long originMillis;
   private boolean isOver;
+  private @Nullable Sites sites;
+  private long counts;
 
   ProcessBackend(Nodes nodes, @Nullable Mosquitto broker, History history, PrintWriter out) {
     this.broker = broker;
@@ -102,6 +106,21 @@ final class ProcessBackend implements Backend, AutoCloseable {
   /** Makes {@link #play} do this while the clients run. The snapshots wait for its end. */
   void meanwhile(Chore chore) {
     chores.add(chore);
+  }
+
+  /** Gives the run its sites, at an address that the nodes reach. Call it before {@link #play}. */
+  void serveSites(String host) {
+    sites = new SiteServer(vertx, host, nodes, this, history);
+  }
+
+  @Override
+  public Optional<Sites> sites() {
+    return Optional.ofNullable(sites);
+  }
+
+  /** Returns the means to ask the nodes about the run that is over. */
+  HttpNumbers numbers() {
+    return new HttpNumbers(nodes, originMillis);
   }
 
   /** Starts the nodes, plays the run and takes the snapshots. */
@@ -277,6 +296,24 @@ final class ProcessBackend implements Backend, AutoCloseable {
           boolean isPartial = answer.path("partial").asBoolean();
           history.add(new History.Count(node, askedMillis, nowMillis(), isPartial, met));
         });
+    if (sites != null && counts++ % COUNTS_PER_LIST == 0) {
+      nodes.askSoon(nodes.all().get(node), "/v1/alerts", this::noteIncidents);
+    }
+  }
+
+  private void noteIncidents(JsonNode answer) {
+    for (JsonNode it : answer.path("alerts")) {
+      if (it.hasNonNull("downMs") && !answer.path("partial").asBoolean()) {
+        history.addListed(
+            it.path("episode").asText(),
+            Numbers.Incident.listed(
+                it.path("subject").asText(),
+                it.path("since").asLong() - originMillis,
+                it.path("recoveredAt").asLong() - originMillis,
+                it.path("downMs").asLong(),
+                nowMillis()));
+      }
+    }
   }
 
   @Override

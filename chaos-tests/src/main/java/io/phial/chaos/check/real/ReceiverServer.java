@@ -21,11 +21,13 @@ import java.util.function.LongSupplier;
 final class ReceiverServer implements AutoCloseable {
   private volatile Receivers receivers;
   private final HttpServer server;
+  private final long closeAfterMillis;
   private volatile LongSupplier clock = () -> 0;
 
   /** Starts to listen. */
   ReceiverServer(String host, History history) throws IOException {
     receivers = new Receivers(history);
+    closeAfterMillis = history.closeAfterMillis();
     server = HttpServer.create(new InetSocketAddress(host, 0), 0);
     server.createContext("/", this::handle);
     server.start();
@@ -47,7 +49,7 @@ final class ReceiverServer implements AutoCloseable {
     List<String> lines = Receivers.at("http://" + own.getHostString() + ":" + own.getPort());
     return List.of(
         "alerts.receivers-file=" + Files.write(directory.resolve("receivers.txt"), lines),
-        "alerts.close-after=" + Notice.CLOSE_AFTER_MILLIS + "ms");
+        "alerts.close-after=" + closeAfterMillis + "ms");
   }
 
   private void handle(HttpExchange exchange) throws IOException {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.real.Dialect.Exchange;
+import io.phial.protocol.CheckResults;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
@@ -56,6 +57,13 @@ final class StreamLink implements Link {
             onOutcome.accept(greeted);
           }
         });
+  }
+
+  @Override
+  public void tell(CheckResults results) {
+    if (connection != null && connection.isIdle() && connection.socket != null) {
+      connection.socket.write(Dialect.line(results));
+    }
   }
 
   @Override

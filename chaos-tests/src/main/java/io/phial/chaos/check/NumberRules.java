@@ -1,0 +1,293 @@
+package io.phial.chaos.check;
+
+import static io.phial.chaos.check.History.seconds;
+
+import io.phial.chaos.check.Fate.Period;
+import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.History.Outage;
+import io.phial.chaos.check.Numbers.Incident;
+import io.phial.chaos.check.Numbers.Shares;
+import io.phial.chaos.check.Result.Finding;
+import io.phial.chaos.check.Result.Rule;
+import io.phial.chaos.check.Truth.State;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Compares the availability with the {@link Truth}, and every other length with the availability.
+ */
+final class NumberRules {
+  /** The rows about the last moments may still be on their way. */
+  private static final long FRESH_MILLIS = 5_000;
+
+  /**
+   * An alert can know only the rows that its node has. This long after a fault, it has read all.
+   */
+  private static final long SETTLED_MILLIS = 15_000;
+
+  /** The clocks of two nodes, or of the alerts and the history, may differ by this much. */
+  private static final long NOISE_MILLIS = 250;
+
+  private static final long EDGE_MILLIS = 2 * NOISE_MILLIS;
+
+  /** A chat rounds to whole seconds. */
+  private static final long ROUNDING_MILLIS = 500;
+
+  /** The members of a fleet are alike, so this many of a run's clients are enough. */
+  private static final int CLIENTS_MAX = 60;
+
+  private final History history;
+  private final Delays delays;
+  private final Numbers numbers;
+  private final long endMillis;
+  private final List<Integer> nodes;
+  private final Map<List<Object>, Finding> findings = new LinkedHashMap<>();
+  private int questions;
+
+  NumberRules(History history, Delays delays, Numbers numbers, long endMillis) {
+    this.history = history;
+    this.delays = delays;
+    this.numbers = numbers;
+    this.endMillis = endMillis - FRESH_MILLIS;
+    nodes = history.snapshots().stream().map(History.Snapshot::node).toList();
+  }
+
+  /** Returns the first finding of each rule about each subject. */
+  List<Finding> check() throws IOException, InterruptedException {
+    Map<String, Truth> clients = new LinkedHashMap<>();
+    for (String id : history.ids()) {
+      if (!history.groups().contains(id) && history.site(id) == null) {
+        clients.put(id, Truth.ofClient(history, id, endMillis + FRESH_MILLIS));
+      }
+    }
+    int stride = 1 + clients.size() / CLIENTS_MAX;
+    int count = 0;
+    for (var client : clients.entrySet()) {
+      if (count++ % stride == 0) {
+        check(client.getKey(), client.getValue());
+      }
+    }
+    for (String group : history.groups()) {
+      Act declared = history.acts(group).get(0);
+      if (declared.isAcknowledged()) {
+        List<Truth> members = idsOf(group + "/").map(clients::get).toList();
+        check(group + "/", Truth.ofGroup(members, declared.endMillis(), endMillis));
+      }
+    }
+    for (Site site : history.sites()) {
+      check(site.id(), Truth.ofSite(history, site, endMillis + FRESH_MILLIS));
+      for (Site.Phase phase : site.phases()) {
+        checkShare(site, phase);
+      }
+    }
+    checkIncidents();
+    return List.copyOf(findings.values());
+  }
+
+  private Stream<String> idsOf(String subject) {
+    return subject.endsWith("/")
+        ? history.ids().stream().filter(id -> id.startsWith(subject))
+        : Stream.of(subject);
+  }
+
+  private boolean isDatedRight(String subject) {
+    return idsOf(subject)
+        .flatMap(id -> history.events(id).stream())
+        .noneMatch(it -> FinePrint.isWronglyDated(history, it.atMillis(), it.atMillis()));
+  }
+
+  private Shares ask(String subject, Period period) throws IOException, InterruptedException {
+    int node = nodes.get(questions++ % nodes.size());
+    return numbers.measure(node, subject, period.fromMillis(), period.untilMillis());
+  }
+
+  private void check(String subject, Truth truth) throws IOException, InterruptedException {
+    if (truth.firstMillis() >= endMillis || !isDatedRight(subject)) {
+      return;
+    }
+    Period life = new Period(truth.firstMillis(), endMillis);
+    for (Period outage : truth.periods(life, State.DOWN)) {
+      Shares shown = ask(subject, outage);
+      history.countMeasured();
+      if (shown.up() + shown.left() > 2 * truth.intervalMillis) {
+        find(Rule.LENGTH, subject, "down " + outage + ", but shown as " + shown);
+      }
+    }
+    // Each trouble is measured together with half of the good time on each side.
+    List<Period> troubles = truth.periods(life, State.DOWN, State.OPEN);
+    long fromMillis = life.fromMillis();
+    for (int i = 0; i < Math.max(1, troubles.size()); i++) {
+      long untilMillis =
+          i + 1 < troubles.size()
+              ? (troubles.get(i).untilMillis() + troubles.get(i + 1).fromMillis()) / 2
+              : endMillis;
+      checkAround(subject, truth, new Period(fromMillis, untilMillis));
+      fromMillis = untilMillis;
+    }
+    Shares first = numbers.measure(nodes.get(0), subject, life.fromMillis(), endMillis);
+    for (int node : nodes.subList(1, nodes.size())) {
+      Shares other = numbers.measure(node, subject, life.fromMillis(), endMillis);
+      if (Math.abs(first.down() - other.down()) + Math.abs(first.up() - other.up())
+          > NOISE_MILLIS) {
+        String both = first + ", but " + Backend.name(node) + " " + other;
+        find(Rule.SAME_NUMBERS, subject, Backend.name(nodes.get(0)) + " shows " + both);
+      }
+    }
+  }
+
+  private void checkAround(String subject, Truth truth, Period window)
+      throws IOException, InterruptedException {
+    Shares shown = ask(subject, window);
+    List<Period> trouble = truth.periods(window, State.DOWN, State.OPEN);
+    String text = window + " shown as " + shown;
+    if (shown.down()
+        > covered(trouble, window) + (trouble.isEmpty() ? 0 : 2 * truth.intervalMillis)) {
+      find(Rule.LENGTH, subject, "down at most " + trouble + ", but " + text);
+    }
+    List<Period> unknown = new ArrayList<>(truth.periods(window, State.OPEN));
+    unknown.addAll(blindPeriods(subject, truth.intervalMillis));
+    long explainedMillis = covered(unknown, window);
+    if (shown.unknown() > explainedMillis + NOISE_MILLIS) {
+      find(
+          Rule.UNKNOWN_TIME,
+          subject,
+          "faults explain " + seconds(explainedMillis) + ", but " + text);
+    }
+  }
+
+  /** Returns the periods in which Phial may not know about a subject. They may overlap. */
+  private List<Period> blindPeriods(String subject, long intervalMillis) {
+    List<Period> periods = new ArrayList<>(delays.crowds());
+    for (Outage it : history.outages(0, Long.MAX_VALUE)) {
+      long backMillis = it.isRestartOfAll() ? Delays.RESTART_MILLIS : 0;
+      periods.add(
+          new Period(
+              it.beginMillis() - FinePrint.UNSAVED_MILLIS - intervalMillis,
+              it.endMillis() + backMillis + Checker.BOUND_MILLIS));
+    }
+    if (history.isLossy()) {
+      periods.add(new Period(0, endMillis));
+    }
+    if (Devices.isDevice(subject)) {
+      for (BrokerFault.Absence it : history.absences()) {
+        periods.add(
+            new Period(it.beginMillis() - intervalMillis, it.endMillis() + Checker.BOUND_MILLIS));
+      }
+    }
+    Stream.ofNullable(history.site(subject))
+        .flatMap(site -> site.phases().stream())
+        .filter(phase -> phase.trouble() == Site.Trouble.NO_ROUTE)
+        .forEach(it -> periods.add(new Period(it.fromMillis(), it.untilMillis() + intervalMillis)));
+    return periods;
+  }
+
+  /** Returns how much of a window lies in any of some periods. */
+  private static long covered(List<Period> periods, Period window) {
+    long millis = 0;
+    long countedMillis = window.fromMillis();
+    for (Period it : periods.stream().sorted(Comparator.comparing(Period::fromMillis)).toList()) {
+      long untilMillis = Math.min(it.untilMillis(), window.untilMillis());
+      millis += Math.max(0, untilMillis - Math.max(countedMillis, it.fromMillis()));
+      countedMillis = Math.max(countedMillis, untilMillis);
+    }
+    return millis;
+  }
+
+  /**
+   * Each check stands for one interval. So without faults, the two bounds meet within one point and
+   * half a check. A time without checks may count either way.
+   */
+  private void checkShare(Site site, Site.Phase phase) throws IOException, InterruptedException {
+    List<SiteRules.Check> checks =
+        SiteRules.checks(
+            history, site, phase.fromMillis(), Math.min(phase.untilMillis(), endMillis));
+    if (checks.isEmpty() || !phase.isOwnFault() || !isDatedRight(site.id())) {
+      return;
+    }
+    long interval = site.intervalMillis();
+    var period =
+        new Period(checks.get(0).atMillis(), checks.get(checks.size() - 1).atMillis() + interval);
+    long failed = checks.stream().filter(it -> it.isSure() && it.hasFailed()).count();
+    long passed = checks.stream().filter(it -> it.isSure() && !it.hasFailed()).count();
+    Shares shown = ask(site.id(), period);
+    long slackMillis =
+        (period.untilMillis() - period.fromMillis()) / 100
+            + interval / 2
+            + shown.unknown()
+            + FinePrint.unsavedMillis(history, period);
+    if (shown.down() < failed * interval - slackMillis
+        || shown.up() < passed * interval - slackMillis) {
+      String text = failed + " checks failed and " + passed + " passed " + period;
+      find(Rule.SHARE, site.id(), text + ", but shown as " + shown);
+    }
+  }
+
+  private void checkIncidents() throws IOException, InterruptedException {
+    List<Incident> closed = numbers.closedAlerts(nodes.get(0));
+    long waitMillis = Math.min(AlertRules.FIRST_CLOSE_MILLIS, history.closeAfterMillis());
+    for (Incident it :
+        Stream.concat(closed.stream(), history.listedIncidents().stream()).toList()) {
+      long saidMillis = it.saidMillis() + (closed.contains(it) ? waitMillis : 0);
+      boolean isJudged =
+          it.isMeasured()
+              && history.outages(saidMillis - SETTLED_MILLIS, saidMillis + FRESH_MILLIS).isEmpty()
+              && !history.isLossy()
+              && it.sinceMillis() > 0
+              && it.sinceMillis() < it.recoveredMillis()
+              && it.recoveredMillis() < endMillis
+              && !it.subject().startsWith(Operator.PREFIX)
+              && !FinePrint.isWronglyDated(history, it.sinceMillis(), endMillis)
+              && isDatedRight(it.subject());
+      if (isJudged) {
+        Shares shown = ask(it.subject(), new Period(it.sinceMillis(), it.recoveredMillis()));
+        if (Math.abs(shown.down() - Math.max(0, it.downMillis())) > NOISE_MILLIS) {
+          find(Rule.SAME_NUMBERS, it.subject(), it + ", but the availability is " + shown);
+        } else if (goesOn(it.subject(), it.sinceMillis() - EDGE_MILLIS)
+            || goesOn(it.subject(), it.recoveredMillis())) {
+          find(Rule.SAME_NUMBERS, it.subject(), it + ", but the availability has a longer outage");
+        }
+      }
+    }
+    for (Numbers.Length told : history.lengths()) {
+      List<Incident> own =
+          closed.stream().filter(it -> it.subject().equals(told.subject())).toList();
+      if (own.stream().noneMatch(it -> isSame(it, told.millis())) && !mayLackRow(told)) {
+        String text = told.source() + " says " + seconds(told.millis());
+        find(
+            Rule.SAME_NUMBERS,
+            told.subject(),
+            text + " at " + seconds(told.atMillis()) + ", but " + own);
+      }
+    }
+  }
+
+  private boolean goesOn(String subject, long fromMillis) throws IOException, InterruptedException {
+    return ask(subject, new Period(fromMillis, fromMillis + EDGE_MILLIS)).down() == EDGE_MILLIS;
+  }
+
+  /** No message says less than a second. */
+  private static boolean isSame(Incident incident, long toldMillis) {
+    long millis = Math.max(1_000, incident.recoveredMillis() - incident.sinceMillis());
+    return Math.abs(millis - Math.max(1_000, toldMillis)) <= ROUNDING_MILLIS + NOISE_MILLIS;
+  }
+
+  /** True if the closing row may be too new to be everywhere, wrongly dated, or lost in a crash. */
+  private boolean mayLackRow(Numbers.Length told) {
+    var closing = new Period(told.atMillis() - Notice.Reader.CHAT.boundMillis, told.atMillis());
+    return told.atMillis() > endMillis
+        || FinePrint.isWronglyDated(history, 0, endMillis)
+        || FinePrint.unsavedMillis(history, closing) > 0;
+  }
+
+  private void find(Rule rule, String subject, String text) {
+    String id = subject.replaceFirst("/$", "");
+    boolean isKnown = !history.acts(id).isEmpty() || history.site(id) != null;
+    findings.putIfAbsent(
+        List.of(rule, id), new Finding(rule, isKnown ? id : "", isKnown ? text : id + ": " + text));
+  }
+}
