@@ -35,6 +35,9 @@ final class NumberRules {
 
   private static final long EDGE_MILLIS = 2 * NOISE_MILLIS;
 
+  /** An owner saves the last beats every 10 s. The time since then may be unknown. */
+  private static final long CHECKPOINT_MILLIS = 10_000 + FinePrint.UNSAVED_MILLIS;
+
   /** A chat rounds to whole seconds. */
   private static final long ROUNDING_MILLIS = 500;
 
@@ -98,7 +101,15 @@ final class NumberRules {
   private boolean isDatedRight(String subject) {
     return idsOf(subject)
         .flatMap(id -> history.events(id).stream())
-        .noneMatch(it -> FinePrint.isWronglyDated(history, it.atMillis(), it.atMillis()));
+        .noneMatch(it -> FinePrint.isWronglyDated(history, sinceMillis(it), it.atMillis()));
+  }
+
+  /** A DEAD dates the silence before it, which may have lasted through a restart. */
+  private long sinceMillis(History.Event event) {
+    return history.acts(event.id()).stream()
+        .filter(act -> event.is("DEAD") && act.beginMillis() <= event.atMillis())
+        .map(Act::beginMillis)
+        .reduce(event.atMillis(), (earlier, later) -> later);
   }
 
   private Shares ask(String subject, Period period) throws IOException, InterruptedException {
@@ -146,7 +157,8 @@ final class NumberRules {
     List<Period> trouble = truth.periods(window, State.DOWN, State.OPEN);
     String text = window + " shown as " + shown;
     if (shown.down()
-        > covered(trouble, window) + (trouble.isEmpty() ? 0 : 2 * truth.intervalMillis)) {
+        > covered(trouble, window)
+            + (trouble.isEmpty() ? NOISE_MILLIS : 2 * truth.intervalMillis)) {
       find(Rule.LENGTH, subject, "down at most " + trouble + ", but " + text);
     }
     List<Period> unknown = new ArrayList<>(truth.periods(window, State.OPEN));
@@ -167,7 +179,7 @@ final class NumberRules {
       long backMillis = it.isRestartOfAll() ? Delays.RESTART_MILLIS : 0;
       periods.add(
           new Period(
-              it.beginMillis() - FinePrint.UNSAVED_MILLIS - intervalMillis,
+              it.beginMillis() - CHECKPOINT_MILLIS - intervalMillis,
               it.endMillis() + backMillis + Checker.BOUND_MILLIS));
     }
     if (history.isLossy()) {

@@ -63,11 +63,19 @@ final class Truth {
         Event last = before.isEmpty() ? null : before.get(before.size() - 1);
         if (last != null && last.is("DEAD") && last.atMillis() >= dueMillis) {
           truth.set(lateMillis, untilMillis, State.DOWN);
-        } else if (last != null && !last.is("DEAD") && !last.is("LEFT") && i + 1 < acts.size()) {
+        } else if (last != null
+            && !last.is("DEAD")
+            && !last.is("LEFT")
+            && i + 1 < acts.size()
+            // Otherwise a fault may hide its return, and make this the beginning of a longer
+            // silence.
+            && history.outages(untilMillis, acts.get(i + 1).endMillis()).isEmpty()) {
           truth.set(dueMillis, untilMillis, State.UP);
         }
       }
     }
+    // A plain beat confirms nothing, so a service may be listed late, or never.
+    truth.open(0, events.isEmpty() ? endMillis : events.get(0).atMillis());
     return timing.isJob() ? truth : truth.withFinePrint(history, id, endMillis);
   }
 
@@ -99,7 +107,12 @@ final class Truth {
   /** Returns the truth about a group whose minimum applies from a time on. */
   static Truth ofGroup(List<Truth> members, long fromMillis, long endMillis) {
     Truth truth = new Truth(members.stream().mapToLong(it -> it.intervalMillis).max().orElse(0));
-    long firstMillis = members.stream().mapToLong(Truth::firstMillis).reduce(endMillis, Math::min);
+    // Until its first member is listed, a group is unknown.
+    long firstMillis =
+        members.stream()
+            .flatMap(it -> it.periods(new Period(0, endMillis), State.UP).stream())
+            .mapToLong(Period::fromMillis)
+            .reduce(endMillis, Math::min);
     TreeSet<Long> changes = new TreeSet<>(List.of(Math.max(fromMillis, firstMillis)));
     long beginMillis = changes.first();
     members.forEach(it -> changes.addAll(it.states.tailMap(beginMillis).keySet()));

@@ -73,11 +73,11 @@ class BrokenCoreTest {
           lets the first disk win | owner/ClientStore | row.hasServiceState() && !memory.isOwn(row) | false | --seed 1 --clients services --gap 1s --faults partition | statements
           counts no failed check | shard/CheckTable | entry.unlistedMillis.add(millis); | {} | --seed 3 --clients sites --faults none | share
           dates an outage from its verdict | shard/ClientJudge | Onset onset = onset(row, to, nowNanos); | Onset onset = new Onset(nowNanos, nowNanos); | --seed 1 --clients services --gap 8s --faults none | length
-          takes a group without members for gone | events/Availability | minimum > 0 ? State.DOWN : State.LEFT | State.LEFT | --seed GROUPSEED --clients services,groups --gap 8s --faults none | length
+          takes a group without members for gone | events/Availability | minimum > 0 ? State.DOWN : State.LEFT | State.LEFT | --seed 6 --clients services,groups --gap 8s --faults none | length
           knows nothing | events/UnknownTimes | isWatching && !isHalfBlind ? null : Cause.BLIND | Cause.BLIND | --seed 1 --clients steady --faults none | unknown time
           lets the chat count until an alert closes | alerts/Messages | nowMillis : row.recoveredAtMillis() | nowMillis : alert.closedAtMillis() | --seed 1 --clients sites --faults none | same numbers
           waits for a fifth failure | shard/ProbedClients | >= failures) | > failures) | --seed 1 --clients sites --faults none | detection time
-          asks no witness | ingress/probe/Prober | WITNESSES = 2; | WITNESSES = 0; | --seed WITSEED --clients sites --faults none | accuracy
+          asks no witness | ingress/probe/Prober | WITNESSES = 2; | WITNESSES = 0; | --seed 7 --clients sites --faults none | accuracy
           """)
   void shouldBeCaughtByTheChecker(
       String what,

@@ -419,16 +419,17 @@ public final class BlindPeriods {
    * Returns when the blind time began that has ended shortly before an instant, or else that
    * instant. Only this node's own trouble counts, and no short stall.
    */
-  public long startBefore(long nanos, long shortlyNanos) {
+  public long startBefore(long nanos) {
     long startNanos = nanos;
-    for (BlindPeriod period : periods) {
+    for (int i = periods.size() - 1; i >= 0; i--) {
+      BlindPeriod period = periods.get(i);
       boolean isOwn =
           switch (period.cause()) {
             case CROWD, BROKER_AWAY, RESTART -> false;
             case STALL -> period.untilNanos() - period.fromNanos() >= GIVE_UP_NANOS_MIN;
             default -> true;
           };
-      if (isOwn && period.endsAfter(nanos - shortlyNanos - MOVE_NANOS)) {
+      if (isOwn && period.endsAfter(startNanos - 2 * MOVE_NANOS)) {
         startNanos = Nanos.earlier(startNanos, period.fromNanos());
       }
     }

@@ -587,18 +587,29 @@ final class ClientJudge {
       return new Onset(sinceNanos - (probe == null ? 0 : probe.gapNanos), sinceNanos);
     } else if (probe != null && probe.isBlind()) {
       return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
-    } else if (probe != null && to == Verdict.ALIVE && verdict(row) == Verdict.DEAD) {
-      return new Onset(nowNanos - probe.gapNanos, nowNanos);
+    } else if (to == Verdict.ALIVE && verdict(row) == Verdict.DEAD && !isJob(row)) {
+      // It may have been back for as long as this node was blind.
+      return new Onset(
+          probe == null ? blind.startBefore(nowNanos) : nowNanos - probe.gapNanos, nowNanos);
+    } else if (to == Verdict.UNKNOWN && !isJob(row) && !verdict(row).isOver()) {
+      return new Onset(missedNanos, missedNanos);
     } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
       return new Onset(nowNanos, nowNanos);
     } else if (clients.is(row, RowFlags.CLOSED)) {
       missedNanos = Nanos.earlier(missedNanos, clients.absence(row).closedNanos);
     } else if (missedNanos == nowNanos) {
       // It has reported its failure, and may have tried to for as long as this node was blind.
-      return new Onset(blind.startBefore(nowNanos, clients.intervalNanos(row)), nowNanos);
+      return new Onset(blind.startBefore(nowNanos), nowNanos);
     }
     // A beat that was due while this node was blind may have come.
     long seenNanos = deadlines.blindTime(row).withoutCrowds().firstSeen(missedNanos);
+    Absence absence = clients.absenceIfAny(row);
+    if (absence != null && absence.period != null && !clients.is(row, RowFlags.CLOSED)) {
+      // A record says how much of the silence was observed, but not which part.
+      seenNanos =
+          Nanos.later(
+              seenNanos, missedNanos + absence.period.causeEndNanos() - absence.period.fromNanos());
+    }
     return new Onset(missedNanos, Nanos.earlier(nowNanos, seenNanos));
   }
 

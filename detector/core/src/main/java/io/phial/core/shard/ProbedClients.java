@@ -126,8 +126,7 @@ public final class ProbedClients {
       // A record may be much older than the last call of the previous owner.
       long fromNanos =
           Nanos.later(
-              clients.lastArrivalNanos(row) + intervalNanos,
-              judge.blind().startBefore(beganNanos, intervalNanos));
+              clients.lastArrivalNanos(row) + intervalNanos, judge.blind().startBefore(beganNanos));
       Objects.requireNonNull(clients.probe(row)).gapNanos = Math.max(0, beganNanos - fromNanos);
     }
   }

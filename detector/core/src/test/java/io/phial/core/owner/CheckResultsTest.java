@@ -199,6 +199,19 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldNotClaimToKnowWhenAClientCameBackWhileItsOwnerWasBlind() {
+    check(false, false);
+    f.pass(30_000);
+    f.n1.owner.impaired(true, f.now);
+    f.pass(5_000);
+    f.n1.owner.impaired(false, f.now);
+    check(false, false);
+
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    assertThat(last().atNanos() - last().onset().knownUntilNanos()).isGreaterThan(5 * SECOND);
+  }
+
+  @Test
   void shouldNotClaimToKnowWhenAClientFailedWhileItsOwnerWasBlind() {
     f.n1.owner.impaired(true, f.now);
     f.pass(5_000);

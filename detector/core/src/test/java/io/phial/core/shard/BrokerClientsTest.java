@@ -247,6 +247,17 @@ class BrokerClientsTest {
   }
 
   @Test
+  void shouldDateTheUnknownTimeOfASilentDeviceFromItsMissedMessage() {
+    f.register(spec(1));
+    long missedNanos = f.now + SECOND;
+    connected(3);
+    broker.onAway(f.now);
+    f.pass(SECOND);
+
+    assertThat(f.changes.get(f.changes.size() - 1).onset().sinceNanos()).isEqualTo(missedNanos);
+  }
+
+  @Test
   void shouldFindADeathAlthoughTheConnectionKeepsBreaking() {
     int row = f.register(spec(5));
     publish(row, 4, 5);
