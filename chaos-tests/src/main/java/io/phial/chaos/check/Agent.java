@@ -2,7 +2,7 @@ package io.phial.chaos.check;
 
 import io.phial.chaos.check.Story.Action;
 import io.phial.chaos.check.Story.Step;
-import io.phial.core.report.ProbeResult.Outcome;
+import io.phial.protocol.CallResult.Outcome;
 import io.phial.protocol.CheckResults;
 import java.util.List;
 import java.util.random.RandomGenerator;

@@ -1,6 +1,6 @@
 package io.phial.chaos.check;
 
-import io.phial.core.report.ProbeResult.Outcome;
+import io.phial.protocol.CallResult.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -5,13 +5,13 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.chaos.check.Site;
 import io.phial.core.placement.Slots;
-import io.phial.core.report.ProbeResult;
-import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.ingress.probe.Prober;
+import io.phial.protocol.CallResult;
+import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;
@@ -58,16 +58,15 @@ final class SimProbes implements Prober.Port {
   }
 
   @Override
-  public Future<ProbeResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
     SimCheck run = process.run;
     Site site = Objects.requireNonNull(run.history.site(target.url().uri().getPath().substring(1)));
     Outcome outcome = site.call(process.node.index, run.nowMillis(), run.history);
     if (run.isTraced(Slots.slotOf(site.id()))) {
       process.log("calls " + site.id() + ": " + outcome);
     }
-    var result =
-        outcome == Outcome.PASSED ? ProbeResult.PASSED : new ProbeResult(outcome, "trouble");
-    Promise<ProbeResult> done = Promise.promise();
+    var result = outcome == Outcome.PASSED ? CallResult.PASSED : new CallResult(outcome, "trouble");
+    Promise<CallResult> done = Promise.promise();
     long millis = outcome == Outcome.NO_ANSWER ? site.timeoutMillis() : ANSWER_MILLIS;
     process.inbox.later(millis * MILLI, () -> done.complete(result));
     return done.future();
@@ -84,7 +83,7 @@ final class SimProbes implements Prober.Port {
   }
 
   @Override
-  public Future<ProbeResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
+  public Future<CallResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
     return process.bus.request(node, other -> other.probes.prober.witness(target), timeoutMillis);
   }
 

@@ -1,6 +1,5 @@
 package io.phial.node;
 
-import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.api.Json;
@@ -14,6 +13,7 @@ import io.phial.node.memory.Memory;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.routing.ReportSink;
 import io.phial.node.store.NodeBus;
+import io.phial.protocol.CallResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
@@ -44,14 +44,14 @@ record ProbePort(
           ProbeTarget target = one == null ? null : one.probe();
           return (target == null || !target.address().equals(question.address)
                   ? Future.succeededFuture(
-                      new ProbeResult(ProbeResult.Outcome.NOT_MADE, "the probe is not known here"))
+                      new CallResult(CallResult.Outcome.NOT_MADE, "the probe is not known here"))
                   : prober.witness(target))
               .map(result -> Buffer.buffer(Json.encode(result)));
         });
   }
 
   @Override
-  public Future<ProbeResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
     return calls.call(target, onCertificate);
   }
 
@@ -66,10 +66,10 @@ record ProbePort(
   }
 
   @Override
-  public Future<ProbeResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
+  public Future<CallResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
     Buffer body = Buffer.buffer(Json.encode(new Question(id, target.address())));
     return bus.request(node, OPERATION, body, Duration.ofMillis(timeoutMillis))
-        .map(answer -> Json.decode(answer.getBytes(), ProbeResult.class));
+        .map(answer -> Json.decode(answer.getBytes(), CallResult.class));
   }
 
   @Override

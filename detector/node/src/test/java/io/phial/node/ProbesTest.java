@@ -98,7 +98,8 @@ class ProbesTest {
               "gateway", "answered 502");
       until("the alerts", () -> reasons(node).keySet().equals(causes.keySet()));
       for (var cause : causes.entrySet()) {
-        String line = ": " + cause.getKey() + ": " + cause.getValue();
+        String count = cause.getKey().equals("soon") ? "" : "failed its last 4 checks: ";
+        String line = ": " + cause.getKey() + ": " + count + cause.getValue();
         // Two messages to a chat are half a minute apart.
         until(line, 90, () -> chat.heard().contains(line));
       }

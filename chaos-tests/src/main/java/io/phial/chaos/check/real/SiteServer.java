@@ -3,7 +3,7 @@ package io.phial.chaos.check.real;
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.Site;
-import io.phial.core.report.ProbeResult.Outcome;
+import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.Objects;

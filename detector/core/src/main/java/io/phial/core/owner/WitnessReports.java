@@ -6,13 +6,13 @@ import io.phial.Verdict;
 import io.phial.core.owner.Precedence.Gravity;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message.Delivery;
-import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.shard.CheckWindow;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.CallResult;
 
 /**
  * Applies what probes, agents and the MQTT broker have seen. The broker yields to any other sender.
@@ -29,7 +29,7 @@ final class WitnessReports extends ReportRules {
     if (row != Shard.NONE) {
       // A client that has beaten until now must register again, and is then refused.
       senders.replace(senders.holder(row), shard.spec(row), Caller.UNKNOWN, spec, nowNanos);
-      if (probed.result().outcome() == ProbeResult.Outcome.PORT_CLOSED) {
+      if (probed.result().outcome() == CallResult.Outcome.PORT_CLOSED) {
         actions.onPortClosed(spec.id(), shard.snapshot(row, nowNanos).beats(), nowNanos);
       }
     }

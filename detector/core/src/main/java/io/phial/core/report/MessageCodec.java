@@ -18,6 +18,7 @@ import io.phial.core.report.Report.Closed;
 import io.phial.core.saved.ClientSpecCodec;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.BeatCodec;
+import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
@@ -70,7 +71,7 @@ public final class MessageCodec {
   private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
   private static final List<FailedCheck.State> STATES = List.of(FailedCheck.State.values());
 
-  private static final List<ProbeResult.Outcome> OUTCOMES = List.of(ProbeResult.Outcome.values());
+  private static final List<CallResult.Outcome> OUTCOMES = List.of(CallResult.Outcome.values());
   private static final List<Report.Run.Step> STEPS = List.of(Report.Run.Step.values());
 
   private MessageCodec() {}
@@ -230,7 +231,7 @@ public final class MessageCodec {
       case PROBED ->
           new Report.Probed(
               ClientSpecCodec.read(in),
-              new ProbeResult(
+              new CallResult(
                   OUTCOMES.get((int) readNumber(in, OUTCOMES.size() - 1)), readString(in)),
               (int) readNumber(in, CheckResults.FAILURES_MAX),
               millis(in));

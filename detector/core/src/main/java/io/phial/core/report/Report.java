@@ -1,6 +1,7 @@
 package io.phial.core.report;
 
 import io.phial.core.spec.ClientSpec;
+import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
 
@@ -227,7 +228,7 @@ public sealed interface Report {
    * @param failures how many failed calls in a row make the client DEAD
    * @param ageMillis how long ago the call began
    */
-  record Probed(ClientSpec spec, ProbeResult result, int failures, int ageMillis)
+  record Probed(ClientSpec spec, CallResult result, int failures, int ageMillis)
       implements Declaring {
     /** The protocol that users see. */
     public static final String PROTOCOL = "probe";

@@ -2,11 +2,11 @@ package io.phial.core.shard;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
-import io.phial.core.report.ProbeResult;
 import io.phial.core.saved.Evidence;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.SpecBounds;
 import io.phial.phi.PhiModel;
+import io.phial.protocol.CallResult;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -76,7 +76,7 @@ public final class ProbedClients {
    * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
    */
   public boolean onResult(
-      ClientSpec spec, ProbeResult result, int failures, long beganNanos, long nowNanos) {
+      ClientSpec spec, CallResult result, int failures, long beganNanos, long nowNanos) {
     SpecBounds.check(spec);
     clock.input(nowNanos);
     int known = clients.rowOf(spec.id());
@@ -89,18 +89,18 @@ public final class ProbedClients {
     marked.add(spec.id());
     mark(row, true);
     boolean isUnproven = isNew || judge.probes().neverAnswered(row);
-    boolean isMade = result.outcome() != ProbeResult.Outcome.NOT_MADE;
+    boolean isMade = result.outcome() != CallResult.Outcome.NOT_MADE;
     if (isMade) {
-      noteGap(row, result.outcome() != ProbeResult.Outcome.PASSED, beganNanos);
+      noteGap(row, result.outcome() != CallResult.Outcome.PASSED, beganNanos);
       judge.checks().add(row, result.cause(), beganNanos);
       judge.endAbsence(row);
-      if (result.outcome() == ProbeResult.Outcome.PASSED) {
+      if (result.outcome() == CallResult.Outcome.PASSED) {
         beats.observe(row, false);
         beats.count(row);
       }
       PhiModel.onQueued(clients.records().page(row), clients.records().at(row), nowNanos);
     }
-    if (result.outcome() == ProbeResult.Outcome.PASSED) {
+    if (result.outcome() == CallResult.Outcome.PASSED) {
       judge.probes().remove(row);
       onPassed(row, isUnproven);
       return isChanged;

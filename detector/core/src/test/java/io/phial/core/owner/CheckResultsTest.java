@@ -17,7 +17,6 @@ import io.phial.core.blind.Blindness;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.health.Health;
 import io.phial.core.report.Caller;
-import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
@@ -26,6 +25,7 @@ import io.phial.core.saved.ClientRecordCodec;
 import io.phial.core.saved.SavedChecks;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.VerdictChange;
+import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** In the patterns, each character is one second: x for a failed check, and a dot for a pass. */
 class CheckResultsTest {
   private static final Report NOT_MADE =
-      new Report.Probed(udp(0), new ProbeResult(ProbeResult.Outcome.NOT_MADE, "no route"), 4, 0);
+      new Report.Probed(udp(0), new CallResult(CallResult.Outcome.NOT_MADE, "no route"), 4, 0);
 
   private final ClusterFixture f = new ClusterFixture();
   private CheckResults own = CheckResults.none(1_000);

@@ -14,7 +14,6 @@ import io.phial.core.placement.View;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
-import io.phial.core.report.ProbeResult;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
@@ -38,6 +37,7 @@ import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
+import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.Tickets;
@@ -206,8 +206,8 @@ final class ClusterFixture {
 
   /** Returns the result of a probe, which has passed if the problem is empty. */
   static Report probed(String problem) {
-    var outcome = problem.isEmpty() ? ProbeResult.Outcome.PASSED : ProbeResult.Outcome.BAD_ANSWER;
-    return new Report.Probed(udp(0), new ProbeResult(outcome, problem), CheckResults.FAILURES, 0);
+    var outcome = problem.isEmpty() ? CallResult.Outcome.PASSED : CallResult.Outcome.BAD_ANSWER;
+    return new Report.Probed(udp(0), new CallResult(outcome, problem), CheckResults.FAILURES, 0);
   }
 
   static Report goodbye() {

@@ -6,13 +6,13 @@ import io.phial.Transport;
 import io.phial.common.Nanos;
 import io.phial.core.health.Health;
 import io.phial.core.report.Caller;
-import io.phial.core.report.ProbeResult;
-import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.node.store.RecordingStore;
+import io.phial.protocol.CallResult;
+import io.phial.protocol.CallResult.Outcome;
 import io.phial.protocol.FailedCheck;
 import java.time.Duration;
 import java.util.List;
@@ -141,9 +141,9 @@ class CrashLoopsTest {
     for (int i = 0; i < 3; i++) {
       assertThat(restarting()).isEmpty();
       for (Outcome outcome : List.of(Outcome.NO_ANSWER, Outcome.PORT_CLOSED)) {
-        node.report(new Report.Probed(run(0), ProbeResult.PASSED, 4, 0));
+        node.report(new Report.Probed(run(0), CallResult.PASSED, 4, 0));
         for (int probe = 0; probe < 5; probe++) {
-          node.report(new Report.Probed(run(0), new ProbeResult(outcome, "failed"), 4, 0));
+          node.report(new Report.Probed(run(0), new CallResult(outcome, "failed"), 4, 0));
         }
       }
     }

@@ -3,12 +3,12 @@ package io.phial.node.ingress.probe;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoop;
-import io.phial.core.report.ProbeResult;
-import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.Url;
 import io.phial.node.outbound.LinkLocal;
 import io.phial.node.outbound.Outbound;
+import io.phial.protocol.CallResult;
+import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
@@ -83,7 +83,7 @@ final class Dialer {
   }
 
   private static Future<Channel> blameProxy(Throwable failure) {
-    ProbeResult result = ProbeFailure.resultOf(failure);
+    CallResult result = ProbeFailure.resultOf(failure);
     return Future.failedFuture(
         result.outcome() == Outcome.NOT_MADE
             ? failure

@@ -4,9 +4,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.phial.common.DurationText;
-import io.phial.core.report.ProbeResult;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.outbound.Outbound;
+import io.phial.protocol.CallResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -45,21 +45,21 @@ public final class ProbeCalls {
    *
    * @param onCertificate gets the earliest end in each verified chain, in Unix milliseconds
    */
-  public Future<ProbeResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
     var context = (ContextInternal) vertx.getOrCreateContext();
-    Promise<ProbeResult> result = context.promise();
+    Promise<CallResult> result = context.promise();
     try {
       context
           .nettyEventLoop()
           .execute(() -> run(context, target, onCertificate).onComplete(result));
     } catch (RejectedExecutionException e) {
       return Future.succeededFuture(
-          new ProbeResult(ProbeResult.Outcome.NOT_MADE, "this node is stopping"));
+          new CallResult(CallResult.Outcome.NOT_MADE, "this node is stopping"));
     }
     return result.future();
   }
 
-  private Future<ProbeResult> run(
+  private Future<CallResult> run(
       ContextInternal context, ProbeTarget target, LongConsumer onCertificate) {
     var dialer = new Dialer(context, names, allowsLinkLocal);
     var visit = new HttpVisit(target, dialer, Outbound.of(vertx), onCertificate);
@@ -82,11 +82,11 @@ public final class ProbeCalls {
         .compose(start -> work.get())
         .onComplete(end::tryComplete, end::tryFail);
     return end.future()
-        .map(ProbeResult.PASSED)
+        .map(CallResult.PASSED)
         .otherwise(
             failure -> {
-              ProbeResult failed = ProbeFailure.resultOf(failure);
-              return new ProbeResult(failed.outcome(), failed.cause() + visit.whereabouts());
+              CallResult failed = ProbeFailure.resultOf(failure);
+              return new CallResult(failed.outcome(), failed.cause() + visit.whereabouts());
             })
         .andThen(
             done -> {

@@ -5,9 +5,9 @@ import io.netty.handler.codec.PrematureChannelClosureException;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.compression.DecompressionException;
 import io.netty.handler.codec.http2.Http2Exception;
-import io.phial.core.report.ProbeResult;
-import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.node.outbound.Outbound;
+import io.phial.protocol.CallResult;
+import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.concurrent.CompletionException;
@@ -33,24 +33,24 @@ final class ProbeFailure extends RuntimeException {
   }
 
   /** Classifies and words whatever has ended a call. */
-  static ProbeResult resultOf(Throwable failure) {
+  static CallResult resultOf(Throwable failure) {
     Throwable inner = failure.getCause();
     if (failure instanceof ProbeFailure known) {
-      return new ProbeResult(known.outcome, String.valueOf(known.getMessage()));
+      return new CallResult(known.outcome, String.valueOf(known.getMessage()));
     } else if (failure instanceof DecompressionException) {
-      return new ProbeResult(Outcome.BAD_ANSWER, "the answer cannot be decompressed");
+      return new CallResult(Outcome.BAD_ANSWER, "the answer cannot be decompressed");
     } else if (failure instanceof TooLongFrameException) {
-      return new ProbeResult(Outcome.BAD_ANSWER, "the headers are too long");
+      return new CallResult(Outcome.BAD_ANSWER, "the headers are too long");
     } else if (inner != null
         && (failure instanceof CompletionException || failure instanceof DecoderException)) {
       return resultOf(inner);
     } else if (failure instanceof SSLException) {
-      return new ProbeResult(Outcome.BAD_ANSWER, Outbound.describe(failure));
+      return new CallResult(Outcome.BAD_ANSWER, Outbound.describe(failure));
     } else if (failure instanceof IOException
         || failure instanceof PrematureChannelClosureException) {
-      return new ProbeResult(Outcome.NO_ANSWER, "connection closed without an answer");
+      return new CallResult(Outcome.NO_ANSWER, "connection closed without an answer");
     }
-    return new ProbeResult(
+    return new CallResult(
         Outcome.BAD_ANSWER,
         failure instanceof Http2Exception ? "the answer is not HTTP/2" : "the answer is not HTTP");
   }

@@ -7,13 +7,13 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Transport;
 import io.phial.common.Nanos;
-import io.phial.core.report.ProbeResult;
-import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.memory.Loop;
+import io.phial.protocol.CallResult;
+import io.phial.protocol.CallResult.Outcome;
 import io.phial.protocol.CheckResults;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
@@ -61,15 +61,15 @@ public final class Prober {
 
   private static final long LATE_SHOWN_NANOS = 60 * SECOND;
 
-  private static final ProbeResult NO_ROOM =
-      new ProbeResult(Outcome.NOT_MADE, "too many other targets are slow at once");
-  private static final ProbeResult ALONE =
-      new ProbeResult(Outcome.NOT_MADE, "this node reaches neither any target nor another node");
+  private static final CallResult NO_ROOM =
+      new CallResult(Outcome.NOT_MADE, "too many other targets are slow at once");
+  private static final CallResult ALONE =
+      new CallResult(Outcome.NOT_MADE, "this node reaches neither any target nor another node");
 
   /** The targets, the other nodes and the owner. No method may block. */
   public interface Port {
     /** Calls a target, and passes on the end of each certificate in Unix milliseconds. */
-    Future<ProbeResult> call(ProbeTarget target, LongConsumer onCertificate);
+    Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate);
 
     /** Returns the other nodes that are likely to answer. */
     List<String> peers();
@@ -78,7 +78,7 @@ public final class Prober {
     boolean hasMajority();
 
     /** Calls {@link Prober#witness} on another node, which must have the same target for the id. */
-    Future<ProbeResult> ask(String node, String id, ProbeTarget target, long timeoutMillis);
+    Future<CallResult> ask(String node, String id, ProbeTarget target, long timeoutMillis);
 
     /** Returns whether this node owns an id at present. */
     boolean isOwner(String id);
@@ -148,7 +148,7 @@ public final class Prober {
   }
 
   /** Repeats the call of another node. That may take only half of the room. */
-  public Future<ProbeResult> witness(ProbeTarget target) {
+  public Future<CallResult> witness(ProbeTarget target) {
     return loop.call(
         () ->
             running >= concurrencyMax / 2
@@ -186,10 +186,10 @@ public final class Prober {
   }
 
   /** Takes a place for a call. The result comes on the loop, and never fails. */
-  private Future<ProbeResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  private Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
     running++;
     return onLoop(Future.succeededFuture().compose(start -> port.call(target, onCertificate)))
-        .otherwise(defect -> new ProbeResult(Outcome.NOT_MADE, "internal error: " + defect))
+        .otherwise(defect -> new CallResult(Outcome.NOT_MADE, "internal error: " + defect))
         .andThen(
             done -> {
               running--;
@@ -278,7 +278,7 @@ public final class Prober {
         return;
       }
       List<Long> ends = Collections.synchronizedList(new ArrayList<>());
-      Future<ProbeResult> own = call(target, ends::add);
+      Future<CallResult> own = call(target, ends::add);
       // Witnesses that always waited for this node's timeout would double the time to a DEAD.
       var asked = unanswered > 0 ? askWitnesses() : null;
       own.compose(it -> it.outcome().isAnswer() ? nobody() : asked == null ? askWitnesses() : asked)
@@ -292,23 +292,23 @@ public final class Prober {
               });
     }
 
-    private Future<Map<String, Future<ProbeResult>>> nobody() {
+    private Future<Map<String, Future<CallResult>>> nobody() {
       return Future.succeededFuture(Map.of());
     }
 
     /** Asks other nodes than last time, if there are enough. Completes when all have ended. */
-    private Future<Map<String, Future<ProbeResult>>> askWitnesses() {
+    private Future<Map<String, Future<CallResult>>> askWitnesses() {
       List<String> peers = port.peers();
       long timeoutMillis = target.timeout().toMillis() + WITNESS_MILLIS;
       long first = (long) id.hashCode() + (long) unanswered * WITNESSES;
-      Map<String, Future<ProbeResult>> asked = new TreeMap<>();
+      Map<String, Future<CallResult>> asked = new TreeMap<>();
       IntStream.range(0, Math.min(WITNESSES, peers.size()))
           .mapToObj(i -> peers.get(Math.floorMod(first + i, peers.size())))
           .forEach(node -> asked.put(node, port.ask(node, id, target, timeoutMillis)));
       return onLoop(Future.join(List.copyOf(asked.values())).otherwiseEmpty().map(asked));
     }
 
-    private ProbeResult weigh(ProbeResult own, Map<String, Future<ProbeResult>> asked) {
+    private CallResult weigh(CallResult own, Map<String, Future<CallResult>> asked) {
       if (own.outcome().isAnswer()) {
         unanswered = 0;
         answeredNanos = loop.nowNanos();
@@ -316,9 +316,9 @@ public final class Prober {
         return own;
       }
       unansweredSinceNanos = unanswered++ == 0 ? loop.nowNanos() : unansweredSinceNanos;
-      List<ProbeResult> others =
+      List<CallResult> others =
           asked.values().stream().filter(Future::succeeded).map(Future::result).toList();
-      ProbeResult result = own.with(others);
+      CallResult result = own.with(others);
       noteCutOffNodes(result, asked);
       boolean isAlone = asked.isEmpty() ? !port.hasMajority() : others.isEmpty();
       boolean hearsNothing = answeredNanos - unansweredSinceNanos <= 0;
@@ -326,7 +326,7 @@ public final class Prober {
     }
 
     /** One lost call may be the target's fault, so only as many as make it DEAD are a problem. */
-    private void noteCutOffNodes(ProbeResult result, Map<String, Future<ProbeResult>> asked) {
+    private void noteCutOffNodes(CallResult result, Map<String, Future<CallResult>> asked) {
       if (!result.outcome().isAnswer() || isOver()) {
         cutOffNodes.remove(id);
       } else if (unanswered >= CheckResults.FAILURES) {
@@ -355,7 +355,7 @@ public final class Prober {
       }
     }
 
-    private void report(ProbeResult result, long beganNanos) {
+    private void report(CallResult result, long beganNanos) {
       Outcome outcome = result.outcome();
       (outcome == Outcome.PASSED ? succeeded : outcome == Outcome.NOT_MADE ? postponed : failed)
           .increment();

@@ -1,7 +1,7 @@
 package io.phial.node.ingress.probe;
 
 import io.netty.util.NetUtil;
-import io.phial.core.report.ProbeResult.Outcome;
+import io.phial.protocol.CallResult.Outcome;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

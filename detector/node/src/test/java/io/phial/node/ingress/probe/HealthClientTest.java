@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
-import io.phial.core.report.ProbeResult;
 import io.phial.node.config.Expectation;
 import io.phial.node.ingress.Await;
+import io.phial.protocol.CallResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
@@ -33,7 +33,7 @@ class HealthClientTest {
     Await.completed(vertx.close());
   }
 
-  private ProbeResult check(int port, String timeout) throws Exception {
+  private CallResult check(int port, String timeout) throws Exception {
     var options = Map.of("url", "grpc://127.0.0.1:" + port, "interval", "1m", "timeout", timeout);
     return Await.completed(calls.call(Expectation.of("app", options).probe(), end -> {}));
   }
@@ -55,7 +55,7 @@ class HealthClientTest {
     HttpServer server = vertx.createHttpServer().requestHandler(this::answerOnce);
     int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     for (int i = 0; i < 3; i++) {
-      assertThat(check(port, "15s")).isEqualTo(ProbeResult.PASSED);
+      assertThat(check(port, "15s")).isEqualTo(CallResult.PASSED);
     }
   }
 

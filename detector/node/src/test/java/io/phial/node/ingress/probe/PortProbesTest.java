@@ -3,11 +3,11 @@ package io.phial.node.ingress.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.phial.core.report.ProbeResult;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.Expectation;
 import io.phial.node.ingress.Await;
+import io.phial.protocol.CallResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetServer;
@@ -63,7 +63,7 @@ class PortProbesTest {
                   + deaf.getLocalPort()
                   + " interval=100ms timeout=100ms");
       for (int i = 0; i < FAILED; i++) {
-        assertThat(call(target).outcome()).isEqualTo(ProbeResult.Outcome.NO_ANSWER);
+        assertThat(call(target).outcome()).isEqualTo(CallResult.Outcome.NO_ANSWER);
       }
 
       assertThat(connecting(deaf.getLocalPort())).isLessThan(FAILED / 2);
@@ -75,11 +75,11 @@ class PortProbesTest {
     assertThat(call(target("proxy tcp", NetSocket::close)).cause())
         .isEqualTo("connection accepted but closed at once");
     assertThat(call(target("greets tcp", socket -> socket.end(Buffer.buffer("hi")))))
-        .isEqualTo(ProbeResult.PASSED);
-    assertThat(call(target("waits tcp", socket -> {}))).isEqualTo(ProbeResult.PASSED);
+        .isEqualTo(CallResult.PASSED);
+    assertThat(call(target("waits tcp", socket -> {}))).isEqualTo(CallResult.PASSED);
     assertThat(call(target("hangs http", socket -> {})).cause()).isEqualTo("timed out after 5s");
     assertThat(call(parse("off tcp://127.0.0.1:1")).outcome())
-        .isEqualTo(ProbeResult.Outcome.PORT_CLOSED);
+        .isEqualTo(CallResult.Outcome.PORT_CLOSED);
   }
 
   private static Expectation parse(String line) {
@@ -93,7 +93,7 @@ class PortProbesTest {
     }
   }
 
-  private ProbeResult call(Expectation target) throws Exception {
+  private CallResult call(Expectation target) throws Exception {
     return Await.completed(new ProbeCalls(vertx, false).call(target.probe(), end -> {}));
   }
 

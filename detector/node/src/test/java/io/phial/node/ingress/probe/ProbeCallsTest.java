@@ -1,13 +1,11 @@
 package io.phial.node.ingress.probe;
 
-import static io.phial.core.report.ProbeResult.PASSED;
 import static io.phial.node.ingress.probe.RawServers.OK;
 import static io.phial.node.ingress.probe.RawServers.answering;
 import static io.phial.node.ingress.probe.RawServers.status;
+import static io.phial.protocol.CallResult.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.report.ProbeResult;
-import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.node.Program;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.OutboundSettings;
@@ -15,6 +13,8 @@ import io.phial.node.config.Url;
 import io.phial.node.ingress.Await;
 import io.phial.node.outbound.LinkLocal;
 import io.phial.node.outbound.Outbound;
+import io.phial.protocol.CallResult;
+import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -61,7 +61,7 @@ class ProbeCallsTest {
     return InetAddress.getAllByName(name.equals("moved.test") ? "169.254.1.1" : "127.0.0.1");
   }
 
-  private Future<ProbeResult> start(String url, String... options) {
+  private Future<CallResult> start(String url, String... options) {
     Map<String, String> all = new HashMap<>(Map.of("url", url, "interval", "1m", "timeout", "1m"));
     for (int i = 0; i < options.length; i += 2) {
       all.put(options[i], options[i + 1]);
@@ -69,7 +69,7 @@ class ProbeCallsTest {
     return calls.call(Expectation.of("site", all).probe(), certificateEnds::add);
   }
 
-  private ProbeResult call(String url, String... options) {
+  private CallResult call(String url, String... options) {
     return start(url, options).await();
   }
 
@@ -98,13 +98,13 @@ class ProbeCallsTest {
 
     for (String scheme : List.of("tcp", "http", "grpc")) {
       assertThat(call(scheme + "://shop.test:" + port))
-          .isEqualTo(new ProbeResult(Outcome.NO_ANSWER, "no answer from the name server"));
+          .isEqualTo(new CallResult(Outcome.NO_ANSWER, "no answer from the name server"));
     }
   }
 
   @Test
   void shouldReachAHealthySiteWhile800NamesHang() throws Exception {
-    List<Future<ProbeResult>> dark = new ArrayList<>();
+    List<Future<CallResult>> dark = new ArrayList<>();
     for (int i = 0; i < 800; i++) {
       dark.add(start("http://dark" + i + ".test/", "timeout", "100ms"));
     }
@@ -199,11 +199,10 @@ class ProbeCallsTest {
 
     useProxy(servers.plain(answering(request -> status(407))), authority);
     assertThat(call(secure, "proxy", "true"))
-        .isEqualTo(new ProbeResult(Outcome.NO_ANSWER, "the proxy answered 407"));
+        .isEqualTo(new CallResult(Outcome.NO_ANSWER, "the proxy answered 407"));
     useProxy(1, authority);
     assertThat(call(secure, "proxy", "true"))
-        .isEqualTo(
-            new ProbeResult(Outcome.NO_ANSWER, "cannot reach the proxy: connection refused"));
+        .isEqualTo(new CallResult(Outcome.NO_ANSWER, "cannot reach the proxy: connection refused"));
   }
 
   private void useProxy(int port, Authority authority) throws Exception {

@@ -1,19 +1,19 @@
 package io.phial.node.ingress.probe;
 
-import static io.phial.core.report.ProbeResult.Outcome.BAD_ANSWER;
-import static io.phial.core.report.ProbeResult.Outcome.NOT_MADE;
-import static io.phial.core.report.ProbeResult.Outcome.NO_ANSWER;
-import static io.phial.core.report.ProbeResult.Outcome.PASSED;
+import static io.phial.protocol.CallResult.Outcome.BAD_ANSWER;
+import static io.phial.protocol.CallResult.Outcome.NOT_MADE;
+import static io.phial.protocol.CallResult.Outcome.NO_ANSWER;
+import static io.phial.protocol.CallResult.Outcome.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.report.ProbeResult;
-import io.phial.core.report.ProbeResult.Outcome;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.memory.Loop;
+import io.phial.protocol.CallResult;
+import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -66,9 +66,9 @@ class ProberTest implements Loop, Prober.Port {
         .toList();
   }
 
-  private Future<ProbeResult> after(Outcome outcome) {
+  private Future<CallResult> after(Outcome outcome) {
     return timer(outcome == NO_ANSWER ? 1_000 : 10)
-        .map(new ProbeResult(outcome, outcome == PASSED ? "" : "failed"));
+        .map(new CallResult(outcome, outcome == PASSED ? "" : "failed"));
   }
 
   @ParameterizedTest
@@ -189,7 +189,7 @@ class ProberTest implements Loop, Prober.Port {
   }
 
   @Override
-  public Future<ProbeResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
     return after(byHost.get(target.url().host()));
   }
 
@@ -204,7 +204,7 @@ class ProberTest implements Loop, Prober.Port {
   }
 
   @Override
-  public Future<ProbeResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
+  public Future<CallResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
     asked++;
     return witnesses.get(node) == null
         ? timer(timeoutMillis).compose(over -> Future.failedFuture("no reply"))

@@ -3,13 +3,13 @@ package io.phial.node.ingress.probe;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.report.ProbeResult;
 import io.phial.node.Program;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.OutboundSettings;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.probe.Zoo.Animal;
 import io.phial.node.outbound.Outbound;
+import io.phial.protocol.CallResult;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -87,8 +87,8 @@ class ZooTest {
   private static String probe(ProbeCalls calls, Animal animal) throws Exception {
     Map<String, String> options =
         Map.of("url", animal.url(), "interval", "1m", "timeout", animal.hangs() ? "2s" : "30s");
-    ProbeResult result = calls.call(Expectation.of("zoo", options).probe(), end -> {}).await();
-    return result.equals(ProbeResult.PASSED) ? "" : result.outcome() + " " + result.cause();
+    CallResult result = calls.call(Expectation.of("zoo", options).probe(), end -> {}).await();
+    return result.equals(CallResult.PASSED) ? "" : result.outcome() + " " + result.cause();
   }
 
   private static Process curl(Animal animal, String trusted) throws Exception {

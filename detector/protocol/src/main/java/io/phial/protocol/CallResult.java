@@ -1,4 +1,4 @@
-package io.phial.core.report;
+package io.phial.protocol;
 
 import java.util.Comparator;
 import java.util.List;
@@ -10,9 +10,9 @@ import java.util.stream.Stream;
  *
  * @param cause what went wrong, in a few words and without secrets; empty after a success
  */
-public record ProbeResult(Outcome outcome, String cause) {
+public record CallResult(Outcome outcome, String cause) {
   /** A success. */
-  public static final ProbeResult PASSED = new ProbeResult(Outcome.PASSED, "");
+  public static final CallResult PASSED = new CallResult(Outcome.PASSED, "");
 
   /** How a call can end. The order gives the codes on the wire, so only append. */
   public enum Outcome {
@@ -34,7 +34,7 @@ public record ProbeResult(Outcome outcome, String cause) {
   }
 
   /** Rejects missing values, since a result may come from another node. */
-  public ProbeResult {
+  public CallResult {
     Objects.requireNonNull(outcome, "outcome");
     Objects.requireNonNull(cause, "cause");
   }
@@ -43,7 +43,7 @@ public record ProbeResult(Outcome outcome, String cause) {
    * Returns what counts once other nodes have repeated this call, which got no answer. A bad answer
    * comes before a good one, any answer before none, and any call before one that was not made.
    */
-  public ProbeResult with(List<ProbeResult> witnesses) {
+  public CallResult with(List<CallResult> witnesses) {
     return Stream.concat(Stream.of(this), witnesses.stream())
         .min(
             Comparator.comparingInt(
@@ -58,9 +58,9 @@ public record ProbeResult(Outcome outcome, String cause) {
   }
 
   /** Returns a copy whose cause, if it has one, names the address. */
-  public ProbeResult at(String address) {
+  public CallResult at(String address) {
     return outcome == Outcome.PASSED
         ? PASSED
-        : new ProbeResult(outcome, cause + " (" + address + ")");
+        : new CallResult(outcome, cause + " (" + address + ")");
   }
 }
