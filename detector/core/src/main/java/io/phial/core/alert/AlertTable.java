@@ -173,7 +173,7 @@ public final class AlertTable {
   /**
    * An alert with all that another node needs to continue it. A time is 0 if it does not apply.
    *
-   * @param alert its {@code openedAtMillis} is 0 while it is hidden
+   * @param alert its {@link Alert#openedAtMillis} is 0 while it is hidden
    * @param clients those that have not been seen well since they failed
    * @param dueAtMillis when a hidden alert may open
    * @param isRetired true if somebody gave up on what is no longer listed

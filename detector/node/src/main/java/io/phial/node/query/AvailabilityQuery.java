@@ -1,4 +1,4 @@
-package io.phial.node.events;
+package io.phial.node.query;
 
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Incident;
@@ -7,7 +7,10 @@ import io.phial.node.config.Expectation;
 import io.phial.node.disk.Past;
 import io.phial.node.disk.Past.Timeline;
 import io.phial.node.disk.Subjects;
+import io.phial.node.events.Availability;
 import io.phial.node.events.Availability.Downtime;
+import io.phial.node.events.UnknownTimes;
+import io.phial.node.events.UptimeRecorder;
 import io.phial.node.expect.Changes;
 import io.phial.node.expect.Expectations;
 import io.vertx.core.Future;
