@@ -71,7 +71,8 @@ final class AlertRules {
 
     List<AlertRules> all = new ArrayList<>();
     for (Reader reader : history.readers()) {
-      all.add(new AlertRules(history, reader, history.notices(reader), fates, endMillis));
+      long untilMillis = Math.min(endMillis, history.completeUntilMillis(reader));
+      all.add(new AlertRules(history, reader, history.notices(reader), fates, untilMillis));
     }
     // A run without receivers does not shorten the life of an alert either.
     for (List<Notice> list : all.isEmpty() ? List.<List<Notice>>of() : history.alertLists()) {

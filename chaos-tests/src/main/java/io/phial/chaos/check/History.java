@@ -274,6 +274,7 @@ public final class History {
   private final List<Numbers.Length> lengths = new ArrayList<>();
   private final long closeAfterMillis;
   private int measured;
+  private long chatCutMillis = Long.MAX_VALUE;
   private boolean hasEarlierFaults;
   private long overMillis;
 
@@ -322,6 +323,16 @@ public final class History {
 
   synchronized List<Numbers.Length> lengths() {
     return List.copyOf(lengths);
+  }
+
+  /** Records that a message had no room for all alerts, so that the chat's reader knows less. */
+  synchronized void chatWasCut(long atMillis) {
+    chatCutMillis = Math.min(chatCutMillis, atMillis);
+  }
+
+  /** Returns until when a reader was told all. */
+  synchronized long completeUntilMillis(Reader reader) {
+    return reader == Reader.CHAT ? chatCutMillis - 1 : Long.MAX_VALUE;
   }
 
   synchronized void countMeasured() {

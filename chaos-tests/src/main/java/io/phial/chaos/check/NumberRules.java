@@ -125,7 +125,7 @@ final class NumberRules {
     for (Period outage : truth.periods(life, State.DOWN)) {
       Shares shown = ask(subject, outage);
       history.countMeasured();
-      if (shown.up() + shown.left() > 2 * truth.intervalMillis) {
+      if (shown.up() + shown.left() > errorMillisMax(truth)) {
         find(Rule.LENGTH, subject, "down " + outage + ", but shown as " + shown);
       }
     }
@@ -151,14 +151,18 @@ final class NumberRules {
     }
   }
 
+  /** Some reports are dated when they reach their owner, and steady loss delays them. */
+  private long errorMillisMax(Truth truth) {
+    return 2 * truth.intervalMillis + (history.isLossy() ? Delays.LOSS_MILLIS : 0);
+  }
+
   private void checkAround(String subject, Truth truth, Period window)
       throws IOException, InterruptedException {
     Shares shown = ask(subject, window);
     List<Period> trouble = truth.periods(window, State.DOWN, State.OPEN);
     String text = window + " shown as " + shown;
     if (shown.down()
-        > covered(trouble, window)
-            + (trouble.isEmpty() ? NOISE_MILLIS : 2 * truth.intervalMillis)) {
+        > covered(trouble, window) + (trouble.isEmpty() ? NOISE_MILLIS : errorMillisMax(truth))) {
       find(Rule.LENGTH, subject, "down at most " + trouble + ", but " + text);
     }
     List<Period> unknown = new ArrayList<>(truth.periods(window, State.OPEN));
@@ -218,7 +222,11 @@ final class NumberRules {
     List<SiteRules.Check> checks =
         SiteRules.checks(
             history, site, phase.fromMillis(), Math.min(phase.untilMillis(), endMillis));
-    if (checks.isEmpty() || !phase.isOwnFault() || !isDatedRight(site.id())) {
+    if (checks.isEmpty()
+        || !phase.isOwnFault()
+        || !isDatedRight(site.id())
+        || history.isLossy()
+        || wasListedAnew(site, phase)) {
       return;
     }
     long interval = site.intervalMillis();
@@ -227,9 +235,11 @@ final class NumberRules {
     long failed = checks.stream().filter(it -> it.isSure() && it.hasFailed()).count();
     long passed = checks.stream().filter(it -> it.isSure() && !it.hasFailed()).count();
     Shares shown = ask(site.id(), period);
+    // A fault may delay a result, which moves its check across the edge of the period.
+    boolean isCalm = history.outages(period.fromMillis(), period.untilMillis()).isEmpty();
     long slackMillis =
         (period.untilMillis() - period.fromMillis()) / 100
-            + interval / 2
+            + (isCalm ? interval / 2 : 2 * interval)
             + shown.unknown()
             + FinePrint.unsavedMillis(history, period);
     if (shown.down() < failed * interval - slackMillis
@@ -237,6 +247,16 @@ final class NumberRules {
       String text = failed + " checks failed and " + passed + " passed " + period;
       find(Rule.SHARE, site.id(), text + ", but shown as " + shown);
     }
+  }
+
+  /** The newest failed checks are in the site's state, which a node that lacks it replaces. */
+  private boolean wasListedAnew(Site site, Site.Phase phase) {
+    return history.events(site.id()).stream()
+        .anyMatch(
+            it ->
+                it.isPartial()
+                    && it.atMillis() > phase.fromMillis()
+                    && it.reason().matches("registered .*|passed its first check"));
   }
 
   private void checkIncidents() throws IOException, InterruptedException {

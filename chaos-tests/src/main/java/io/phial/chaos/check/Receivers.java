@@ -90,7 +90,7 @@ public final class Receivers {
   private void readChat(String line, long atMillis) {
     Matcher parts = LINE.matcher(line);
     if (line.startsWith("… and ")) {
-      history.couldNotCheck("the chat's message at " + History.seconds(atMillis) + " was cut");
+      history.chatWasCut(atMillis);
     }
     if (!parts.matches()) {
       return;

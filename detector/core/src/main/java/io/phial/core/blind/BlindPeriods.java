@@ -53,11 +53,16 @@ public final class BlindPeriods {
   /** Dropping the oldest periods of a cause makes a verdict come earlier, never later. */
   private static final int PERIODS_PER_CAUSE_MAX = 128;
 
+  private static final int WERE_LATE_MAX = 16;
+
   private final long reconnectNanos;
   private final List<BlindPeriod> periods = new ArrayList<>();
 
   /** These move with the time from which reports are missing, and go when the reports have come. */
   private final List<BlindPeriod> late = new ArrayList<>();
+
+  /** The last long ones of those. They delay no verdict, but make the time of a report unsure. */
+  private final List<BlindPeriod> wereLate = new ArrayList<>();
 
   private final Map<BlindCause, Integer> waitsPostponed = new EnumMap<>(BlindCause.class);
 
@@ -140,6 +145,9 @@ public final class BlindPeriods {
   /** Says for how long reports may be missing, from other nodes or from this one. */
   public void onLag(long nanos, long nowNanos) {
     lagNanos = nanos;
+    if (nanos <= LATE_NANOS) {
+      late.stream().filter(period -> period.scope() == Scope.ALL).forEach(this::rememberLate);
+    }
     late.removeIf(period -> period.scope() != Scope.BEHIND_BROKER);
     if (nanos > LATE_NANOS) {
       lateUntilNanos = nowNanos;
@@ -148,6 +156,13 @@ public final class BlindPeriods {
     if (nanos > WAIT_NANOS_MAX) {
       // The last beats that did come are a little younger than the lag.
       late.add(lateSince(Scope.SILENT_SINCE_START, nowNanos - nanos + LATE_NANOS, nowNanos));
+    }
+  }
+
+  private void rememberLate(BlindPeriod period) {
+    if (period.untilNanos() - period.fromNanos() >= GIVE_UP_NANOS_MIN) {
+      wereLate.add(period);
+      wereLate.subList(0, Math.max(0, wereLate.size() - WERE_LATE_MAX)).clear();
     }
   }
 
@@ -420,13 +435,18 @@ public final class BlindPeriods {
    * instant. Only this node's own trouble counts, and no short stall.
    */
   public long startBefore(long nanos) {
+    return startBefore(periods, startBefore(wereLate, startBefore(late, nanos)));
+  }
+
+  private static long startBefore(List<BlindPeriod> byEnd, long nanos) {
     long startNanos = nanos;
-    for (int i = periods.size() - 1; i >= 0; i--) {
-      BlindPeriod period = periods.get(i);
+    for (int i = byEnd.size() - 1; i >= 0; i--) {
+      BlindPeriod period = byEnd.get(i);
       boolean isOwn =
           switch (period.cause()) {
             case CROWD, BROKER_AWAY, RESTART -> false;
-            case STALL -> period.untilNanos() - period.fromNanos() >= GIVE_UP_NANOS_MIN;
+            case STALL, LATE_REPORTS ->
+                period.untilNanos() - period.fromNanos() >= GIVE_UP_NANOS_MIN;
             default -> true;
           };
       if (isOwn && period.endsAfter(startNanos - 2 * MOVE_NANOS)) {

@@ -610,7 +610,12 @@ final class ClientJudge {
           Nanos.later(
               seenNanos, missedNanos + absence.period.causeEndNanos() - absence.period.fromNanos());
     }
-    return new Onset(missedNanos, Nanos.earlier(nowNanos, seenNanos));
+    // One that was read at the end of such a time may be as old.
+    long lastNanos = clients.lastArrivalNanos(row);
+    long startNanos = blind.startBefore(lastNanos);
+    return new Onset(
+        startNanos == lastNanos ? missedNanos : Nanos.earlier(startNanos, missedNanos),
+        Nanos.earlier(nowNanos, seenNanos));
   }
 
   ClientReasonText.Numbers numbers(int row) {

@@ -70,7 +70,13 @@ final class IncidentMeter {
                           row.alert(),
                           row.beganAtMillis() + toEpochMillis,
                           nowMillis + toEpochMillis))
-              .onSuccess(found -> found.ifPresent(it -> offer(row, it.plus(-toEpochMillis))));
+              .onSuccess(
+                  found ->
+                      found
+                          .map(it -> it.plus(-toEpochMillis))
+                          // The history may still lack the recovery, as while the disk is full.
+                          .filter(it -> row.steadyAtMillis() == 0 || it.toMillis() < nowMillis)
+                          .ifPresent(it -> offer(row, it)));
     }
   }
 
