@@ -280,7 +280,10 @@ final class NumberRules {
         if (Math.abs(shown.down() - Math.max(0, it.downMillis())) > NOISE_MILLIS) {
           find(Rule.SAME_NUMBERS, it.subject(), it + ", but the availability is " + shown);
         } else if (goesOn(it.subject(), it.sinceMillis() - EDGE_MILLIS)
-            || goesOn(it.subject(), it.recoveredMillis())) {
+            // After a shorter wait, a later DEAD may still date a member's outage back.
+            || (closed.contains(it)
+                && waitMillis == AlertRules.FIRST_CLOSE_MILLIS
+                && goesOn(it.subject(), it.recoveredMillis()))) {
           find(Rule.SAME_NUMBERS, it.subject(), it + ", but the availability has a longer outage");
         }
       }

@@ -438,6 +438,17 @@ public final class BlindPeriods {
     return startBefore(periods, startBefore(wereLate, startBefore(late, nanos)));
   }
 
+  /** As {@link #startBefore(long)}, for a device that is heard through the MQTT broker. */
+  public long brokerStartBefore(long nanos) {
+    long startNanos = startBefore(nanos);
+    for (BlindPeriod period : periods) {
+      if (period.cause() == BlindCause.BROKER_AWAY && period.endsAfter(nanos)) {
+        startNanos = Nanos.earlier(startNanos, period.fromNanos());
+      }
+    }
+    return startNanos;
+  }
+
   private static long startBefore(List<BlindPeriod> byEnd, long nanos) {
     long startNanos = nanos;
     for (int i = byEnd.size() - 1; i >= 0; i--) {

@@ -589,8 +589,11 @@ final class ClientJudge {
       return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
     } else if (to == Verdict.ALIVE && verdict(row) == Verdict.DEAD && !isJob(row)) {
       // It may have been back for as long as this node was blind.
-      return new Onset(
-          probe == null ? blind.startBefore(nowNanos) : nowNanos - probe.gapNanos, nowNanos);
+      long blindNanos =
+          clients.isViaBroker(row)
+              ? blind.brokerStartBefore(nowNanos)
+              : blind.startBefore(nowNanos);
+      return new Onset(probe == null ? blindNanos : nowNanos - probe.gapNanos, nowNanos);
     } else if (to == Verdict.UNKNOWN && !isJob(row) && !verdict(row).isOver()) {
       return new Onset(missedNanos, missedNanos);
     } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
