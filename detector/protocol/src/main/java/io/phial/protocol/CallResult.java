@@ -25,7 +25,9 @@ public record CallResult(Outcome outcome, String cause) {
     /** As {@link #NO_ANSWER}, because nothing listens on the port. */
     PORT_CLOSED,
     /** This node could not call, and has local evidence of that, such as a missing route. */
-    NOT_MADE;
+    NOT_MADE,
+    /** No answer from a target that loses some calls of every node. Another node got one. */
+    LOST;
 
     /** Returns whether the target itself has answered, so that no other node needs to try. */
     public boolean isAnswer() {
@@ -51,7 +53,7 @@ public record CallResult(Outcome outcome, String cause) {
                     switch (it.outcome) {
                       case BAD_ANSWER -> 0;
                       case PASSED -> 1;
-                      case NO_ANSWER, PORT_CLOSED -> 2;
+                      case NO_ANSWER, PORT_CLOSED, LOST -> 2;
                       case NOT_MADE -> 3;
                     }))
         .orElse(this);

@@ -39,6 +39,16 @@ public record SavedChecks(
 
   static final int BYTES_MAX = 64 + 3 * CAUSE_CHARS_MAX + 10 * UNLISTED_MAX;
 
+  /**
+   * Shorter checks are added up to this length, which bounds the rows that one client can cause.
+   */
+  public static final int LENGTH_MILLIS_MIN = 100;
+
+  /** Returns for how long each unlisted failure counts. */
+  public int lengthMillis() {
+    return Math.max(LENGTH_MILLIS_MIN, results.periodMillis());
+  }
+
   /** Encodes the parts in their order. Null takes no bytes. */
   static byte[] encode(@Nullable SavedChecks checks) {
     if (checks == null) {

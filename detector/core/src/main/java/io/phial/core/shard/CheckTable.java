@@ -34,6 +34,11 @@ public final class CheckTable {
     long count;
 
     long incarnation;
+
+    /** When the last failure began that was counted, and how much of a further one has added up. */
+    long countedMillis;
+
+    int partMillis;
     List<Long> unlistedMillis = new ArrayList<>();
 
     Entry(CheckWindow window, long incarnation) {
@@ -80,8 +85,26 @@ public final class CheckTable {
       int periodMillis = (int) (clients.intervalNanos(row) / MILLI);
       CheckResults known = entry == null ? CheckResults.none(1) : entry.window.results();
       var before = new CheckResults(known.count(), known.failed(), periodMillis, known.cause());
+      if (entry != null) {
+        endLastFailure(clients.id(row), entry, atNanos);
+      }
       update(row, before.after(cut(problem)), 1, atNanos);
     }
+  }
+
+  /** A probe is called early after a change or a takeover. No failure outlasts that call. */
+  private void endLastFailure(String id, Entry entry, long atNanos) {
+    CheckResults known = entry.window.results();
+    long millis = (atNanos - entry.window.atNanos()) / MILLI;
+    if (entry.window.isFailing()
+        && millis < known.periodMillis() / 2
+        && !entry.unlistedMillis.isEmpty()) {
+      List<Long> last = List.of(entry.unlistedMillis.remove(entry.unlistedMillis.size() - 1));
+      var shortened = new CheckResults(0, 0, (int) Math.max(1, millis), known.cause());
+      sink.onFailedChecks(id, new SavedChecks(shortened, 0, 0, false, last));
+      unsaved.add(id);
+    }
+    entry.countedMillis = 0;
   }
 
   /** Takes the results that a service has reported itself, unless they are old. */
@@ -92,7 +115,7 @@ public final class CheckTable {
     if (added > 0 && (entry != null || told.failed() != 0)) {
       var results =
           new CheckResults(told.count(), told.failed(), told.periodMillis(), cut(told.cause()));
-      update(row, results, (int) Math.min(added, Long.SIZE), atNanos);
+      update(row, results, (int) Math.min(added, Long.SIZE), atNanos).window.onRegularResults();
     }
   }
 
@@ -100,11 +123,14 @@ public final class CheckTable {
     return cause.substring(0, Math.min(cause.length(), SavedChecks.CAUSE_CHARS_MAX));
   }
 
-  private void update(int row, CheckResults results, int added, long atNanos) {
+  private Entry update(int row, CheckResults results, int added, long atNanos) {
     String id = clients.id(row);
     Entry entry =
         byId.computeIfAbsent(
             id, first -> new Entry(new CheckWindow(CheckResults.none(1), atNanos, 0, false), 0));
+    if (results.periodMillis() != entry.window.results().periodMillis()) {
+      list(id, entry);
+    }
     boolean wasFailing = entry.window.isFailing();
     boolean keptFailing = entry.window.keepsFailing();
     entry.window.update(results, atNanos);
@@ -116,11 +142,28 @@ public final class CheckTable {
     // While it is DEAD, all time counts against it anyway.
     for (int age = added - 1; age >= 0 && !isOver(row); age--) {
       if ((results.failed() >>> age & 1) != 0) {
-        long millis = clock.epochMillisAt(atNanos) - (long) age * results.periodMillis();
-        listIfDue(id, entry, millis);
-        entry.unlistedMillis.add(millis);
-        unsaved.add(id);
+        count(id, entry, clock.epochMillisAt(atNanos) - (long) age * results.periodMillis());
       }
+    }
+    return entry;
+  }
+
+  /** Counts a failure, unless its client claims more of them than there was time for. */
+  private void count(String id, Entry entry, long millis) {
+    int periodMillis = entry.window.results().periodMillis();
+    entry.partMillis += Math.min(periodMillis, SavedChecks.LENGTH_MILLIS_MIN);
+    if (entry.partMillis < SavedChecks.LENGTH_MILLIS_MIN) {
+      return;
+    }
+    entry.partMillis -= SavedChecks.LENGTH_MILLIS_MIN;
+    long sinceMillis = millis - entry.countedMillis;
+    // Only a step of the clock goes back by more than the window is long.
+    if (sinceMillis >= SavedChecks.LENGTH_MILLIS_MIN / 2
+        || sinceMillis < -(long) Long.SIZE * periodMillis - 1_000) {
+      listIfDue(id, entry, millis);
+      entry.countedMillis = millis;
+      entry.unlistedMillis.add(millis);
+      unsaved.add(id);
     }
   }
 

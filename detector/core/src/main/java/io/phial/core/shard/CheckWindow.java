@@ -38,8 +38,7 @@ public final class CheckWindow {
     long added = next.count() - results.count();
     long sinceNanos = latestNanos - (inARow - 1L) * next.periodMillis() * MILLI;
     boolean goesOn = isFailing() && added > 0 && inARow >= Math.min(added + 1, Long.SIZE);
-    // Results can be read late, but never early.
-    failingSinceNanos = goesOn ? Nanos.earlier(failingSinceNanos, sinceNanos) : sinceNanos;
+    failingSinceNanos = goesOn ? failingSinceNanos : sinceNanos;
     results = next;
     atNanos = latestNanos;
     int stretches = stretches(next.failed());
@@ -47,6 +46,12 @@ public final class CheckWindow {
         keepsFailing
             ? stretches > 1
             : stretches >= STRETCHES_MIN && Long.bitCount(next.failed()) >= FAILURES_MIN;
+  }
+
+  /** Notes that the checks keep their period. Their results can be read late, but never early. */
+  void onRegularResults() {
+    long sinceNanos = atNanos - (results.failuresInARow() - 1L) * results.periodMillis() * MILLI;
+    failingSinceNanos = Nanos.earlier(failingSinceNanos, sinceNanos);
   }
 
   /**

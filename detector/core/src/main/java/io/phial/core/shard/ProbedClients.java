@@ -86,6 +86,10 @@ public final class ProbedClients {
     if (row == ClientTable.NONE) {
       return false;
     }
+    if (isNew) {
+      // The failures of a forgotten probe say nothing about the next one.
+      judge.checks().remove(row);
+    }
     marked.add(spec.id());
     mark(row, true);
     boolean isUnproven = isNew || judge.probes().neverAnswered(row);
@@ -111,7 +115,11 @@ public final class ProbedClients {
       judge.change(row, Verdict.UNKNOWN, Evidence.REGISTERED, "it is probed again");
     }
     if (isMade) {
-      onFailed(row, failures, beganNanos);
+      // A target that has just answered another node is not DEAD.
+      onFailed(
+          row,
+          result.outcome() == CallResult.Outcome.LOST ? Integer.MAX_VALUE : failures,
+          beganNanos);
     } else {
       judge.onUnprobed(row, result.cause());
     }

@@ -12,6 +12,7 @@ import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Transport;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.ClientHealth;
@@ -25,6 +26,7 @@ import io.phial.core.saved.ClientRecordCodec;
 import io.phial.core.saved.SavedChecks;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.VerdictChange;
+import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import java.util.ArrayList;
@@ -236,6 +238,50 @@ class CheckResultsTest {
     f.n3.send(new Report.Checks(second.routed.sender(), own.after("")));
 
     assertThat(f.verdict()).isEqualTo(ALIVE);
+  }
+
+  private static Report slowly(String problem) {
+    var spec = new ClientSpec(ID, 0, 0, Transport.UDP, 300 * SECOND, false);
+    return new Report.Probed(spec, ((Report.Probed) probed(problem)).result(), 4, 0);
+  }
+
+  @Test
+  void shouldKeepThePastWhenTheIntervalChanges() {
+    probe(".x.xxx");
+    second(slowly("answered 502"));
+
+    assertThat(last().atNanos() - last().onset().sinceNanos()).isLessThan(4 * SECOND);
+    assertThat(f.listedChecks).map(SavedChecks::lengthMillis).containsOnly(1_000);
+  }
+
+  @Test
+  void shouldEndAFailureWithAnEarlyPass() {
+    second(slowly("answered 404"));
+    second(slowly(""));
+
+    assertThat(failedChecks()).hasSize(1);
+    assertThat(f.listedChecks.get(0).lengthMillis()).isBetween(900, 1_100);
+  }
+
+  @Test
+  void shouldForgetTheFailuresOfAForgottenProbe() {
+    probe("xxxxx");
+    f.n1.request(Report.Goodbye.retire(ID));
+    probe("xxx");
+
+    assertThat(f.verdict()).isEqualTo(UNKNOWN);
+  }
+
+  @Test
+  void shouldCountNoMoreFailuresThanThereWasTimeFor() {
+    check(false, false);
+    for (int i = 1; i <= 200; i++) {
+      f.n3.send(
+          new Report.Checks(
+              new Sender.Named(ID), new CheckResults(64L * i, -2, 1 + i % 2 * 99, "x")));
+    }
+
+    assertThat(failedChecks()).hasSizeLessThan(64 + 2 * 20 + 1);
   }
 
   @Test

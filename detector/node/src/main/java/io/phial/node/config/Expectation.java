@@ -293,6 +293,11 @@ public record Expectation(
 
   /** Returns the text that a right must cover. A right for {@code shop/} covers the group shop. */
   public String scope() {
-    return isGroup() && !ClientIds.hasPrefix(id + "x", id) ? id + "/" : id;
+    return isGroup() ? scopeOfGroup(id) : id;
+  }
+
+  /** Returns the {@link #scope} that a group with this id has, or would have. */
+  public static String scopeOfGroup(String id) {
+    return ClientIds.hasPrefix(id + "x", id) ? id : id + "/";
   }
 }

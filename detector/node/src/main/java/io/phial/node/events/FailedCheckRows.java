@@ -27,7 +27,7 @@ public final class FailedCheckRows {
             + checks.results().cause();
     JsonObject details =
         JsonObject.of("reason", reason, "since", firstMillis)
-            .put("intervalMs", checks.results().periodMillis())
+            .put("intervalMs", checks.lengthMillis())
             .put("afterMs", times.stream().map(millis -> millis - firstMillis).toList());
     memory.append(
         Lane.HISTORY, new Row.Text(Past.CHECKS, id, "", details.encode()), Collections.max(times));
@@ -53,7 +53,7 @@ public final class FailedCheckRows {
     }
     SavedChecks rest = timeline.unlisted();
     if (rest != null) {
-      rest.unlistedMillis().forEach(at -> checks.put(at, at + rest.results().periodMillis()));
+      rest.unlistedMillis().forEach(at -> checks.putIfAbsent(at, at + rest.lengthMillis()));
     }
     NavigableMap<Long, Long> stretches = new TreeMap<>();
     checks.forEach(

@@ -90,7 +90,7 @@ public final class AvailabilityQuery {
           var unknown =
               new UnknownTimes(rows, fromMillis, toMillis, Math.max(keptMillis, readMillis));
           Map<String, Timeline> members = new TreeMap<>(timelines.result());
-          if (expectations.groups().containsKey(Expectation.groupOf(group))) {
+          if (minimums.result().values().stream().anyMatch(needed -> needed > 0)) {
             // A job does not count for a minimum, so it is no member here either.
             members.keySet().removeIf(isJob);
           }
@@ -104,14 +104,15 @@ public final class AvailabilityQuery {
   /** Goes back from the present minimum, since each change says what it has replaced. */
   private Future<NavigableMap<Long, Integer>> minimums(String group, int fixed) {
     Expectation present = expectations.groups().get(Expectation.groupOf(group));
-    if (fixed > 0 || present == null) {
+    if (fixed > 0 || group.isEmpty()) {
       return Future.succeededFuture(new TreeMap<>(Map.of(Long.MIN_VALUE, fixed)));
     }
-    return past.latest(Changes.KIND, present.scope(), CHANGES_MAX)
+    return past.latest(
+            Changes.KIND, Expectation.scopeOfGroup(Expectation.groupOf(group)), CHANGES_MAX)
         .map(
             changes -> {
               NavigableMap<Long, Integer> minimums = new TreeMap<>();
-              int minimum = present.min();
+              int minimum = present == null ? 0 : present.min();
               for (Row change : changes) {
                 Integer before = Changes.minimumBefore(change);
                 if (before != null) {

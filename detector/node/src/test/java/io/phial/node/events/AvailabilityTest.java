@@ -92,15 +92,15 @@ class AvailabilityTest {
   @Test
   void shouldCountEachFailedCheckOnceAndAsNoOutage() {
     String details =
-        JsonObject.of("since", 10, "intervalMs", 5, "afterMs", List.of(0, 10)).encode();
+        JsonObject.of("since", 10, "intervalMs", 5, "afterMs", List.of(0, 10, 15, 62)).encode();
     Row listed = new Row(1, 1, 0, 0, 0, 20, "n1", new Row.Text("checks", "web", "", details));
-    var rest = new SavedChecks(CheckResults.none(5), 0, 0, false, List.of(20L, 25L, 72L));
+    var rest = new SavedChecks(CheckResults.none(100), 0, 0, false, List.of(20L, 95L));
     var timeline =
         new Timeline(steps("0 ALIVE", "75 DEAD 0 70", "90 ALIVE"), List.of(listed), rest);
 
     var found = Availability.of(Map.of("web", timeline), NONE, 0, 100, new TreeMap<>(), 0);
 
-    assertThat(found.group()).isEqualTo(new Shares(65, 35, 0, 0, 1, 0.65));
+    assertThat(found.group()).isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
   }
 
   @Test

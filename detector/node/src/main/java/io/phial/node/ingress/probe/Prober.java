@@ -14,7 +14,6 @@ import io.phial.node.config.ProbeTarget;
 import io.phial.node.memory.Loop;
 import io.phial.protocol.CallResult;
 import io.phial.protocol.CallResult.Outcome;
-import io.phial.protocol.CheckResults;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * through its {@link Port}, so the simulator runs it too. Thread-safe; it works on its own loop.
  *
  * <p>A bad answer always counts. A call without an answer is repeated by up to two other nodes, the
- * <i>witnesses</i>, and counts only if none of them gets one.
+ * <i>witnesses</i>, and counts only if none of them gets one, or if {@link LostCalls} shows that
+ * the target loses the calls of all nodes.
  */
 public final class Prober {
   private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
@@ -217,6 +217,7 @@ public final class Prober {
     final ProbeTarget target;
     private final long intervalNanos;
     private final ArrayDeque<Long> certificateEnds = new ArrayDeque<>();
+    private final LostCalls lost = new LostCalls();
     private long dueNanos;
     private long alarms;
 
@@ -311,6 +312,7 @@ public final class Prober {
     private CallResult weigh(CallResult own, Map<String, Future<CallResult>> asked) {
       if (own.outcome().isAnswer()) {
         unanswered = 0;
+        lost.onAnswer();
         answeredNanos = loop.nowNanos();
         cutOffNodes.remove(id);
         return own;
@@ -319,17 +321,22 @@ public final class Prober {
       List<CallResult> others =
           asked.values().stream().filter(Future::succeeded).map(Future::result).toList();
       CallResult result = own.with(others);
-      noteCutOffNodes(result, asked);
+      lost.onNoAnswer(others);
+      noteCutOffNodes(asked);
+      if (lost.isTargetAtFault()
+          && result.outcome() == Outcome.PASSED
+          && own.outcome() != Outcome.NOT_MADE) {
+        return new CallResult(Outcome.LOST, own.cause());
+      }
       boolean isAlone = asked.isEmpty() ? !port.hasMajority() : others.isEmpty();
       boolean hearsNothing = answeredNanos - unansweredSinceNanos <= 0;
       return isAlone && hearsNothing && result.outcome() == Outcome.NO_ANSWER ? ALONE : result;
     }
 
-    /** One lost call may be the target's fault, so only as many as make it DEAD are a problem. */
-    private void noteCutOffNodes(CallResult result, Map<String, Future<CallResult>> asked) {
-      if (!result.outcome().isAnswer() || isOver()) {
+    private void noteCutOffNodes(Map<String, Future<CallResult>> asked) {
+      if (!lost.isCutOff() || isOver()) {
         cutOffNodes.remove(id);
-      } else if (unanswered >= CheckResults.FAILURES) {
+      } else {
         List<String> nodes = new ArrayList<>(List.of(selfId));
         asked.forEach(
             (node, it) -> {

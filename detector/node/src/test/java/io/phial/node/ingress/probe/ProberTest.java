@@ -5,6 +5,7 @@ import static io.phial.protocol.CallResult.Outcome.NOT_MADE;
 import static io.phial.protocol.CallResult.Outcome.NO_ANSWER;
 import static io.phial.protocol.CallResult.Outcome.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.offset;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.report.Reply;
@@ -21,11 +22,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs a prober in virtual time. All targets have an interval and a timeout of one second. */
 class ProberTest implements Loop, Prober.Port {
@@ -38,6 +41,10 @@ class ProberTest implements Loop, Prober.Port {
 
   private final List<Report.Probed> reports = new ArrayList<>();
   private boolean hasMajority = true;
+  private final Random random = new Random(1);
+  private double ownLoss;
+  private double witnessLoss;
+  private int ownLost;
   private int asked;
   private long nowMillis;
 
@@ -134,6 +141,33 @@ class ProberTest implements Loop, Prober.Port {
     assertThat(prober.problems()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(doubles = {0.1, 0.2, 0.5, 0.75})
+  void shouldCountTheLostCallsOfATargetThatLosesThemFromAllNodes(double share) {
+    witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
+    ownLoss = share;
+    witnessLoss = share;
+    follow(Map.of("web", PASSED));
+    for (int i = 0; i < 500; i++) {
+      pass(10_000);
+      assertThat(prober.problems()).isEmpty();
+    }
+
+    List<Outcome> all = outcomes("web");
+    assertThat((double) all.stream().filter(it -> it != PASSED).count() / all.size())
+        .isCloseTo((double) ownLost / all.size(), offset(0.01));
+  }
+
+  @Test
+  void shouldNotBlameATargetForTheCallsThatOneNodeLoses() {
+    witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
+    ownLoss = 0.5;
+    follow(Map.of("web", PASSED));
+    pass(1_000_000);
+
+    assertThat(outcomes("web")).containsOnly(PASSED);
+  }
+
   @Test
   void shouldLetALoneSurvivorJudgeWhileAnyTargetAnswers() {
     hasMajority = false;
@@ -190,7 +224,9 @@ class ProberTest implements Loop, Prober.Port {
 
   @Override
   public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
-    return after(byHost.get(target.url().host()));
+    boolean isLost = random.nextDouble() < ownLoss;
+    ownLost += isLost ? 1 : 0;
+    return after(isLost ? NO_ANSWER : byHost.get(target.url().host()));
   }
 
   @Override
@@ -208,7 +244,7 @@ class ProberTest implements Loop, Prober.Port {
     asked++;
     return witnesses.get(node) == null
         ? timer(timeoutMillis).compose(over -> Future.failedFuture("no reply"))
-        : after(witnesses.get(node));
+        : after(random.nextDouble() < witnessLoss ? NO_ANSWER : witnesses.get(node));
   }
 
   @Override
