@@ -1,5 +1,7 @@
 package io.phial.node.owner;
 
+import io.phial.Verdict;
+import io.phial.common.LruMap;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +50,7 @@ public final class ClientStore {
   private static final long TIMINGS_MILLIS_MAX = 2_000;
 
   private static final long RETRY_MILLIS = 90_000;
+  private static final int GOODBYES_MAX = 1_024;
   private static final int DROPPED_REMOVALS_MAX = 1 << 16;
 
   /** Runs tasks for a node's takeover. */
@@ -70,6 +74,10 @@ public final class ClientStore {
 
   /** The slots with services that a full shard has not listed. Only the loop uses it. */
   private final BitSet unlisted = new BitSet();
+
+  /** The latest goodbyes that this node has saved, by id. */
+  private final Map<String, ServiceState> goodbyes =
+      Collections.synchronizedMap(new LruMap<>(GOODBYES_MAX));
 
   private volatile boolean hasUnreadable;
 
@@ -102,6 +110,7 @@ public final class ClientStore {
     for (Row row : rows) {
       if (row.hasServiceState() && !memory.isOwn(row)) {
         slots.set(Slots.slotOf(row.text().subject()));
+        repeatGoodbye(row);
       } else if (row.text().kind().equals(RESTART) && memory.millisBeforeStart(row) <= 0) {
         onRestart(row);
       }
@@ -118,6 +127,30 @@ public final class ClientStore {
   public void onView(boolean isFirst, boolean isStoreNew) {
     if (isFirst && isStoreNew && memory.hasPast()) {
       memory.declare(new Row.Text(RESTART, "", "", "{}"));
+    }
+  }
+
+  /**
+   * A run ends after its beats, even if this node has started with a clock that is behind. A node
+   * that it has just met may bring those beats, and take the client's slot before any owner has
+   * seen both states.
+   */
+  private void repeatGoodbye(Row foreign) {
+    ServiceState own = goodbyes.remove(foreign.text().subject());
+    ClientRecord left = own == null ? null : own.record();
+    if (own == null || left == null) {
+      return;
+    }
+    ClientRecord other = decode(foreign);
+    if (other == null || foreign.generation() <= own.version()) {
+      goodbyes.put(own.id(), own);
+    } else if (!other.isOver()
+        && other.spec().incarnation() == left.spec().incarnation()
+        && memory.mayLackStates()) {
+      long version =
+          ServiceState.version(
+              Math.max(memory.clock(), ServiceState.clockOf(foreign.generation())), Verdict.LEFT);
+      var unused = save(new ServiceState(own.id(), left, version, 0), null, memory.epochMillis());
     }
   }
 
@@ -143,6 +176,11 @@ public final class ClientStore {
     ClientRecord record = state.record();
     String encoded =
         record == null ? "" : Base64.getEncoder().encodeToString(ClientRecordCodec.encode(record));
+    if (record != null && record.verdict() == Verdict.LEFT && record.spec().incarnation() != 0) {
+      goodbyes.put(state.id(), state);
+    } else {
+      goodbyes.remove(state.id());
+    }
     List<Row> rows = new ArrayList<>(2);
     if (state.failure() != 0) {
       Row.Text failure =
