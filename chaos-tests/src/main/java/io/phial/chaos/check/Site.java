@@ -91,11 +91,11 @@ public record Site(String id, boolean isProbed, long intervalMillis, List<Phase>
     long slot = atMillis / intervalMillis;
     Outcome outcome = Outcome.PASSED;
     for (Phase phase : phases) {
-      if (atMillis < phase.fromMillis || atMillis >= phase.untilMillis) {
-        continue;
-      } else if (phase.nodes.contains(node)) {
+      boolean isNow = atMillis >= phase.fromMillis && atMillis < phase.untilMillis;
+      if (isNow && phase.nodes.contains(node)) {
         return phase.trouble == Trouble.BLOCKED ? Outcome.NO_ANSWER : Outcome.NOT_MADE;
-      } else if (phase.isOwnFault()
+      } else if (isNow
+          && phase.isOwnFault()
           && new SplittableRandom(phase.fromMillis << 32 | slot).nextInt(100) < phase.percent) {
         outcome = phase.trouble == Trouble.BAD_ANSWERS ? Outcome.BAD_ANSWER : Outcome.NO_ANSWER;
       }
