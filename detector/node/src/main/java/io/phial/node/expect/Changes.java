@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs operators' changes: it reads the other nodes, writes facts, and waits for the disks. */
 public final class Changes {
   /** The kind of their rows in the history. */
-  public static final String KIND = "change";
+  static final String KIND = "change";
 
   private static final String MINIMUM_BEFORE = "minBefore";
   private static final int WAITING_MAX = 256;
@@ -69,7 +69,7 @@ public final class Changes {
   }
 
   /** Returns the minimum that a change has replaced: 0 for none, and null if it does not say. */
-  public static @Nullable Integer minimumBefore(Row change) {
+  static @Nullable Integer minimumBefore(Row change) {
     return Details.read(change, details -> details.getInteger(MINIMUM_BEFORE));
   }
 

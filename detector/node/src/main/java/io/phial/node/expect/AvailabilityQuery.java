@@ -1,4 +1,4 @@
-package io.phial.node.query;
+package io.phial.node.expect;
 
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.Incident;
@@ -11,8 +11,6 @@ import io.phial.node.events.Availability;
 import io.phial.node.events.Availability.Downtime;
 import io.phial.node.events.UnknownTimes;
 import io.phial.node.events.UptimeRecorder;
-import io.phial.node.expect.Changes;
-import io.phial.node.expect.Expectations;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
