@@ -56,8 +56,10 @@ resolver.write_text("nameserver 127.0.0.54\n")
 until("the address from the new name server", lambda it: it.get("verdict") == "ALIVE")
 
 answers = {}
-beats = web()["beats"]
-until("probes that work without a name server", lambda it: it.get("beats", 0) >= beats + 15)
+until("a death by the name server", lambda it: it.get("verdict") == "DEAD" and "name server" in it["reason"])
+
+answers = {"127.0.0.54": "127.0.0.3"}
+until("its return", lambda it: it.get("verdict") == "ALIVE")
 
 target.kill()
 until("the death", lambda it: it.get("verdict") == "DEAD" and "refused" in it["reason"])
