@@ -142,11 +142,16 @@ public record Availability(
   /** Returns the state of a client from each time on, as its verdicts have it. */
   private static NavigableMap<Long, State> states(List<Step> steps) {
     NavigableMap<Long, State> states = new TreeMap<>();
+    int next = 0;
     for (int i = 0; i < steps.size(); i++) {
       Step step = steps.get(i);
-      // A suspicion counts as what came of it.
-      boolean isSuspect = step.verdict().equals("SUSPECT") && i + 1 < steps.size();
-      Step outcome = isSuspect ? steps.get(i + 1) : step;
+      // A suspicion counts as what came of it. Both sides of a partition may have had it.
+      next = Math.max(next, i);
+      while (next + 1 < steps.size() && steps.get(next).verdict().equals("SUSPECT")) {
+        next++;
+      }
+      Step outcome = steps.get(next);
+      boolean isSuspect = next > i;
       State state =
           switch (outcome.verdict()) {
             case "ALIVE" -> State.UP;
