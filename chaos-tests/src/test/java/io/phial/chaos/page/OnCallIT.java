@@ -196,7 +196,7 @@ class OnCallIT {
                   .waitFor())
           .isZero();
     }
-    browser.await("[data-alert]", "shop/www", "status 502", "The shop's front page", "Runbook");
+    browser.await("[data-alert]", "shop/www", "answered 502", "The shop's front page", "Runbook");
     browser.await("[data-alert]", "shop/web/", "muted by bob");
     browser.until(
         "the chat",
