@@ -125,7 +125,8 @@ class FrozenFormatsTest {
               8,
               0,
               new byte[] {9},
-              null));
+              null,
+              0));
     }
     for (Evidence evidence : Evidence.values()) {
       var last = new PastVerdict(2, Verdict.DEAD, evidence, "x", 1);
@@ -148,7 +149,8 @@ class FrozenFormatsTest {
               -1,
               0,
               new byte[0],
-              null));
+              null,
+              0));
     }
   }
 

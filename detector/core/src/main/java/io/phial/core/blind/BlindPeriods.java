@@ -406,6 +406,11 @@ public final class BlindPeriods {
     return lastEndNanos - nanos > 0 || wereReportsLateAfter(nanos);
   }
 
+  /** Returns false if {@link #startBefore(long)} cannot find a blind time. It costs far less. */
+  public boolean isAnyNear(long nanos) {
+    return isAnyAfter(nanos - 2 * MOVE_NANOS);
+  }
+
   /** Returns whether reports were late after an instant, even if they have come by now. */
   public boolean wereReportsLateAfter(long nanos) {
     return lateUntilNanos - nanos > 0;

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  *     jumped; otherwise 0
  * @param log the payload of a job that is DEAD; otherwise empty
  * @param checks null unless a check of this service has failed lately
+ * @param waitedMillis for how long the last beat may have waited, because its owner was blind
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -50,7 +51,8 @@ public record ClientRecord(
     long missedBeforeRun,
     long unwatchedEpochMillis,
     byte[] log,
-    @Nullable SavedChecks checks) {
+    @Nullable SavedChecks checks,
+    long waitedMillis) {
 
   /** The log of most records. */
   public static final byte[] NO_LOG = {};
@@ -78,7 +80,8 @@ public record ClientRecord(
         -1,
         0,
         NO_LOG,
-        null);
+        null,
+        0);
   }
 
   /** Returns a copy with the given last verdict. */
@@ -114,7 +117,8 @@ public record ClientRecord(
         missedBeforeRun,
         unwatchedEpochMillis,
         newLog,
-        checks);
+        checks,
+        waitedMillis);
   }
 
   /** Returns whether the client is DEAD or LEFT. */

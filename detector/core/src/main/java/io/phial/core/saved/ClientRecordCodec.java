@@ -21,7 +21,7 @@ public final class ClientRecordCodec {
   private static final int HOME_CHARS_MAX = 64;
   private static final int LOG_BYTES_MAX = 4096;
   private static final int FIXED_BYTES_MAX =
-      115 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
+      127 + ClientSpecCodec.BYTES_MAX + HOME_CHARS_MAX + PhiModel.EXPORT_BYTES_MAX;
 
   /** Maximum size of a record that this version writes. */
   public static final int BYTES_MAX =
@@ -41,6 +41,7 @@ public final class ClientRecordCodec {
   private static final int EXCUSED = 11;
   private static final int UNWATCHED = 12;
   private static final int CHECKS = 13;
+  private static final int WAITED = 14;
 
   private ClientRecordCodec() {}
 
@@ -73,6 +74,7 @@ public final class ClientRecordCodec {
     OptionalFields.write(EXCUSED, record.isExcused() ? 1 : 0, out);
     OptionalFields.write(UNWATCHED, record.unwatchedEpochMillis(), out);
     OptionalFields.write(CHECKS, checks, out);
+    OptionalFields.write(WAITED, record.waitedMillis(), out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -120,7 +122,8 @@ public final class ClientRecordCodec {
         fields.number(MISSED_BEFORE_RUN, Long.MAX_VALUE) - 1,
         fields.number(UNWATCHED, Long.MAX_VALUE),
         bytes("log", fields.bytes(LOG), LOG_BYTES_MAX),
-        SavedChecks.read(fields.bytes(CHECKS)));
+        SavedChecks.read(fields.bytes(CHECKS)),
+        fields.number(WAITED, Long.MAX_VALUE / 16 / 1_000_000));
   }
 
   private static byte[] bytes(String name, ByteBuffer field, int bytesMax) {

@@ -37,10 +37,11 @@ public record Timing(
     long quietUntilEpochMillis,
     long silenceMillis,
     long unwatchedEpochMillis,
+    long waitedMillis,
     boolean isExcused,
     boolean isUnheard,
     byte[] estimator) {
-  private static final int BYTES_MAX = 72 + PhiModel.EXPORT_BYTES_MAX;
+  private static final int BYTES_MAX = 82 + PhiModel.EXPORT_BYTES_MAX;
 
   /** Returns the timing that a record has. */
   public static Timing of(ClientRecord record, long version) {
@@ -53,6 +54,7 @@ public record Timing(
         record.quietUntilEpochMillis(),
         record.silenceMillis(),
         record.unwatchedEpochMillis(),
+        record.waitedMillis(),
         record.isExcused(),
         record.verdict() == Verdict.UNKNOWN,
         record.estimator());
@@ -89,7 +91,8 @@ public record Timing(
         -1,
         unwatchedEpochMillis,
         ClientRecord.NO_LOG,
-        state.checks());
+        state.checks(),
+        waitedMillis);
   }
 
   /**
@@ -106,6 +109,7 @@ public record Timing(
       writeNumber(one.quietUntilEpochMillis, out);
       writeNumber(one.silenceMillis, out);
       writeNumber(one.unwatchedEpochMillis, out);
+      writeNumber(one.waitedMillis, out);
       out.put((byte) (one.isExcused ? 1 : 0)).put((byte) (one.isUnheard ? 1 : 0));
       WirePrimitives.writeBytes(one.estimator, out);
     }
@@ -138,6 +142,7 @@ public record Timing(
                 moved.applyAsLong(readNumber(in, Long.MAX_VALUE)),
                 readNumber(in, Long.MAX_VALUE / 16 / MILLI),
                 readNumber(in, Long.MAX_VALUE),
+                readNumber(in, Long.MAX_VALUE / 16 / MILLI),
                 in.get() != 0,
                 in.get() != 0,
                 WirePrimitives.readBytes(in)));

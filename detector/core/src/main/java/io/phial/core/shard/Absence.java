@@ -23,6 +23,9 @@ final class Absence {
   /** The time since its record was saved, in which it has probably beaten at its last owner. */
   long unsavedNanos;
 
+  /** For how long its last beat may have waited at its last owner. */
+  long waitedNanos;
+
   /** Whether its last owner has excused one interval of this silence. */
   boolean isExcused;
 

@@ -587,13 +587,13 @@ final class ClientJudge {
       return new Onset(sinceNanos - (probe == null ? 0 : probe.gapNanos), sinceNanos);
     } else if (probe != null && probe.isBlind()) {
       return new Onset(to == Verdict.UNKNOWN ? missedNanos : probe.blindSinceNanos, nowNanos);
-    } else if (to == Verdict.ALIVE && verdict(row) == Verdict.DEAD && !isJob(row)) {
-      // It may have been back for as long as this node was blind.
-      long blindNanos =
-          clients.isViaBroker(row)
-              ? blind.brokerStartBefore(nowNanos)
-              : blind.startBefore(nowNanos);
-      return new Onset(probe == null ? blindNanos : nowNanos - probe.gapNanos, nowNanos);
+    } else if ((to == Verdict.ALIVE || to == Verdict.LEFT) && !isJob(row)) {
+      // Its report may have waited for as long as this node was blind.
+      return new Onset(
+          probe == null || to == Verdict.LEFT
+              ? blindSinceNanos(row, nowNanos)
+              : nowNanos - probe.gapNanos,
+          nowNanos);
     } else if (to == Verdict.UNKNOWN && !isJob(row) && !verdict(row).isOver()) {
       return new Onset(missedNanos, missedNanos);
     } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
@@ -613,12 +613,31 @@ final class ClientJudge {
           Nanos.later(
               seenNanos, missedNanos + absence.period.causeEndNanos() - absence.period.fromNanos());
     }
-    // One that was read at the end of such a time may be as old.
-    long lastNanos = clients.lastArrivalNanos(row);
-    long startNanos = blind.startBefore(lastNanos);
+    long sureNanos = sureUntilNanos(row);
     return new Onset(
-        startNanos == lastNanos ? missedNanos : Nanos.earlier(startNanos, missedNanos),
+        sureNanos == clients.lastArrivalNanos(row)
+            ? missedNanos
+            : Nanos.earlier(sureNanos, missedNanos),
         Nanos.earlier(nowNanos, seenNanos));
+  }
+
+  /**
+   * Returns until when a service was surely alive. A beat that was read at the end of a blind time
+   * may be as old as that time.
+   */
+  long sureUntilNanos(int row) {
+    long lastNanos = clients.lastArrivalNanos(row);
+    Absence absence = clients.absenceIfAny(row);
+    return absence != null && absence.waitedNanos > 0
+        ? lastNanos - absence.waitedNanos
+        : blindSinceNanos(row, lastNanos);
+  }
+
+  private long blindSinceNanos(int row, long nanos) {
+    if (!blind.isAnyNear(nanos)) {
+      return nanos;
+    }
+    return clients.isViaBroker(row) ? blind.brokerStartBefore(nanos) : blind.startBefore(nanos);
   }
 
   ClientReasonText.Numbers numbers(int row) {

@@ -100,7 +100,8 @@ final class ClientReader {
         judge.awaitsEndOfRun(row) && job != null ? job.missedBeforeRun : -1,
         job != null ? job.deadlineBeforeJumpMillis : postponedMillis,
         ClientRecord.NO_LOG,
-        judge.checks().saved(row));
+        judge.checks().saved(row),
+        isAwaited ? (clients.lastArrivalNanos(row) - judge.sureUntilNanos(row)) / 1_000_000 : 0);
   }
 
   /** Implements {@link Shard#isPastDeadline}. */

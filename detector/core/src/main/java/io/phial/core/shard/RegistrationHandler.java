@@ -320,6 +320,7 @@ final class RegistrationHandler {
     long blindNanos = Math.max(0, silenceNanos - observedNanos);
     absence.period =
         BlindPeriod.ofOne(BlindCause.TAKEOVER, nowNanos - blindNanos, nowNanos, returnNanos);
+    absence.waitedNanos = record.waitedMillis() * MILLI;
     absence.isExcused = record.isExcused();
     absence.wasSuspect = record.verdict() == Verdict.SUSPECT;
     boolean wasOverdue =

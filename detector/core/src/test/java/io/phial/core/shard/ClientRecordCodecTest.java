@@ -68,7 +68,8 @@ class ClientRecordCodecTest {
           -1,
           0,
           ClientRecord.NO_LOG,
-          null);
+          null,
+          0);
 
   private static ClientRecord decode(String hex) throws MalformedRecordException {
     return ClientRecordCodec.decode(HexFormat.of().parseHex(hex));
@@ -142,7 +143,8 @@ class ClientRecordCodecTest {
             -1,
             0,
             ClientRecord.NO_LOG,
-            null);
+            null,
+            0);
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);

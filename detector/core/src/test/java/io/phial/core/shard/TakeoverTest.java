@@ -51,6 +51,19 @@ class TakeoverTest {
   }
 
   @Test
+  void shouldNotVouchForABeatThatItsLastOwnerReadAfterAStall() {
+    int row = old.register(ShardFixture.udp("a", 77));
+    old.beat(row, 1, 20, SECOND);
+    old.now += 9 * SECOND;
+    old.shard.onBeat(row, 21, old.now);
+    f.shard.restore(old.shard.record(row, "n1", old.now, 1_000_000), 0, f.now, 1_000_000);
+    long readNanos = f.now;
+    f.pass(60 * SECOND);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+    assertThat(f.last().onset().knownUntilNanos()).isLessThan(readNanos - 8 * SECOND);
+  }
+
+  @Test
   void shouldSpreadTheTimesToReturnEvenly() {
     long[] tenths = new long[10];
     for (int n = 0; n < 1_000; n++) {

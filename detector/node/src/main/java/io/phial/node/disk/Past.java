@@ -17,13 +17,20 @@ public interface Past {
    *
    * @param knownUntilMillis the previous verdict is known to have held only until then; or 0
    * @param sinceMillis when the new state began; 0 if the row does not say
+   * @param before the verdict that its node had before
    */
-  record Step(long atMillis, long clock, String verdict, long knownUntilMillis, long sinceMillis) {}
+  record Step(
+      long atMillis,
+      long clock,
+      String verdict,
+      long knownUntilMillis,
+      long sinceMillis,
+      String before) {}
 
   /**
    * What has happened to one client.
    *
-   * @param steps in order
+   * @param steps in any order
    * @param failedChecks rows of the kind {@link #CHECKS}
    * @param unlisted what its present state has of its checks
    */

@@ -44,7 +44,9 @@ public final class SavedHistory implements Past {
 
   private static final String VERDICTS =
       "SELECT happened_at, clock, state, iif(json_valid(details), details ->> 'knownUntil', 0),"
-          + " iif(json_valid(details), details ->> 'since', 0) FROM history INDEXED BY history_by_subject"
+          + " iif(json_valid(details), details ->> 'since', 0),"
+          + " coalesce(iif(json_valid(details), details ->> 'from', NULL), '')"
+          + " FROM history INDEXED BY history_by_subject"
           + " WHERE kind = 'client' AND subject = ? AND ";
 
   /** A place in the order of time. It means the same on every node. */
@@ -157,7 +159,8 @@ public final class SavedHistory implements Past {
                 row.getLong(2),
                 row.getString(3).intern(),
                 row.getLong(4),
-                row.getLong(5));
+                row.getLong(5),
+                row.getString(6).intern());
     String lastBefore = VERDICTS + "happened_at < ? ORDER BY happened_at DESC, clock DESC LIMIT 1";
     String within = VERDICTS + "happened_at >= ? AND happened_at < ? LIMIT ?";
     String after = VERDICTS + "happened_at >= ? ORDER BY happened_at LIMIT " + VERDICTS_AFTER;
@@ -177,7 +180,6 @@ public final class SavedHistory implements Past {
             "choose a time or a prefix with at most " + VERDICTS_MAX + " verdicts");
       }
       steps.addAll(asked.list(step, after, id, toMillis));
-      steps.sort(Comparator.comparingLong(Step::clock));
       all.put(id, new Timeline(steps, failed, SavedServices.checksOf(asked, id)));
     }
     return all;
@@ -197,7 +199,7 @@ public final class SavedHistory implements Past {
   /** A client's oldest row names the verdict before it, whose own row may have been pruned. */
   private static List<Step> pruned(Statements asked, String id) throws SQLException {
     return asked.list(
-        row -> new Step(0, Long.MIN_VALUE, row.getString(1), 0, 0),
+        row -> new Step(0, Long.MIN_VALUE, row.getString(1), 0, 0, ""),
         "SELECT details ->> 'from' AS verdict FROM (SELECT details FROM history"
             + " WHERE kind = 'client' AND subject = ? ORDER BY happened_at, clock LIMIT 1)"
             + " WHERE json_valid(details) AND verdict <> 'UNKNOWN'",

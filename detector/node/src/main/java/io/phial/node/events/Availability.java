@@ -61,6 +61,14 @@ public record Availability(
       boolean isOutage,
       long unknownBeforeMillis) {}
 
+  /** Both sides of a partition may use the same clock, and all nodes must add up alike. */
+  private static final Comparator<Step> ORDER =
+      Comparator.comparingLong(Step::clock)
+          .thenComparingLong(Step::atMillis)
+          .thenComparingLong(Step::sinceMillis)
+          .thenComparingLong(Step::knownUntilMillis)
+          .thenComparing(Step::verdict);
+
   private enum State {
     UP,
     DOWN,
@@ -113,7 +121,7 @@ public record Availability(
   }
 
   private static List<Change> changes(Timeline timeline, long fromMillis, long toMillis) {
-    NavigableMap<Long, State> states = states(timeline.steps());
+    NavigableMap<Long, State> states = states(timeline.steps().stream().sorted(ORDER).toList());
     NavigableMap<Long, Long> failed = FailedCheckRows.stretches(timeline);
     List<Change> changes = new ArrayList<>();
     State before = null;
@@ -161,11 +169,19 @@ public record Availability(
           };
       var last = states.lastEntry();
       boolean isDatedLater = isSuspect && outcome.sinceMillis() != 0;
+      long sinceMillis = beginningOf(isDatedLater ? outcome : step);
+      if (last != null && contradicts(step, last.getValue())) {
+        // Two nodes knew different things, and neither row says for how long.
+        long toldMillis = Math.max(last.getKey(), steps.get(i - 1).atMillis());
+        if (toldMillis < sinceMillis) {
+          states.put(toldMillis, State.UNKNOWN);
+          last = states.lastEntry();
+        }
+      }
       boolean isRepeat = last != null && last.getValue() == state && state != State.UP;
       if (!isDatedLater && !isRepeat) {
         // No verdict reaches back beyond the one before, even if a wall clock is behind.
         long earliestMillis = last == null ? Long.MIN_VALUE : last.getKey();
-        long sinceMillis = step.sinceMillis() == 0 ? step.atMillis() : step.sinceMillis();
         if (step.knownUntilMillis() != 0) {
           states.put(
               Math.max(earliestMillis, Math.min(step.knownUntilMillis(), sinceMillis)),
@@ -175,6 +191,19 @@ public record Availability(
       }
     }
     return states;
+  }
+
+  private static long beginningOf(Step step) {
+    return step.sinceMillis() == 0 ? step.atMillis() : step.sinceMillis();
+  }
+
+  /** Returns whether a verdict comes from a node that has missed a death, or a return. */
+  private static boolean contradicts(Step step, State before) {
+    return switch (step.before()) {
+      case "ALIVE" -> before == State.DOWN || before == State.LEFT;
+      case "DEAD" -> before == State.UP;
+      default -> false;
+    };
   }
 
   /** Adds up the time of one client or group. */

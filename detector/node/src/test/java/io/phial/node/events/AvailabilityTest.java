@@ -34,19 +34,21 @@ class AvailabilityTest {
     return new UnknownTimes(List.of(rows), 0, 100, keptMillis);
   }
 
-  /** Reads texts such as "10 ALIVE", or "30 DEAD 20 25" with the two times of its onset. */
+  /** Reads texts such as "10 ALIVE", "20 DEAD>ALIVE", or "30 DEAD 20 25" with its onset. */
   private static List<Step> steps(String... texts) {
     List<Step> steps = new ArrayList<>();
     for (String text : texts) {
       String[] parts = text.split(" ", -1);
       boolean isDated = parts.length > 2;
+      String[] verdicts = parts[1].split(">", -1);
       steps.add(
           new Step(
               Long.parseLong(parts[0]),
               steps.size(),
-              parts[1],
+              verdicts[verdicts.length - 1],
               isDated ? Long.parseLong(parts[2]) : 0,
-              isDated ? Long.parseLong(parts[3]) : 0));
+              isDated ? Long.parseLong(parts[3]) : 0,
+              verdicts.length > 1 ? verdicts[0] : ""));
     }
     return steps;
   }
@@ -63,6 +65,14 @@ class AvailabilityTest {
     Map<String, Timeline> timelines = new HashMap<>();
     verdicts.forEach((id, steps) -> timelines.put(id, new Timeline(steps, List.of(), null)));
     return Availability.of(timelines, unknown, 0, 100, new TreeMap<>(minimums), parts);
+  }
+
+  @Test
+  void shouldNotKnowTheTimeOnWhichTwoNodesDisagree() {
+    assertThat(of(NONE, "0 ALIVE", "10 DEAD", "20 DEAD>ALIVE", "60 DEAD>ALIVE"))
+        .isEqualTo(new Shares(50, 10, 0, 40, 1, 50.0 / 60));
+    assertThat(of(NONE, "0 ALIVE", "10 DEAD", "60 ALIVE>SUSPECT", "70 SUSPECT>DEAD 0 50"))
+        .isEqualTo(new Shares(10, 50, 0, 40, 1, 10.0 / 60));
   }
 
   @Test

@@ -43,7 +43,8 @@ class StoredBytesFuzzTest {
           -1,
           0,
           ClientRecord.NO_LOG,
-          null);
+          null,
+          0);
 
   @Property(tries = 10_000)
   void shouldReadRecordsOfClientsOrRefuseThem(@ForAll long seed) {
