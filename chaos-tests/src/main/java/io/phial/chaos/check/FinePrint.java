@@ -2,6 +2,7 @@ package io.phial.chaos.check;
 
 import io.phial.chaos.check.History.Act;
 import io.phial.chaos.check.History.Event;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -90,6 +91,27 @@ final class FinePrint {
         // Nodes that cannot compare their clocks keep the time that they have agreed on.
         .flatMap(it -> history.outages(it.beginMillis(), it.endMillis()).stream())
         .anyMatch(it -> it.overlaps(fromMillis, untilMillis));
+  }
+
+  /**
+   * Returns the times in which a client was DEAD by a partial verdict while a partition lasted. It
+   * may have reached the other side.
+   */
+  static List<Fate.Period> deadBeyondPartition(History history, String id, long endMillis) {
+    List<Event> events = history.events(id);
+    List<Fate.Period> periods = new ArrayList<>();
+    for (Event dead : events.stream().filter(it -> it.is("DEAD") && it.isPartial()).toList()) {
+      long untilMillis =
+          events.stream()
+              .filter(it -> it.atMillis() > dead.atMillis() && !it.is("DEAD") && !it.is("SUSPECT"))
+              .mapToLong(Event::atMillis)
+              .reduce(endMillis, Math::min);
+      history.outages(dead.atMillis(), dead.atMillis()).stream()
+          .filter(it -> it.fault().kind() == NodeFault.Kind.PARTITION)
+          .map(it -> new Fate.Period(it.beginMillis(), Math.min(untilMillis, it.endMillis())))
+          .forEach(periods::add);
+    }
+    return periods;
   }
 
   /** True if the owner may have been away at a start, and the node that kept it went down too. */

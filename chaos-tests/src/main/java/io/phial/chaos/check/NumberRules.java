@@ -226,7 +226,12 @@ final class NumberRules {
         || !phase.isOwnFault()
         || !isDatedRight(site.id())
         || history.isLossy()
-        || wasListedAnew(site, phase)) {
+        || wasListedAnew(site, phase)
+        || FinePrint.deadBeyondPartition(history, site.id(), endMillis).stream()
+            .anyMatch(
+                it ->
+                    it.fromMillis() < phase.untilMillis()
+                        && it.untilMillis() > phase.fromMillis())) {
       return;
     }
     long interval = site.intervalMillis();
@@ -277,7 +282,12 @@ final class NumberRules {
               && isDatedRight(it.subject());
       if (isJudged) {
         Shares shown = ask(it.subject(), new Period(it.sinceMillis(), it.recoveredMillis()));
-        if (Math.abs(shown.down() - Math.max(0, it.downMillis())) > NOISE_MILLIS) {
+        // An alert that closed before it was measured gives only its beginning and its end.
+        long downMillis =
+            it.downMillis() >= 0 || shown.down() == 0
+                ? Math.max(0, it.downMillis())
+                : it.recoveredMillis() - it.sinceMillis();
+        if (Math.abs(shown.down() - downMillis) > NOISE_MILLIS) {
           find(Rule.SAME_NUMBERS, it.subject(), it + ", but the availability is " + shown);
         } else if (goesOn(it.subject(), it.sinceMillis() - EDGE_MILLIS)
             // After a shorter wait, a later DEAD may still date a member's outage back.

@@ -148,6 +148,15 @@ final class Truth {
         open(fromMillis, untilMillis);
       }
     }
+    for (Period beyond : FinePrint.deadBeyondPartition(history, id, endMillis)) {
+      periods(beyond, State.UP).forEach(it -> open(it.fromMillis(), it.untilMillis()));
+    }
+    for (Outage it : history.outages(0, endMillis)) {
+      if (it.isRestartOfAll()
+          && FinePrint.isWronglyDated(history, it.beginMillis(), it.endMillis())) {
+        open(it.beginMillis(), it.endMillis());
+      }
+    }
     return this;
   }
 

@@ -40,7 +40,6 @@ final class SimPast implements Past {
                 .subList(Math.max(0, first - 1), Math.min(rows.size(), after + VERDICTS_AFTER))
                 .stream()
                 .map(row -> steps.computeIfAbsent(row, SimPast::stepOf))
-                .sorted(Comparator.comparingLong(Step::clock))
                 .toList();
         all.put(id, new Timeline(read, rows(CHECKS, id).toList(), disk.checksOf(id)));
       }
@@ -55,7 +54,8 @@ final class SimPast implements Past {
         row.clock(),
         row.text().state(),
         details.getLong("knownUntil", 0L),
-        details.getLong("since", 0L));
+        details.getLong("since", 0L),
+        details.getString("from", ""));
   }
 
   private Stream<Row> rows(String kind, String subject) {
