@@ -456,7 +456,8 @@ public final class History {
     return new LinkedHashSet<>(notices.keySet());
   }
 
-  synchronized List<Notice> notices(Reader reader) {
+  /** Returns what a reader was told. */
+  public synchronized List<Notice> notices(Reader reader) {
     return List.copyOf(notices.getOrDefault(reader, List.of()));
   }
 
@@ -549,7 +550,7 @@ public final class History {
   }
 
   /** Returns a client's events in the order in which they were decided. */
-  synchronized List<Event> events(String id) {
+  public synchronized List<Event> events(String id) {
     return events.getOrDefault(id, List.of()).stream()
         .map(this::dated)
         .sorted(Event.AS_DECIDED)

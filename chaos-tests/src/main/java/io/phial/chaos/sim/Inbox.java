@@ -7,7 +7,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The input and the timers of one process. While it is frozen, they wait. Afterwards each source is
- * read in its own order, and the sources in any order.
+ * read in its own order, and the sources in any order. While its processor is busy, they take
+ * turns.
  */
 final class Inbox {
   /** The time that a task takes to reach another thread. */
@@ -22,14 +23,15 @@ final class Inbox {
       if (hasEnded) {
         return;
       }
-      if (!isFrozen && tasks.isEmpty()) {
+      if (!isFrozen && !isBusy() && tasks.isEmpty()) {
         task.run();
         return;
       }
       if (tasks.isEmpty()) {
-        unread.add(this);
+        (isFrozen ? unread : ready).add(this);
       }
       tasks.add(task);
+      planTurn();
     }
 
     /** Runs a task after the present call has returned. */
@@ -54,6 +56,9 @@ final class Inbox {
 
   private final Scheduler time;
   private final List<Source> unread = new ArrayList<>();
+  private final ArrayDeque<Source> ready = new ArrayDeque<>();
+  private long busyUntilNanos;
+  private boolean isTurnPlanned;
   private boolean isFrozen;
   private boolean hasEnded;
 
@@ -63,6 +68,42 @@ final class Inbox {
 
   Source source() {
     return new Source();
+  }
+
+  /** Returns the time inside the present task, which includes what that has spent. */
+  long now() {
+    return Math.max(time.now(), busyUntilNanos);
+  }
+
+  /** Keeps the processor busy for a time. */
+  void spend(long nanos) {
+    busyUntilNanos = now() + nanos;
+  }
+
+  private boolean isBusy() {
+    return busyUntilNanos > time.now() || isTurnPlanned;
+  }
+
+  private void planTurn() {
+    if (!isTurnPlanned && !ready.isEmpty()) {
+      isTurnPlanned = true;
+      time.later(now() - time.now(), this::takeTurn);
+    }
+  }
+
+  private void takeTurn() {
+    Source next = ready.remove();
+    if (isFrozen) {
+      unread.add(next);
+    } else if (!hasEnded) {
+      Runnable task = next.tasks.remove();
+      if (!next.tasks.isEmpty()) {
+        ready.add(next);
+      }
+      task.run();
+    }
+    isTurnPlanned = false;
+    planTurn();
   }
 
   /** Starts a timer. */

@@ -5,7 +5,6 @@ import static io.phial.chaos.sim.Scheduler.SECOND;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.chaos.check.Notice;
 import io.phial.chaos.check.Numbers;
-import io.phial.chaos.check.Receivers;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.Findings;
@@ -18,12 +17,10 @@ import io.phial.core.alert.Survey.Question;
 import io.phial.core.placement.Slots;
 import io.phial.node.alerts.AlertEvaluator;
 import io.phial.node.alerts.Delivery;
-import io.phial.node.config.ConfigException;
-import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Receiver;
 import io.phial.node.memory.Notices;
 import io.phial.node.outbound.HttpReceiver;
+import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -44,8 +41,6 @@ import java.util.function.Predicate;
 final class SimAlerts implements AlertEvaluator.Port {
   private static final long RECEIVER_TIMEOUT_NANOS = 8 * SECOND;
 
-  private static final NodeConfig CONFIG = config();
-
   private final SimProcess process;
   private final AlertEvaluator evaluator;
   private final Map<String, String> logged = new TreeMap<>();
@@ -54,7 +49,8 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   SimAlerts(SimProcess process) {
     this.process = process;
-    var delivery = new Delivery(CONFIG, this::post, () -> "http://page", new SimpleMeterRegistry());
+    var delivery =
+        new Delivery(process.config(), this::post, () -> "http://page", new SimpleMeterRegistry());
     evaluator =
         new AlertEvaluator(
             process.id,
@@ -67,16 +63,6 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   Future<?> load() {
     return evaluator.load();
-  }
-
-  private static NodeConfig config() {
-    String receivers = String.join(",", Receivers.at("http://receiver"));
-    try {
-      return ConfigLoader.load(null, Map.of("PHIAL_ALERTS_RECEIVERS", receivers), Map.of())
-          .config();
-    } catch (ConfigException e) {
-      throw new IllegalStateException("the simulator's receivers are not valid", e);
-    }
   }
 
   void start() {
@@ -204,20 +190,21 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   private Answer answer(Question question) {
     List<Findings> found = new ArrayList<>();
-    for (SimShard shard : process.shards) {
-      found.add(shard.failures.find(question.interest(), process.clock()));
-      while (shard.failures.isScanning()) {
-        shard.failures.scanMore(process.clock());
+    for (ShardLoop shard : process.shards.all()) {
+      found.add(shard.failures().find(question.interest(), process.clock()));
+      while (shard.failures().isScanning()) {
+        shard.failures().scanMore(process.clock());
       }
     }
     int slots =
-        process.shards.stream()
-            .mapToInt(shard -> shard.owner.loadedSlots())
+        process.shards.all().stream()
+            .mapToInt(shard -> shard.owner().loadedSlots())
             .reduce(Shards::steadySlots)
             .orElse(0);
     List<String> noStore = process.store.isUsable() ? List.of() : List.of("cannot reach the store");
     List<Problem> problems = new ArrayList<>(Problem.Cause.STORE_AWAY.of(noStore));
     problems.addAll(process.memory.problems());
+    problems.addAll(process.routing.problems());
     return new Answer(
         process.id, slots, process.ownEpochMillis(), Findings.sum(found), problems, List.of());
   }
@@ -253,8 +240,8 @@ final class SimAlerts implements AlertEvaluator.Port {
 
   @Override
   public boolean isBlind() {
-    return process.shards.stream()
-        .anyMatch(shard -> !shard.owner.shard().blindness(process.clock()).isEmpty());
+    return process.shards.all().stream()
+        .anyMatch(shard -> !shard.owner().shard().blindness(process.clock()).isEmpty());
   }
 
   @Override

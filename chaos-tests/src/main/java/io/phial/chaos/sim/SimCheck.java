@@ -8,6 +8,7 @@ import io.phial.Verdict;
 import io.phial.chaos.check.Api;
 import io.phial.chaos.check.Backend;
 import io.phial.chaos.check.Checker;
+import io.phial.chaos.check.DatagramLink;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.Machines;
@@ -18,6 +19,7 @@ import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
 import io.phial.chaos.check.Script;
 import io.phial.chaos.check.Site;
+import io.phial.chaos.check.Story;
 import io.phial.chaos.check.Timing;
 import io.phial.chaos.sim.Network.Rule;
 import io.phial.core.placement.Slots;
@@ -25,6 +27,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Schedule;
 import io.phial.membership.gossip.GossipOptions;
 import io.phial.node.config.Expectation;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -36,9 +39,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +64,7 @@ public final class SimCheck implements Backend, Backend.Sites, Machines {
   final SimBroker broker = new SimBroker(this);
 
   private final SimApi api = new SimApi(this);
-  final Set<String> storyIds;
+  final List<String> groupMembers;
   private final Script script;
   private final double lossShare;
   private final Scheduler time;
@@ -72,6 +77,18 @@ public final class SimCheck implements Backend, Backend.Sites, Machines {
 
   /** How many faults block the port of the store. */
   int storeBlocks;
+
+  /** How many datagrams a socket holds. */
+  int datagramsMax = 4_096;
+
+  /** See {@link SimProcess#slowdown}. It applies to the nodes that start. */
+  double slowdown;
+
+  /** For how many real beats a simulated one stands, so that a few clients can fill a node. */
+  double weight = 1;
+
+  /** The sockets of the datagram clients, by port. Each takes a datagram and its node. */
+  private final List<ObjIntConsumer<byte[]>> sockets = new ArrayList<>();
 
   private SimDisk oldDisk = new SimDisk();
   private Set<Integer> cutOffNodes = Set.of();
@@ -87,7 +104,9 @@ public final class SimCheck implements Backend, Backend.Sites, Machines {
    */
   public SimCheck(Script script, double lossShare) {
     this.script = script;
-    storyIds = Set.copyOf(script.clientNames());
+    Set<String> ids = new TreeSet<>(script.clientNames());
+    groupMembers =
+        ids.stream().filter(id -> id.contains("/") && ids.contains(Story.groupOf(id))).toList();
     clockStepsMillis = new long[nodes() + 1];
     this.lossShare = lossShare;
     cluster =
@@ -106,17 +125,7 @@ public final class SimCheck implements Backend, Backend.Sites, Machines {
 
   /** Plays the run and checks it. Call it once. */
   public Result play() {
-    cluster.add(nodes() + 1);
-    cluster.seeds.clear();
-    cluster.nodes.subList(0, nodes()).forEach(node -> cluster.seeds.add(node.info.gossip()));
-    cluster.afterInput = node -> processOf(node).afterGossip();
-    cluster.listeners.add(
-        verdict -> {
-          log(verdict);
-          processOf(verdict.observer()).onMemberEvent(verdict.event());
-        });
-    IntStream.range(0, nodes()).forEach(this::start);
-    awaitWhole("the start", () -> time.later(10 * SECOND - time.now() % MILLI, this::begin));
+    boot(this::begin);
     try {
       while (!isOver) {
         cluster.run(1);
@@ -134,6 +143,21 @@ public final class SimCheck implements Backend, Backend.Sites, Machines {
       return new Result(history, List.of(error), List.of(), List.of());
     }
     return Checker.check(history, new SimNumbers(this));
+  }
+
+  /** Starts the nodes, and runs a task when they have been whole for a while. */
+  void boot(Runnable then) {
+    cluster.add(nodes() + 1);
+    cluster.seeds.clear();
+    cluster.nodes.subList(0, nodes()).forEach(node -> cluster.seeds.add(node.info.gossip()));
+    cluster.afterInput = node -> processOf(node).afterGossip();
+    cluster.listeners.add(
+        verdict -> {
+          log(verdict);
+          processOf(verdict.observer()).onMemberEvent(verdict.event());
+        });
+    IntStream.range(0, nodes()).forEach(this::start);
+    awaitWhole("the start", () -> time.later(10 * SECOND - time.now() % MILLI, then));
   }
 
   private void begin() {
@@ -357,6 +381,8 @@ public final class SimCheck implements Backend, Backend.Sites, Machines {
     clients.add(sender.id());
     if (protocol == Protocol.BROKER) {
       return broker.link(sender.id());
+    } else if (protocol == Protocol.UDP) {
+      return datagramLink(sender, onSentAway);
     }
     Timing timing = sender.timing();
     ClientSpec spec =
@@ -378,9 +404,29 @@ public final class SimCheck implements Backend, Backend.Sites, Machines {
                   spec.graceNanos(),
                   timing.runMillisMax() * MILLI));
     }
-    return protocol == Protocol.UDP
-        ? new SimDatagramLink(this, spec, onSentAway)
-        : new SimStreamLink(this, protocol, spec, onSentAway);
+    return new SimStreamLink(this, protocol, spec, onSentAway);
+  }
+
+  private Link datagramLink(Link.Sender sender, IntConsumer onSentAway) {
+    var link = new DatagramLink(sender, cluster.random.split(), null, onSentAway);
+    link.use(socket(link::onDatagram), () -> {});
+    return link;
+  }
+
+  /** Opens the socket of a client. Both functions take a datagram and the index of a node. */
+  ObjIntConsumer<byte[]> socket(ObjIntConsumer<byte[]> receiver) {
+    InetSocketAddress address = SimPort.address(sockets.size());
+    sockets.add(receiver);
+    return (data, node) -> {
+      SimProcess process = process(Backend.name(node));
+      if (process != null && !process.hasClosedPorts) {
+        time.later(SimConnection.WAY_NANOS, () -> process.datagrams.onArrival(data, address));
+      }
+    };
+  }
+
+  void toClient(int node, byte[] data, InetSocketAddress to) {
+    sockets.get(to.getPort()).accept(data, node);
   }
 
   @Override

@@ -6,15 +6,12 @@ import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /** The process, socket and timer around one real SDK client. */
 final class SimClient {
-  private static final List<Endpoint> NODES =
-      IntStream.range(0, SimIngress.NODES)
-          .mapToObj(node -> new Endpoint("10.0.0." + (node + 1), 7070))
-          .toList();
-
   /**
    * A datagram to a node.
    *
@@ -34,8 +31,26 @@ final class SimClient {
   SimClient(Host host, String id, Phial.Builder options, Scheduler time, Consumer<Datagram> out) {
     this.id = id;
     this.time = time;
-    sdk =
-        options.id(id).nodes(NODES).driven((node, data) -> out.accept(datagram(host, node, data)));
+    sdk = driven(options, SimIngress.NODES, (node, data) -> out.accept(datagram(host, node, data)));
+  }
+
+  /** Creates a client with one socket, which a function opens for a receiver. */
+  SimClient(
+      String id,
+      int nodes,
+      Phial.Builder options,
+      Scheduler time,
+      UnaryOperator<ObjIntConsumer<byte[]>> open) {
+    this.id = id;
+    this.time = time;
+    ObjIntConsumer<byte[]> socket = open.apply((data, node) -> receive(port, node, data));
+    sdk = driven(options, nodes, (node, data) -> socket.accept(data, node));
+  }
+
+  private DrivenClient driven(Phial.Builder options, int nodes, DrivenClient.Network out) {
+    List<Endpoint> all =
+        IntStream.rangeClosed(1, nodes).mapToObj(i -> new Endpoint("10.0.0." + i, 7070)).toList();
+    return options.id(id).nodes(all).driven(out);
   }
 
   private Datagram datagram(Host host, int node, byte[] data) {

@@ -2,10 +2,13 @@ package io.phial.chaos.sim;
 
 import io.phial.chaos.prove.Claims;
 import io.phial.chaos.sim.RandomRun.Result;
+import io.phial.node.config.LogLevel;
+import io.phial.node.logging.Logging;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -59,6 +62,12 @@ public final class SimCommand implements Callable<Integer> {
   private boolean promise;
 
   @Option(
+      names = "--storm",
+      description =
+          "Overload a few nodes with clients, and check that they stay right and recover. Ignores --nodes.")
+  private boolean storm;
+
+  @Option(
       names = "--loss",
       paramLabel = "PERCENT",
       description =
@@ -98,11 +107,19 @@ public final class SimCommand implements Callable<Integer> {
     check(lossPercent >= 0 && lossPercent <= 50, "--loss must be 0 to 50, was " + lossPercent);
     check(promise || lossPercent == 0, "--loss requires --promise");
     check(!promise || !json, "--json does not go with --promise");
+    check(!storm || !(promise || json), "--storm does not go with --promise or --json");
     check(threads >= 1, "--threads must be 1 or more, was " + threads);
     check(!narrate || count == 1, "--narrate requires exactly one seed, got " + count);
     PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
     Consumer<String> log = narrate ? out::println : null;
-    if (promise) {
+    if (storm) {
+      Logging.setLevel(LogLevel.ERROR);
+      play(
+          count,
+          next -> Map.entry(next, new SimStorm(next, log).play()),
+          result -> report(result.getKey(), result.getValue(), out));
+      out.println(count + " seeds: " + brokenSeeds + " broke a rule of overload");
+    } else if (promise) {
       List<MembershipPromise.Result> all = new ArrayList<>();
       play(
           count,
@@ -183,7 +200,7 @@ public final class SimCommand implements Callable<Integer> {
       brokenSeeds++;
       out.println("seed " + played + " broke an invariant:");
       violations.forEach(line -> out.println("  " + line));
-      String mode = promise ? " --promise --loss " + lossPercent : "";
+      String mode = promise ? " --promise --loss " + lossPercent : storm ? " --storm" : "";
       out.println(
           "  replay: phial-chaos sim --seed " + played + " --nodes " + nodes + mode + " --narrate");
       out.flush();

@@ -5,15 +5,15 @@ import static io.phial.chaos.sim.Scheduler.MILLI;
 import io.phial.chaos.check.Link;
 import io.phial.chaos.check.Link.Kind;
 import io.phial.chaos.check.Protocol;
-import io.phial.core.placement.Slots;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
-import io.phial.core.routing.RoutedConnection;
 import io.phial.core.spec.ClientSpec;
+import io.phial.node.routing.ReportSink;
+import io.phial.node.routing.Routing;
 import io.phial.protocol.CheckResults;
 import java.util.Locale;
 import java.util.Set;
@@ -32,13 +32,14 @@ final class SimConnection implements ConnectionListener {
   static final long HTTP_REPEAT_MILLIS = 250;
 
   private final SimProcess process;
-  private final SimRouting routing;
+  private final Routing routing;
   private final Protocol protocol;
   private final ClientSpec spec;
   private final Inbox.Source socket;
   private final Runnable toClientAck;
   private final Runnable toClientEnd;
-  private @Nullable RoutedConnection routed;
+  private ReportSink.@Nullable Connection routed;
+  private boolean isRefused;
   private boolean hasEnded;
   private boolean isQuiet;
   private long packets;
@@ -60,7 +61,8 @@ final class SimConnection implements ConnectionListener {
     input(
         () -> {
           // Only MQTT can refuse in the answer to its greeting.
-          if (open().number() != 0 || protocol != Protocol.MQTT) {
+          open();
+          if (!isRefused || protocol != Protocol.MQTT) {
             acknowledge();
           }
         });
@@ -77,8 +79,8 @@ final class SimConnection implements ConnectionListener {
   }
 
   private void passOn(@Nullable CheckResults results) {
-    if (results != null && routed != null && routed.number() != 0) {
-      routing.send(new Report.Checks(routed.sender(), results));
+    if (results != null && routed != null) {
+      routed.send(from -> new Report.Checks(from, results));
     }
   }
 
@@ -116,55 +118,38 @@ final class SimConnection implements ConnectionListener {
       return;
     }
     boolean isFirst = routed == null;
-    RoutedConnection connection = routed != null ? routed : open();
-    Sender.Connected from = connection.sender();
+    ReportSink.Connection connection = routed != null ? routed : open();
     isQuiet = message.kind() == Kind.QUIET;
     if (message.kind() == Kind.BEAT) {
       if (!isFirst) {
-        beat(connection);
+        connection.beat();
       }
       passOn(message.results());
       acknowledge();
-    } else if (from.number() != 0) {
+    } else if (!isRefused) {
       passOn(message.results());
-      state(from, message);
+      state(connection, message);
     }
   }
 
-  private RoutedConnection open() {
-    long waitedNanos = routing.waitedNanos();
-    RoutedConnection connection = new RoutedConnection(spec, this, process.clock() - waitedNanos);
+  private ReportSink.Connection open() {
+    ReportSink.Connection connection = routing.connection(this);
     routed = connection;
-    routing.router.open(connection, spec, waitedNanos, reply -> {}, process.clock());
+    var unused = connection.declare(spec);
     return connection;
   }
 
-  private void beat(RoutedConnection connection) {
-    int slot = Slots.slotOf(spec.id());
-    if (routing.isLocal(slot)) {
-      connection.onBeat(process.clock());
-      process
-          .shardOf(slot)
-          .run(
-              (owner, now) -> {
-                if (connection.number() != 0) {
-                  owner.onLocalBeat(spec.id(), connection.number(), now);
-                }
-              });
-    } else if (connection.number() != 0) {
-      routing.send(new Report.Beat(connection.sender(), NO_PAYLOAD));
-    }
-  }
-
-  private void state(Sender from, Link.Message message) {
-    Report report =
-        switch (message.kind()) {
-          case QUIET -> new Report.Quiet(from, (int) message.quietMillis());
-          case GOODBYE -> new Report.Goodbye(from, "");
-          default -> new Report.Failure(from, Link.FAILURE_REASON);
-        };
+  private void state(ReportSink.Connection connection, Link.Message message) {
     boolean isLast = message.kind() == Kind.GOODBYE || message.kind() == Kind.FAILURE;
-    routing.request(report, socket, isLast ? this::confirmEnd : this::confirm);
+    connection
+        .request(
+            from ->
+                switch (message.kind()) {
+                  case QUIET -> new Report.Quiet(from, (int) message.quietMillis());
+                  case GOODBYE -> new Report.Goodbye(from, "");
+                  default -> new Report.Failure(from, Link.FAILURE_REASON);
+                })
+        .onSuccess(reply -> socket.post(isLast ? () -> confirmEnd(reply) : () -> confirm(reply)));
     if (isLast && protocol == Protocol.MQTT) {
       reset();
     }
@@ -212,7 +197,7 @@ final class SimConnection implements ConnectionListener {
               new Report.DeclaredBeat(
                   spec, caller(), protocol(), NO_PAYLOAD, (int) message.quietMillis());
         };
-    routing.request(
+    process.request(
         report,
         socket,
         reply -> {
@@ -251,8 +236,8 @@ final class SimConnection implements ConnectionListener {
   }
 
   private void end(Cause cause) {
-    if (!hasEnded && routed != null && routed.number() != 0) {
-      routing.request(new Report.Closed(routed.sender(), cause), socket, reply -> {});
+    if (!hasEnded && routed != null) {
+      var unused = routed.request(from -> new Report.Closed(from, cause));
     }
     reset();
   }
@@ -268,6 +253,7 @@ final class SimConnection implements ConnectionListener {
 
   @Override
   public void refused(Reply.Refused refusal) {
+    isRefused = true;
     socket.post(this::reset);
   }
 

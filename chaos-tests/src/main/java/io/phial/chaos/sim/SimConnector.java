@@ -61,7 +61,7 @@ final class SimConnector {
   }
 
   private void request(Report report) {
-    process.routing.request(
+    process.request(
         report,
         loop,
         reply -> {

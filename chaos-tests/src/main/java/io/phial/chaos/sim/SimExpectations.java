@@ -15,6 +15,7 @@ import io.phial.node.events.EventService;
 import io.phial.node.expect.Changes;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.ExpectedClients;
+import io.phial.node.owner.ShardLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,7 +51,9 @@ final class SimExpectations {
   /** Begins to tell the shards. Call it once the memory has loaded. */
   void start() {
     List<Consumer<EventService.Owners.Task>> shards = new ArrayList<>();
-    process.shards.forEach(shard -> shards.add(shard::offer));
+    for (ShardLoop loop : process.shards.all()) {
+      shards.add(task -> loop.offer((own, now) -> task.run(own.owner(), own.health(), now)));
+    }
     new ExpectedClients(table, shards).start(process.memory.loop());
   }
 
@@ -91,15 +94,14 @@ final class SimExpectations {
         isPartial = true;
         continue;
       }
-      slots += other.shards.stream().mapToInt(each -> each.owner.loadedSlots()).min().orElse(0);
-      for (SimShard each : other.shards) {
-        isPartial |= each.owner.isLoading();
-        Shard shard = each.owner.shard();
-        for (String id : each.groupMembers) {
-          int row = shard.rowOf(id);
-          if (row != Shard.NONE && each.health.isLiveMember(row, id, other.clock())) {
-            live.merge(Story.groupOf(id), 1, Integer::sum);
-          }
+      slots +=
+          other.shards.all().stream().mapToInt(each -> each.owner().loadedSlots()).min().orElse(0);
+      isPartial |= other.shards.all().stream().anyMatch(each -> each.owner().isLoading());
+      for (String id : process.run.groupMembers) {
+        ShardLoop own = other.shards.ofId(id);
+        int row = own.shard().rowOf(id);
+        if (row != Shard.NONE && own.health().isLiveMember(row, id, other.clock())) {
+          live.merge(Story.groupOf(id), 1, Integer::sum);
         }
       }
     }

@@ -7,7 +7,6 @@ import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Row;
 import io.phial.core.memory.Span;
 import io.phial.node.memory.Disk;
-import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Peers;
 import io.phial.node.memory.StatePage;
@@ -20,39 +19,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Connects one real {@link Memory} with its node, as {@code NodeMemory} does. */
-final class SimMemory implements Loop, Disk, Peers, TimingStore {
+final class SimMemory implements Disk, Peers, TimingStore {
   private static final long BYTES_MAX = 64 << 20;
   private static final long SYNC_NANOS_MAX = 10 * MILLI;
 
   final Memory memory;
 
   private final SimProcess process;
-  private final Inbox.Source loop;
+  private final SimLoop loop;
 
   SimMemory(SimProcess process) {
     this.process = process;
-    loop = process.inbox.source();
+    loop = new SimLoop(process);
     var options = new Memory.Options(process.id, true, BYTES_MAX, process.random.nextLong());
-    memory = new Memory(options, this, this, this);
-  }
-
-  @Override
-  public long nowNanos() {
-    return process.clock();
-  }
-
-  @Override
-  public long epochMillis() {
-    return process.ownEpochMillis();
-  }
-
-  @Override
-  public void later(long millis, Runnable task) {
-    if (millis == 0) {
-      loop.post(task);
-    } else {
-      loop.later(millis * MILLI, task);
-    }
+    memory = new Memory(options, loop, this, this);
   }
 
   @Override
@@ -64,8 +44,9 @@ final class SimMemory implements Loop, Disk, Peers, TimingStore {
   @Override
   public Future<Void> write(DiskState changes) {
     return afterDiskAccess()
+        .compose(begun -> afterInserting(process.slowdown == 0 ? 0 : changes.rows().size()))
         .compose(committing -> process.disk.write(changes))
-        .onSuccess(committed -> process.disk.seenAtMillis = epochMillis())
+        .onSuccess(committed -> process.disk.seenAtMillis = loop.epochMillis())
         .compose(committed -> afterDiskAccess());
   }
 
@@ -106,9 +87,21 @@ final class SimMemory implements Loop, Disk, Peers, TimingStore {
     return afterDiskAccess().map(read -> new TreeMap<>(process.disk.timings));
   }
 
+  /** The database has a thread of its own, which takes turns with the others. */
+  private Future<Void> afterInserting(int rows) {
+    if (rows == 0) {
+      return Future.succeededFuture();
+    }
+    int part = (int) Math.min(rows, 1 + SYNC_NANOS_MAX / (Work.ROW.nanos * process.slowdown));
+    process.spend(Work.ROW, part);
+    Promise<Void> turn = Promise.promise();
+    process.inbox.later(0, turn::complete);
+    return turn.future().compose(next -> afterInserting(rows - part));
+  }
+
   private Future<Void> afterDiskAccess() {
     Promise<Void> done = Promise.promise();
-    loop.later(process.random.nextLong(SYNC_NANOS_MAX), done::complete);
+    loop.afterPoll(process.random.nextLong(SYNC_NANOS_MAX), done::complete);
     return done.future();
   }
 

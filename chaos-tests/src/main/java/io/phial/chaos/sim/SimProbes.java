@@ -89,7 +89,7 @@ final class SimProbes implements Prober.Port {
 
   @Override
   public boolean isOwner(String id) {
-    return process.routing.isOwn(Slots.slotOf(id));
+    return process.routing.isOwner(id);
   }
 
   @Override

@@ -3,25 +3,42 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.chaos.sim.Scheduler.SECOND;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.phial.Verdict;
-import io.phial.core.blind.ServiceCounts;
+import io.phial.chaos.check.Receivers;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
 import io.phial.core.shard.Shard;
+import io.phial.core.shard.ShardOptions;
 import io.phial.membership.MemberState;
 import io.phial.membership.gossip.GossipProtocol;
 import io.phial.membership.gossip.PeerEvent;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.NodeInfo;
+import io.phial.node.config.ConfigException;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventService;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.AvailabilityQuery;
 import io.phial.node.expect.Mutes;
+import io.phial.node.ingress.ClientProfiles;
+import io.phial.node.ingress.udp.DatagramHandler;
+import io.phial.node.ingress.udp.SessionIssuer;
+import io.phial.node.ingress.udp.UdpIngress;
+import io.phial.node.ingress.udp.UdpIngressOptions;
+import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
 import io.phial.node.owner.ClientStore;
+import io.phial.node.owner.Shards;
+import io.phial.node.routing.Routing;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.view.SlotOwners;
 import io.phial.node.view.ViewCoordinator;
 import io.vertx.core.Future;
@@ -29,18 +46,32 @@ import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node from its start to its end. It connects the real membership, view coordinator, router and
- * owners as {@code PhialNode} and {@code MembershipEventHandler} do.
+ * One node from its start to its end. It connects the real membership, view coordinator, routing
+ * and shards as {@code PhialNode} and {@code MembershipEventHandler} do.
  */
 final class SimProcess {
-  static final int SHARDS = 2;
+  private static final int SHARDS = 2;
+
+  /** The checker expects every client in the final list, however long the run. */
+  private static final long RETENTION_NANOS = Long.MAX_VALUE / 8;
+
+  /** A fifth of the real ticks, to save time. */
+  private static final long TICK_NANOS = 50 * MILLI;
+
+  /** Small enough that no client is traced from its start. */
+  private static final long HEAP_BYTES = 64 << 20;
+
+  private static final Map<String, NodeConfig> CONFIGS = new ConcurrentHashMap<>();
 
   final SimCheck run;
   final SimCluster cluster;
@@ -49,7 +80,7 @@ final class SimProcess {
   final long birth;
   final SplittableRandom random;
   final Inbox inbox;
-  final Inbox.Source datagrams;
+  final SimPort datagrams;
   final SimStore store;
   final SimDisk disk;
   final SimBus bus;
@@ -57,17 +88,18 @@ final class SimProcess {
   final ClientStore clients;
   final Mutes mutes;
   final SimEvents events;
-  final SimRouting routing;
+  final Routing routing;
   final SimExpectations expectations;
   final SimAlerts alerts;
   final SimProbes probes;
   final AvailabilityQuery availability;
   private final UptimeRecorder uptime;
-  final List<SimShard> shards;
+  final Shards shards;
+  private final UdpIngress udp;
   final Set<SimConnection> connections = new LinkedHashSet<>();
 
-  /** From the start of a graceful stop, datagram clients are sent elsewhere. */
-  boolean isDraining;
+  /** How many times longer its work takes than at full speed; 0 if it takes no time. */
+  double slowdown;
 
   /** Only the HTTP port is still open. */
   boolean hasClosedPorts;
@@ -77,7 +109,6 @@ final class SimProcess {
   private final SimConnector connector;
   private final ViewCoordinator views;
   private final Inbox.Source viewLoop;
-  final ServiceCounts services = ServiceCounts.ofOneThread();
   private boolean isInMinority;
   private boolean isCatchingUp;
   private final List<PeerEvent> memberEvents = new ArrayList<>();
@@ -99,7 +130,7 @@ final class SimProcess {
     random = cluster.random.split();
     clockOffsetNanos = node.clockOffsetNanos;
     inbox = new Inbox(cluster.time);
-    datagrams = inbox.source();
+    slowdown = run.slowdown;
     viewLoop = inbox.source();
     store = new SimStore(this);
     bus = new SimBus(this);
@@ -107,17 +138,41 @@ final class SimProcess {
     SimMemory ports = new SimMemory(this);
     memory = ports.memory;
     events = new SimEvents(this, slots);
-    clients = new ClientStore(memory, SimShard.RETENTION_NANOS, ports, store, this::withTakeover);
+    clients = new ClientStore(memory, RETENTION_NANOS, ports, store, this::withTakeover);
     mutes = new Mutes(memory);
-    routing = new SimRouting(this);
-    shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
+    NodeConfig config = config();
+    MeterRegistry meters = new CompositeMeterRegistry();
+    List<Loop> loops = Stream.<Loop>generate(() -> new SimLoop(this)).limit(SHARDS).toList();
+    var machine = new Shards.Machine(loops, random.split(), HEAP_BYTES);
+    shards = new Shards(config, shardOptions(), machine, new SimOutputs(this), meters);
+    routing =
+        new Routing(
+            id,
+            new SimLoop(this),
+            new SimStreams(this),
+            new AdmissionBacklog(),
+            shards,
+            clients,
+            meters);
+    var profiles = new ClientProfiles(config, meters, random.split()::nextInt);
+    var issuer = new SessionIssuer(() -> SimOutputs.SECRET, true, false, 0, routing, profiles);
+    udp =
+        new UdpIngress(
+            new UdpIngressOptions("", 0, 4_096, 16_384, 20_000, 2_000, 0, 0),
+            issuer,
+            routing,
+            meters);
+    DatagramHandler handler = udp.newHandler(loops.get(0), 1);
+    datagrams = new SimPort(this, handler);
+    handler.bound(datagrams);
+    eachOwner((owner, now) -> owner.impaired(true, now));
+    shards.start();
+    routing.start();
     expectations = new SimExpectations(this);
     views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
     alerts = new SimAlerts(this);
     probes = new SimProbes(this);
-    uptime =
-        new UptimeRecorder(
-            memory, id, () -> shards.stream().flatMap(it -> it.takeBlindTimes().stream()).toList());
+    uptime = new UptimeRecorder(memory, id, shards::takeBlindTimes);
     SimPast past = new SimPast(disk);
     availability =
         new AvailabilityQuery(
@@ -139,6 +194,43 @@ final class SimProcess {
         .onSuccess(joined -> join());
   }
 
+  private static NodeConfig config(String id) {
+    String receivers = String.join(",", Receivers.at("http://receiver"));
+    try {
+      return ConfigLoader.load(
+              null, Map.of("PHIAL_ALERTS_RECEIVERS", receivers), Map.of("node.id", id))
+          .config();
+    } catch (ConfigException e) {
+      throw new IllegalStateException("the simulator's settings are not valid", e);
+    }
+  }
+
+  NodeConfig config() {
+    return CONFIGS.computeIfAbsent(id, SimProcess::config);
+  }
+
+  private static ShardOptions shardOptions() {
+    ShardOptions options = ShardOptions.defaults();
+    return new ShardOptions(
+        50_000,
+        TICK_NANOS,
+        options.stallNanos(),
+        options.suspectPhi(),
+        options.deadPhi(),
+        options.graceIntervals(),
+        options.graceNanosMin(),
+        options.reconnectGraceNanos(),
+        options.learnIntervalNanosMax(),
+        RETENTION_NANOS,
+        options.profiles(),
+        options.silenceNanosMax());
+  }
+
+  /** Charges the processor for some pieces of work. */
+  void spend(Work work, double count) {
+    inbox.spend((long) (work.nanos * count * slowdown));
+  }
+
   private void followMemory() {
     if (memory.mayHaveBeenReplaced()) {
       eachOwner((owner, now) -> owner.shard().blind().onRejoining(now));
@@ -156,8 +248,7 @@ final class SimProcess {
   }
 
   private boolean offerToOwner(String client, EventService.Owners.Task task) {
-    shardOf(Slots.slotOf(client)).offer(task);
-    return true;
+    return shards.ofId(client).offer((shard, now) -> task.run(shard.owner(), shard.health(), now));
   }
 
   private void join() {
@@ -173,7 +264,7 @@ final class SimProcess {
 
   /** Returns the monotonic time. It does not drift, because the checker times jobs exactly. */
   long clock() {
-    return clockOffsetNanos + cluster.time.now();
+    return clockOffsetNanos + inbox.now();
   }
 
   /** Returns the time of day that this node goes by. */
@@ -203,12 +294,13 @@ final class SimProcess {
     return !run.cutOffNodes().contains(node.index);
   }
 
-  SimShard shardOf(int slot) {
-    return shards.get(slot % SHARDS);
+  void eachOwner(ObjLongConsumer<Owner> task) {
+    shards.command((shard, now) -> task.accept(shard.owner(), now));
   }
 
-  void eachOwner(ObjLongConsumer<Owner> task) {
-    shards.forEach(shard -> shard.run(task));
+  /** Sends a report, and handles the reply in turn with the other input of a socket. */
+  void request(Report report, Inbox.Source socket, Consumer<Reply> handler) {
+    routing.request(report).onSuccess(reply -> socket.post(() -> handler.accept(reply)));
   }
 
   private void onView(@Nullable View previous, View next) {
@@ -244,7 +336,7 @@ final class SimProcess {
     memberEvents.clear();
     pauseOrResume();
     trackPartitions();
-    routing.router.onMembers(gossip.members(), clock());
+    routing.onMembers(gossip.members());
   }
 
   private void handle(PeerEvent event) {
@@ -309,8 +401,8 @@ final class SimProcess {
         && store.isUsable()
         && store.members() == nodes.size()
         && memory.nodes().isCaughtUp()
-        && !routing.router.isRefusing(clock())
-        && routing.takeover.isIdle();
+        && !routing.isRefusing()
+        && routing.isLoaded();
   }
 
   /** Asks a client's owner, as the API does. Returns null if it does not list the client. */
@@ -321,7 +413,7 @@ final class SimProcess {
     if (owner == null) {
       return null;
     }
-    Shard shard = owner.shardOf(slot).owner.shard();
+    Shard shard = owner.shards.ofSlot(slot).shard();
     int row = shard.rowOf(client);
     return row == Shard.NONE ? null : shard.verdict(row);
   }
@@ -378,7 +470,7 @@ final class SimProcess {
     memory.beginToStop();
     uptime.stop();
     Future<?> alertsSaved = alerts.stop();
-    isDraining = true;
+    udp.drain();
 
     Promise<Void> drained = Promise.promise();
     viewLoop.later(300 * MILLI, () -> views.drain(drained));
@@ -390,12 +482,12 @@ final class SimProcess {
             done -> {
               probes.prober.stop();
 
-              routing.takeover.releaseAll();
+              routing.releaseAll();
               hasClosedPorts = true;
               List.copyOf(connections).forEach(SimConnection::release);
               return views.stop();
             })
-        .compose(done -> whenAnswered(cluster.time.now() + 2 * SECOND))
+        .compose(done -> routing.stop())
         .compose(done -> timer(MILLI).compose(released -> clients.whenTimingsShared()))
         .compose(done -> memory.leave())
         .compose(
@@ -407,12 +499,6 @@ final class SimProcess {
         .compose(done -> Future.any(clients.whenSaved(), timer(3 * SECOND)))
         .onSuccess(done -> end())
         .mapEmpty();
-  }
-
-  private Future<Void> whenAnswered(long endNanos) {
-    return routing.router.requestsWaiting() == 0 || cluster.time.now() >= endNanos
-        ? Future.succeededFuture()
-        : timer(20 * MILLI).compose(done -> whenAnswered(endNanos));
   }
 
   private Future<Void> timer(long nanos) {

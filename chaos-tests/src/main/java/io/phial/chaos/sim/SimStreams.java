@@ -3,6 +3,7 @@ package io.phial.chaos.sim;
 import static io.phial.chaos.sim.Scheduler.MILLI;
 
 import io.phial.membership.wire.StreamPacket;
+import io.phial.node.routing.Routing;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,9 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** One node's TCP connections to the others, as {@code StreamConnections} keeps them. */
-final class SimStreams {
+final class SimStreams implements Routing.Network {
   private static final long CONNECT_NANOS = 900 * MILLI;
   private static final long DIAL_GAP_NANOS = 200 * MILLI;
+
+  /** About the size of a beat in a stream. */
+  private static final int BEAT_BYTES = 32;
 
   private final SimProcess process;
   private final SimCluster cluster;
@@ -24,11 +28,13 @@ final class SimStreams {
     this.cluster = process.cluster;
   }
 
-  void transmit(String node, StreamPacket packet) {
+  @Override
+  public void transmit(String node, StreamPacket packet) {
     outbound.computeIfAbsent(node, Outbound::new).write(cluster.encode(packet));
   }
 
-  void reconnect(String node) {
+  @Override
+  public void reconnect(String node) {
     outbound.computeIfAbsent(node, Outbound::new).dial();
   }
 
@@ -109,7 +115,15 @@ final class SimStreams {
         long nanos = Math.max(0, segments.element().dueNanos - cluster.time.now());
         cluster.time.later(nanos, () -> deliver(0));
       }
-      socket.arrive(() -> target.routing.onPacket((StreamPacket) cluster.decode(packet)));
+      socket.arrive(
+          () -> {
+            var read = (StreamPacket) cluster.decode(packet);
+            StreamPacket.Batch batch = read.batch();
+            target.spend(
+                Work.FORWARDED,
+                batch == null ? 0 : target.run.weight * batch.messages().remaining() / BEAT_BYTES);
+            target.routing.onPacket(read);
+          });
     }
   }
 }

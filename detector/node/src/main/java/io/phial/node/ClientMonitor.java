@@ -15,6 +15,7 @@ import io.phial.node.alerts.ClusterSurvey;
 import io.phial.node.alerts.Delivery;
 import io.phial.node.api.ExpectationsApi;
 import io.phial.node.auth.Rights;
+import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
@@ -37,6 +38,8 @@ import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
 import io.phial.node.logging.Logging;
+import io.phial.node.memory.ContextLoop;
+import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
 import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.ClientStore;
@@ -46,6 +49,8 @@ import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
 import io.phial.node.query.ExpectationCounts;
 import io.phial.node.routing.Routing;
+import io.phial.node.routing.StreamConnections;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.Reloader;
 import io.phial.node.store.ClusterBackend;
@@ -56,6 +61,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -81,6 +87,8 @@ final class ClientMonitor {
   private final Supplier<List<String>> keyProblems;
   private final ClientSecrets secrets;
   private final Shards shards;
+  private final List<Context> loops;
+  private final StreamConnections streams;
   private final Routing routing;
 
   private final Database database;
@@ -143,9 +151,31 @@ final class ClientMonitor {
             task -> routing().withTakeover(task));
     delivery = new Delivery(vertx, config, ownPage, meters);
     secrets = new ClientSecrets(config.clients());
-    shards = new Shards(config, new ShardOutputs(), meters);
+    loops =
+        Stream.generate(() -> DedicatedEventLoop.of(vertx))
+            .limit(config.node().eventLoops())
+            .toList();
+    var machine =
+        new Shards.Machine(
+            loops.stream().<Loop>map(ContextLoop::new).toList(),
+            new SecureRandom(),
+            Runtime.getRuntime().maxMemory());
+    shards =
+        new Shards(config, CoreOptionsMapper.shard(config), machine, new ShardOutputs(), meters);
     uptime = new UptimeRecorder(memory, config.node().id(), shards::takeBlindTimes);
-    routing = new Routing(vertx, config, shards, cluster, store, meters);
+    Context routingLoop = DedicatedEventLoop.of(vertx);
+    streams =
+        new StreamConnections(
+            routingLoop, config, cluster.keys(), packet -> routing().onPacket(packet), meters);
+    routing =
+        new Routing(
+            config.node().id(),
+            new ContextLoop(routingLoop),
+            streams,
+            AdmissionBacklog.of(vertx),
+            shards,
+            store,
+            meters);
 
     queries =
         new ClusterQueries(
@@ -332,9 +362,14 @@ final class ClientMonitor {
     return new ClusterStatusFeed(events.journal(), queries);
   }
 
-  /** The event loops of the shards, once started. */
+  /** The event loops of the shards. */
   List<Context> loops() {
-    return shards.all().stream().map(ShardLoop::loop).toList();
+    return loops;
+  }
+
+  /** The connections that carry reports to and from the other nodes. */
+  StreamConnections streams() {
+    return streams;
   }
 
   /** What this node saved in its previous run, once started. */
@@ -366,8 +401,8 @@ final class ClientMonitor {
               memory.loop().every(1_000, this::followMemory);
             })
         .compose(loaded -> alerts.load())
-        .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
-        .compose(deployed -> startRecording());
+        .onSuccess(loaded -> shards.start())
+        .compose(started -> startRecording());
   }
 
   /** Starts to probe, and to retire what is no longer expected. Call once this node has joined. */

@@ -71,7 +71,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
 
   @Override
   public void onStream(Channel channel, byte[] unread) {
-    clients.routing().onStream(channel, unread);
+    clients.streams().accept(channel, unread);
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.phial.node.disk.SavedHistory;
 import io.phial.node.disk.SavedMemory;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.memory.ContextLoop;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Peers;
 import io.phial.node.memory.StatePage;

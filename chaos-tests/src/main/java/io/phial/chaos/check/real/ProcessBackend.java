@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.chaos.check.Api;
 import io.phial.chaos.check.Backend;
+import io.phial.chaos.check.DatagramLink;
 import io.phial.chaos.check.Devices;
 import io.phial.chaos.check.History;
 import io.phial.chaos.check.History.Event;
@@ -23,6 +24,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.datagram.DatagramSocket;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
@@ -42,6 +44,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -232,16 +235,29 @@ final class ProcessBackend implements Backend, AutoCloseable {
             .map(node -> SocketAddress.inetSocketAddress(node.port() + offset, node.address()))
             .toList();
     if (protocol == Protocol.UDP) {
-      return new DatagramLink(
-          sender,
-          vertx.createDatagramSocket(),
-          ports,
-          token.isEmpty() ? null : this::requestSession,
-          onSentAway);
+      var link =
+          new DatagramLink(
+              sender,
+              new SplittableRandom(),
+              token.isEmpty() ? null : this::requestSession,
+              onSentAway);
+      DatagramSocket socket = vertx.createDatagramSocket();
+      socket.handler(
+          packet -> link.onDatagram(packet.data().getBytes(), indexOf(packet.sender(), ports)));
+      link.use(
+          (data, node) ->
+              socket.send(Buffer.buffer(data), ports.get(node).port(), ports.get(node).host()),
+          socket::close);
+      return link;
     }
     Dialect dialect = Dialect.valueOf(protocol.name());
     return new StreamLink(
         dialect, sender, token, n -> connections.connect(ports.get(n)), onSentAway);
+  }
+
+  private static int indexOf(SocketAddress sender, List<SocketAddress> ports) {
+    return Math.max(
+        0, ports.indexOf(SocketAddress.inetSocketAddress(sender.port(), sender.hostAddress())));
   }
 
   private Future<String> requestSession(int node, Hello hello) {

@@ -62,8 +62,8 @@ public interface DatagramPort {
   /** The port in use. */
   int port();
 
-  /** Returns the open socket's file descriptor, or -1 if unknown. Thread-safe. */
-  int descriptor();
+  /** Returns how many datagrams the open socket had no room for, or 0 if unknown. Thread-safe. */
+  long drops();
 
   /** Returns the sender of the current datagram. */
   InetSocketAddress sender();

@@ -4,33 +4,29 @@ import io.netty.channel.unix.Socket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.Collection;
 
 /**
  * Counts datagrams that the kernel silently dropped because a socket's buffer was full. Linux 4.12
  * and later exposes the count through {@code SO_MEMINFO}.
  */
-public final class KernelDrops {
+final class KernelDrops {
   private static final int SOL_SOCKET = 1;
   private static final int SO_MEMINFO = 55;
 
   /** The offset of {@code SK_MEMINFO_DROPS}, the last of nine 32-bit values. */
   private static final int DROPS_AT = 8 * Integer.BYTES;
 
+  private static final ThreadLocal<ByteBuffer> TOLD =
+      ThreadLocal.withInitial(
+          () -> ByteBuffer.allocateDirect(DROPS_AT + Integer.BYTES).order(ByteOrder.nativeOrder()));
+
   private KernelDrops() {}
 
-  /** Returns the total drops since the sockets were opened. Thread-safe. */
-  public static long of(Collection<? extends DatagramPort> sockets) {
-    return sockets.stream().mapToLong(socket -> of(socket.descriptor())).sum();
-  }
-
-  private static long of(int descriptor) {
-    ByteBuffer told =
-        ByteBuffer.allocateDirect(DROPS_AT + Integer.BYTES).order(ByteOrder.nativeOrder());
+  /** Returns the drops since a socket was opened. Thread-safe. */
+  static long of(int descriptor) {
+    ByteBuffer told = TOLD.get().putInt(DROPS_AT, 0);
     try {
-      if (descriptor >= 0) {
-        new Socket(descriptor).getRawOpt(SOL_SOCKET, SO_MEMINFO, told);
-      }
+      new Socket(descriptor).getRawOpt(SOL_SOCKET, SO_MEMINFO, told);
     } catch (IOException e) {
       // The socket was just closed or the system lacks this option. Report 0.
     }

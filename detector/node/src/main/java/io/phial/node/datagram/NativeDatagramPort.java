@@ -233,8 +233,8 @@ final class NativeDatagramPort implements DatagramPort {
   }
 
   @Override
-  public int descriptor() {
-    return socket.isOpen() ? socket.intValue() : -1;
+  public long drops() {
+    return socket.isOpen() ? KernelDrops.of(socket.intValue()) : 0;
   }
 
   @Override

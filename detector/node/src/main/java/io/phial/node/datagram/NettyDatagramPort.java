@@ -83,8 +83,10 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
   }
 
   @Override
-  public int descriptor() {
-    return channel instanceof UnixChannel open && open.fd().isOpen() ? open.fd().intValue() : -1;
+  public long drops() {
+    return channel instanceof UnixChannel open && open.fd().isOpen()
+        ? KernelDrops.of(open.fd().intValue())
+        : 0;
   }
 
   @Override

@@ -39,7 +39,8 @@ public final class ClientProfiles {
     this(config, meters, spreadBy(new PhaseSpreader()));
   }
 
-  ClientProfiles(NodeConfig config, MeterRegistry meters, IntUnaryOperator firstBeats) {
+  /** As above, with a rule for {@link #firstBeatMillis}. */
+  public ClientProfiles(NodeConfig config, MeterRegistry meters, IntUnaryOperator firstBeats) {
     this.firstBeats = firstBeats;
     this.profiles = CoreOptionsMapper.shard(config).allProfiles();
     this.unknownProfiles = meters.counter("phial.profiles.unknown");

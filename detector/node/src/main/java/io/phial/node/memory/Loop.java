@@ -5,7 +5,7 @@ import io.vertx.core.Promise;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** The thread and the clocks of a {@link Memory}. Thread-safe. */
+/** One thread of a node, and its clocks. The simulator has its own. Thread-safe. */
 public interface Loop {
   /** Reads the monotonic clock. */
   long nowNanos();
@@ -15,6 +15,16 @@ public interface Loop {
 
   /** Runs a task on the thread, after a delay of 0 or more. */
   void later(long millis, Runnable task);
+
+  /** As {@link #later}, but the thread first reads its sockets, however short the delay is. */
+  default void afterPoll(long nanos, Runnable task) {
+    later(Math.max(0, nanos) / 1_000_000, task);
+  }
+
+  /** Returns the processor time that the thread has used, or 0 if unknown. Call it there. */
+  default long usedNanos() {
+    return 0;
+  }
 
   /** Runs a task on the thread again and again, with this pause before each run. */
   default void every(long millis, Runnable task) {

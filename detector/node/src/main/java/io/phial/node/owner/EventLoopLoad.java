@@ -1,8 +1,7 @@
 package io.phial.node.owner;
 
 import io.phial.core.limits.OverloadTracker;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
+import io.phial.node.memory.Loop;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -11,20 +10,20 @@ import java.util.concurrent.TimeUnit;
  * to that loop.
  */
 final class EventLoopLoad {
-  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
-
   // Timers have millisecond resolution and never fire early.
   private static final long USUAL_NANOS = 2_000_000;
 
   private final OverloadTracker steps;
-  private long atNanos = System.nanoTime();
+  private final Loop loop;
+  private long atNanos;
   private long usedNanos;
   private long lateNanos;
   private boolean began;
   private double busy;
 
   /** Starts measuring. A busy fraction above {@code busyMax} counts as overload. */
-  EventLoopLoad(double busyMax) {
+  EventLoopLoad(Loop loop, double busyMax) {
+    this.loop = loop;
     this.steps = new OverloadTracker(busyMax);
   }
 
@@ -40,7 +39,7 @@ final class EventLoopLoad {
    * @return the new overload level
    */
   int onSecond(long nowNanos, long reachNanos) {
-    long used = THREADS.isCurrentThreadCpuTimeSupported() ? THREADS.getCurrentThreadCpuTime() : 0;
+    long used = loop.usedNanos();
     double passed = Math.max(1, nowNanos - atNanos);
     busy = began ? Math.max(used - usedNanos, lateNanos) / passed : 0;
     began = true;

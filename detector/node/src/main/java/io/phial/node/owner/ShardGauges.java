@@ -7,6 +7,7 @@ import io.phial.core.owner.Owner;
 import io.phial.core.shard.BeatStatistics;
 import io.phial.core.shard.Shard;
 import io.phial.node.events.UptimeRecorder.Blind;
+import io.phial.node.memory.Loop;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -43,10 +44,13 @@ final class ShardGauges {
 
   private final Map<Verdict, AtomicInteger> countsSeen = new EnumMap<>(Verdict.class);
   private final Map<ToLongFunction<Owner>, AtomicLong> copies = new HashMap<>();
-  private long secondNanos = System.nanoTime();
+  private final Loop loop;
+  private long secondNanos;
   private @Nullable EventLoopLoad load;
 
-  ShardGauges() {
+  ShardGauges(Loop loop) {
+    this.loop = loop;
+    secondNanos = loop.nowNanos();
     for (Verdict verdict : VERDICTS) {
       countsSeen.put(verdict, new AtomicInteger());
     }
@@ -63,7 +67,7 @@ final class ShardGauges {
 
   /** Makes the shard lengthen client intervals under overload. Call before the start. */
   void watchLoad(double busyMax) {
-    load = new EventLoopLoad(busyMax);
+    load = new EventLoopLoad(loop, busyMax);
   }
 
   void late(long lateNanos) {

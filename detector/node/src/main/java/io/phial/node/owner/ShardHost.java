@@ -22,13 +22,11 @@ import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.DerivedLimits;
-import io.phial.node.config.NodeConfig;
 import io.phial.node.events.FailedCheckRows;
 import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.protocol.SessionMasterSecret;
-import java.security.SecureRandom;
 import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.List;
@@ -49,6 +47,7 @@ final class ShardHost implements Owner.Actions {
 
   private final String selfId;
   private final int shards;
+  private final RandomGenerator random;
   private final ShardLoop loop;
   private final IdQuotas.ShardQuotas quotas;
   private final Function<String, Reply.@Nullable Refused> admission;
@@ -58,26 +57,28 @@ final class ShardHost implements Owner.Actions {
   private final Counter evictedJobs;
   private final Counter deferred;
   private final Counter crashesDropped;
-  private volatile long evictionShownUntilNanos = System.nanoTime();
+  private volatile long evictionShownUntilNanos;
 
   ShardHost(
-      NodeConfig config,
+      String selfId,
+      Shards.Machine machine,
       ShardLoop loop,
       IdQuotas.ShardQuotas quotas,
       Function<String, Reply.@Nullable Refused> admission,
       Shards.Outputs outputs,
       MeterRegistry meters) {
-    this.selfId = config.node().id();
+    this.selfId = selfId;
+    this.random = new SplittableRandom(machine.random().nextLong());
     this.loop = loop;
     this.quotas = quotas;
     this.admission = admission;
     this.outputs = outputs;
-    shards = config.node().eventLoops();
+    shards = machine.loops().size();
+    evictionShownUntilNanos = loop.nowNanos();
     int payloadBytes = DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES;
     payloads = new LatestPayloads(payloadBytes / shards, meters);
     lastVerdicts =
-        new LastVerdicts(
-            Runtime.getRuntime().maxMemory() / LastVerdicts.HEAP_DIVISOR / shards, meters);
+        new LastVerdicts(machine.heapBytes() / LastVerdicts.HEAP_DIVISOR / shards, meters);
     duplicates = new DuplicateIds(meters);
     crashesDropped = meters.counter("phial_table_full", "table", "crashes");
     deferred = meters.counter("phial.registrations.deferred");
@@ -88,8 +89,7 @@ final class ShardHost implements Owner.Actions {
   }
 
   Owner newOwner(ShardOptions options) {
-    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
-    return new Owner(selfId, options, quotas, random, this, System.nanoTime());
+    return new Owner(selfId, options, quotas, random, this, loop.nowNanos());
   }
 
   FailureScan newScan(Shard shard, ClientHealth health) {
@@ -262,9 +262,9 @@ final class ShardHost implements Owner.Actions {
   public long epochMillisAt(long nowNanos) {
     // A pause between the two clocks would move a job's deadline.
     while (true) {
-      long beforeNanos = System.nanoTime();
+      long beforeNanos = loop.nowNanos();
       long millis = outputs.epochMillis();
-      if (System.nanoTime() - beforeNanos < MILLI) {
+      if (loop.nowNanos() - beforeNanos < MILLI) {
         return millis - Math.max(0, beforeNanos - nowNanos) / MILLI;
       }
     }
@@ -344,25 +344,25 @@ final class ShardHost implements Owner.Actions {
   @Override
   public void onNoRoom(String id) {
     outputs.store().readAgainLater(id);
-    long nowNanos = System.nanoTime();
+    long nowNanos = loop.nowNanos();
     evictionShownUntilNanos = nowNanos + TimeUnit.DAYS.toNanos(1);
     log.warn("", "does not list " + id + ", because clients.max is reached", nowNanos);
   }
 
   /** Whether a DEAD job or a saved service found no room within the last day. Thread-safe. */
   boolean hasLackedRoom() {
-    return evictionShownUntilNanos - System.nanoTime() > 0;
+    return evictionShownUntilNanos - loop.nowNanos() > 0;
   }
 
   @Override
   public void onRestored(ClientRecord record) {
     String id = record.spec().id();
     lastVerdicts.put(id, record.last());
-    loop.health().onRestored(record, outputs.epochMillis(), System.nanoTime());
+    loop.health().onRestored(record, outputs.epochMillis(), loop.nowNanos());
     charge(record.spec());
     if (record.spec().isJob() && (record.log().length > 0 || payloads.of(id) != null)) {
       long ageMillis = Math.max(0, outputs.epochMillis() - record.lastSeenEpochMillis());
-      payloads.put(id, "", record.log(), System.nanoTime() - ageMillis * MILLI);
+      payloads.put(id, "", record.log(), loop.nowNanos() - ageMillis * MILLI);
       payloads.endRun(id);
     }
   }

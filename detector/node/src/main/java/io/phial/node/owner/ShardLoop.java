@@ -9,14 +9,11 @@ import io.phial.core.health.ClientHealth;
 import io.phial.core.owner.Owner;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
-import io.phial.node.sockets.EventLoopYield;
-import io.vertx.core.Context;
+import io.phial.node.memory.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.VerticleBase;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
@@ -33,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * which is drained in batches. A full queue rejects and counts tasks, so a slow shard cannot grow
  * the heap.
  */
-public final class ShardLoop extends VerticleBase {
+public final class ShardLoop {
   private static final Logger LOG = LoggerFactory.getLogger(ShardLoop.class);
   private static final int DRAIN_MAX = 2048;
 
@@ -65,20 +62,21 @@ public final class ShardLoop extends VerticleBase {
   private final ClientHealth health;
   private final FailureScan failures;
   private final LongSupplier horizon;
-  private final ShardGauges gauges = new ShardGauges();
+  private final Loop loop;
+  private final ShardGauges gauges;
   private final MpscArrayQueue<Task> inbox;
   private final Queue<Task> commands = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final AtomicReference<@Nullable EventExecutor> batching = new AtomicReference<>();
   private final Counter overflow;
   private volatile boolean started;
-  private long sweptNanos = System.nanoTime();
-  private long nothingWaitedNanos = System.nanoTime();
-  private long horizonNanos = System.nanoTime();
+  private long sweptNanos;
+  private long nothingWaitedNanos;
+  private long horizonNanos;
   private boolean behind;
 
-  /** The timer of the next tick. */
-  private long ticking;
+  /** The number of the timer that counts. */
+  private long ticks;
 
   /** The shard is empty and ticks only often enough to detect stalls. */
   private boolean resting;
@@ -89,11 +87,17 @@ public final class ShardLoop extends VerticleBase {
    * @param horizon returns the time up to which all reports have been queued
    */
   ShardLoop(
+      Loop loop,
       ShardOptions options,
       int queueMax,
       Function<ShardLoop, ShardHost> hosts,
       LongSupplier horizon,
       MeterRegistry meters) {
+    this.loop = loop;
+    this.gauges = new ShardGauges(loop);
+    sweptNanos = loop.nowNanos();
+    nothingWaitedNanos = sweptNanos;
+    horizonNanos = sweptNanos;
     this.options = options;
     this.horizon = horizon;
     this.inbox = new MpscArrayQueue<>(queueMax);
@@ -105,12 +109,14 @@ public final class ShardLoop extends VerticleBase {
     this.failures = host.newScan(shard, health);
   }
 
-  @Override
-  public Future<?> start() {
+  void start() {
     started = true;
-    armTick();
+    loop.later(0, this::armTick);
     schedule();
-    return Future.succeededFuture();
+  }
+
+  long nowNanos() {
+    return loop.nowNanos();
   }
 
   /** Returns the owner. Shard thread only. */
@@ -189,15 +195,12 @@ public final class ShardLoop extends VerticleBase {
 
   /** Runs a task immediately. Shard thread only. */
   public void now(Task task) {
-    run(task, System.nanoTime());
+    run(task, loop.nowNanos());
   }
 
-  /** The event loop of a started shard. */
-  public Context loop() {
-    if (!started) {
-      throw new IllegalStateException("shard must be started");
-    }
-    return context;
+  /** Returns the shard's thread. */
+  public Loop loop() {
+    return loop;
   }
 
   /**
@@ -211,7 +214,7 @@ public final class ShardLoop extends VerticleBase {
 
   /** Runs a task on the shard's thread after a delay of at least 1 ms. */
   public void later(long millis, Task task) {
-    loop().runOnContext(v -> vertx.setTimer(millis, id -> now(task)));
+    loop.later(millis, () -> now(task));
   }
 
   /** Queues a query. Fails if the queue is full. */
@@ -234,7 +237,7 @@ public final class ShardLoop extends VerticleBase {
 
   private void schedule() {
     if (started && scheduled.compareAndSet(false, true)) {
-      context.runOnContext(v -> drain(System::nanoTime, TURN_NANOS_MAX));
+      loop.later(0, () -> drain(loop::nowNanos, TURN_NANOS_MAX));
     }
   }
 
@@ -250,7 +253,7 @@ public final class ShardLoop extends VerticleBase {
       // If the flag were cleared earlier, a newly offered task would run before the socket poll.
       scheduled.set(false);
       if (hasTasks() && started && scheduled.compareAndSet(false, true)) {
-        EventLoopYield.run(context, () -> drain(System::nanoTime, TURN_NANOS_MAX));
+        loop.afterPoll(0, () -> drain(loop::nowNanos, TURN_NANOS_MAX));
       }
     }
   }
@@ -290,14 +293,6 @@ public final class ShardLoop extends VerticleBase {
       LOG.error("shard task failed; the shard keeps running", e);
     }
     if (resting && shard.size() > 0) {
-      wake();
-    }
-  }
-
-  private void wake() {
-    resting = false;
-    // A timer that has already fired will schedule the next tick itself.
-    if (vertx.cancelTimer(ticking)) {
       armTick();
     }
   }
@@ -307,21 +302,24 @@ public final class ShardLoop extends VerticleBase {
   private void armTick() {
     resting = shard.size() == 0 && !shard.isSettling();
     long pauseNanos = resting ? restNanos() : options.tickNanos();
-    long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(pauseNanos));
-    long wantedNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-    ticking =
-        vertx.setTimer(
-            millis,
-            id -> {
-              long lateNanos = System.nanoTime() - wantedNanos;
-              gauges.late(lateNanos);
-              if (lateNanos > PAUSE_NANOS) {
-                // Yield first: a later timer may read the beats that arrived during the pause.
-                context.runOnContext(v -> tickAndArm());
-              } else {
-                tickAndArm();
-              }
-            });
+    long wantedNanos = loop.nowNanos() + pauseNanos;
+    long number = ++ticks;
+    loop.afterPoll(
+        pauseNanos,
+        () -> {
+          if (number != ticks) {
+            return;
+          }
+          long lateNanos = loop.nowNanos() - wantedNanos;
+          gauges.late(lateNanos);
+          resting = false;
+          if (lateNanos > PAUSE_NANOS) {
+            // Yield first: a later timer may read the beats that arrived during the pause.
+            loop.later(0, this::tickAndArm);
+          } else {
+            tickAndArm();
+          }
+        });
   }
 
   /** Idle tick period: short enough to neither look like a stall nor miss one. */
@@ -339,7 +337,7 @@ public final class ShardLoop extends VerticleBase {
       if (batching.get() != null) {
         schedule();
       }
-      tick(System::nanoTime);
+      tick(loop::nowNanos);
     } finally {
       armTick();
     }

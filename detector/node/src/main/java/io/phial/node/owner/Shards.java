@@ -20,20 +20,20 @@ import io.phial.core.shard.BeatStatistics;
 import io.phial.core.shard.ClientTraces;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.Profiles;
-import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.events.UptimeRecorder.Blind;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.memory.Loop;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.SessionMasterSecret;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The shards of this node. A client's slot determines its shard, so no lookup is needed. */
@@ -46,6 +46,8 @@ public final class Shards {
 
   private final List<ShardLoop> shards = new ArrayList<>();
   private final Profiles profiles;
+  private final Loop clock;
+  private final long heapBytes;
 
   // Each new client loads the slot's owner and the store. Connections have their own limit, since
   // they cannot beat while they wait.
@@ -76,22 +78,32 @@ public final class Shards {
     }
 
     /** Reads the time of day in Unix milliseconds. */
-    default long epochMillis() {
-      return System.currentTimeMillis();
-    }
+    long epochMillis();
 
     /** Returns the secret of datagram clients. */
     SessionMasterSecret secret();
   }
 
+  /**
+   * What the shards run on. The simulator replaces it.
+   *
+   * @param loops one for each shard
+   */
+  public record Machine(List<Loop> loops, RandomGenerator random, long heapBytes) {}
+
   /** Creates the shards without starting them. The limits of the settings are for all together. */
-  public Shards(NodeConfig config, Outputs outputs, MeterRegistry meters) {
-    ShardOptions options = CoreOptionsMapper.shard(config);
-    int count = config.node().eventLoops();
-    long heapBytes = Runtime.getRuntime().maxMemory();
+  public Shards(
+      NodeConfig config,
+      ShardOptions options,
+      Machine machine,
+      Outputs outputs,
+      MeterRegistry meters) {
+    int count = machine.loops.size();
+    heapBytes = machine.heapBytes;
     this.profiles = options.allProfiles();
     NodeConfig.Clients limits = config.clients();
-    long now = System.nanoTime();
+    clock = machine.loops.get(0);
+    long now = clock.nowNanos();
     this.deferred = meters.counter("phial.registrations.deferred");
     this.registrations =
         new TenantRateLimit(
@@ -99,16 +111,23 @@ public final class Shards {
     this.connections =
         new TenantRateLimit(limits.connectsPerSecondMax(), Nanos.SECOND, limits.tenantsMax(), now);
     NodeServiceCounts services = new NodeServiceCounts();
-    IdQuotas quotas = new IdQuotas(options.clientsMax(), new SecureRandom().nextLong(), meters);
+    IdQuotas quotas = new IdQuotas(options.clientsMax(), machine.random.nextLong(), meters);
     int traced = (int) Math.min(TRACED_MAX, heapBytes / 16 / ClientTraces.BYTES_MAX) / count;
-    for (int i = 0; i < count; i++) {
+    for (Loop thread : machine.loops) {
       ShardLoop shard =
           new ShardLoop(
+              thread,
               options,
               config.clients().queueMax(),
               loop ->
                   new ShardHost(
-                      config, loop, quotas.forShard(), this::refuseDatagrams, outputs, meters),
+                      config.node().id(),
+                      machine,
+                      loop,
+                      quotas.forShard(),
+                      this::refuseDatagrams,
+                      outputs,
+                      meters),
               outputs::horizonNanos,
               meters);
       shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX);
@@ -131,12 +150,17 @@ public final class Shards {
   }
 
   private @Nullable Refused refusal(TenantRateLimit limit, String id) {
-    int retryAfterMillis = limit.retryAfterMillis(id, System.nanoTime());
+    int retryAfterMillis = limit.retryAfterMillis(id, clock.nowNanos());
     if (retryAfterMillis == 0) {
       return null;
     }
     deferred.increment();
     return new Refused(Refused.Cause.UNDELIVERED, "busy", retryAfterMillis);
+  }
+
+  /** Begins to run tasks, and to judge. */
+  public void start() {
+    shards.forEach(ShardLoop::start);
   }
 
   /** Runs a {@linkplain ShardLoop#command command} on each shard. */
@@ -174,6 +198,11 @@ public final class Shards {
   public List<String> restarting() {
     var all = shards.stream().flatMap(shard -> shard.health().restarting().stream()).toList();
     return FairShares.keep(all, ClientIds::tenant, ClientHealth.RESTARTING_MAX);
+  }
+
+  /** Returns the size of the heap that the limits are derived from. */
+  public long heapBytes() {
+    return heapBytes;
   }
 
   /** Returns the profiles. */

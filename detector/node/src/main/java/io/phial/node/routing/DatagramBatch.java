@@ -3,12 +3,13 @@ package io.phial.node.routing;
 import io.phial.core.placement.Slots;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.node.memory.Loop;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
-import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Batches the plain beats of one event loop: directly to the shard on the same loop, through queues
@@ -20,16 +21,18 @@ final class DatagramBatch implements ReportSink.Datagrams {
 
   private final Routing routing;
   private final Shards shards;
+  private final LongSupplier clock;
   private final List<Beats> local = new ArrayList<>();
   private final List<Report> routed = new ArrayList<>();
 
   /** How long this batch's datagrams may have waited; -1 before the first one. */
   private long waitedNanos = -1;
 
-  DatagramBatch(Routing routing, Shards shards, Context loop) {
+  DatagramBatch(Routing routing, Shards shards, Loop loop) {
     this.routing = routing;
     this.shards = shards;
-    shards.all().forEach(shard -> local.add(new Beats(shard, shard.loop() == loop)));
+    clock = loop::nowNanos;
+    shards.all().forEach(shard -> local.add(new Beats(shard, shard.loop().equals(loop))));
   }
 
   @Override
@@ -40,7 +43,7 @@ final class DatagramBatch implements ReportSink.Datagrams {
   @Override
   public void beat(int session, long ticket, int sequence) {
     if (waitedNanos < 0) {
-      waitedNanos = routing.waitedNanos(System.nanoTime());
+      waitedNanos = routing.waitedNanos(clock.getAsLong());
     }
     int slot = Slots.slotOfSession(session);
     if (waitedNanos == 0 && routing.isOwn(slot)) {
@@ -58,7 +61,7 @@ final class DatagramBatch implements ReportSink.Datagrams {
 
   @Override
   public boolean mustRegister(int session) {
-    return routing.reregistrations.tell(session);
+    return routing.reregistrations.tell(session, clock);
   }
 
   @Override

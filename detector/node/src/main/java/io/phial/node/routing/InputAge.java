@@ -12,9 +12,13 @@ import java.util.concurrent.TimeUnit;
  * loop is watched from its first input on, so an idle node needs only one timer. Thread-safe.
  */
 final class InputAge {
-  private final StallWatch process = new StallWatch(System.nanoTime());
+  private final StallWatch process;
   private final List<StallWatch> loops = new CopyOnWriteArrayList<>();
   private final ThreadLocal<StallWatch> ofThread = ThreadLocal.withInitial(this::watchThisThread);
+
+  InputAge(long nowNanos) {
+    process = new StallWatch(nowNanos);
+  }
 
   private StallWatch watchThisThread() {
     // Not the Vert.x context, which is absent while a datagram port is read.

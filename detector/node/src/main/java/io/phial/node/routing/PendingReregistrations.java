@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,11 +79,11 @@ final class PendingReregistrations {
   }
 
   /** Whether the current ack must ask the client to register again. */
-  boolean tell(int session) {
+  boolean tell(int session, LongSupplier clock) {
     if (!contains(session)) {
       return takeFromOverflow(session);
     }
-    until.replace(session, System.nanoTime() + KEEP_TOLD_NANOS);
+    until.replace(session, clock.getAsLong() + KEEP_TOLD_NANOS);
     return true;
   }
 

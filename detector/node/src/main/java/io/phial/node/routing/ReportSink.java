@@ -6,7 +6,7 @@ import io.phial.core.report.Sender;
 import io.phial.core.routing.ConnectionListener;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.NodeInfo;
-import io.vertx.core.Context;
+import io.phial.node.memory.Loop;
 import io.vertx.core.Future;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ public interface ReportSink {
   Connection connection(ConnectionListener listener);
 
   /** Creates a batch for the datagrams that one event loop reads. */
-  Datagrams datagrams(Context loop);
+  Datagrams datagrams(Loop loop);
 
   /** Returns the owner of a client's slot if that is another node, otherwise null. */
   @Nullable NodeInfo otherOwner(String id);

@@ -6,7 +6,6 @@ import static io.phial.common.Nanos.SECOND;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.netty.channel.Channel;
 import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.core.alert.Problem;
@@ -28,18 +27,13 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
-import io.phial.node.config.NodeConfig;
+import io.phial.node.memory.Loop;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.phial.node.sockets.AdmissionBacklog;
-import io.phial.node.sockets.DedicatedEventLoop;
-import io.phial.node.store.ClusterBackend;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.EnumMap;
@@ -48,9 +42,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -88,17 +79,16 @@ public final class Routing implements ReportSink {
   final PendingReregistrations reregistrations = new PendingReregistrations();
   final PendingIntervals intervals = new PendingIntervals();
 
-  private final Vertx vertx;
   private final String selfId;
   private final Shards shards;
   private final ClientStore store;
-  private final ContextInternal loop;
-  private final StreamConnections connections;
-  private final InputAge inputAge = new InputAge();
+  private final Loop loop;
+  private final Network connections;
+  private final InputAge inputAge;
   private final Map<Router.Outcome, Counter> outcomes = new EnumMap<>(Router.Outcome.class);
   private final AdmissionBacklog admissions;
-  private volatile long horizonNanos = System.nanoTime();
-  private volatile long slowAdmissionNanos = horizonNanos - 2 * PATIENCE_NANOS;
+  private volatile long horizonNanos;
+  private volatile long slowAdmissionNanos;
 
   // Copies for callers without the lock.
   private volatile @Nullable View view;
@@ -116,37 +106,52 @@ public final class Routing implements ReportSink {
   private int requestsPerFlush;
   private int requestsRead;
   private int requestsPerPacket;
-  private long flushedNanos = System.nanoTime();
-  private long wakeNanos = flushedNanos + SECOND;
-  private long abandonedNanos = flushedNanos - PROBLEM_NANOS;
+  private long flushedNanos;
+  private long wakeNanos;
+  private long abandonedNanos;
 
-  /** Creates the routing without a view. */
+  /** The connections to the other nodes. They are used on the routing's loop. */
+  public interface Network {
+    /** Follows the addresses of the other nodes. */
+    default void onPeers(Map<String, Endpoint> addresses) {}
+
+    /** See {@link Router.Actions#transmit}. */
+    void transmit(String node, StreamPacket packet);
+
+    /** See {@link Router.Actions#reconnect}. */
+    void reconnect(String node);
+  }
+
+  /** Creates the routing without a view. Pass what the network receives to {@link #onPacket}. */
   public Routing(
-      Vertx vertx,
-      NodeConfig config,
+      String selfId,
+      Loop loop,
+      Network connections,
+      AdmissionBacklog admissions,
       Shards shards,
-      ClusterBackend cluster,
       ClientStore store,
       MeterRegistry meters) {
-    this.vertx = vertx;
-    this.admissions = AdmissionBacklog.of(vertx);
-    this.selfId = config.node().id();
+    this.selfId = selfId;
+    this.loop = loop;
+    this.connections = connections;
+    this.admissions = admissions;
     this.shards = shards;
     this.store = store;
-    this.loop = (ContextInternal) DedicatedEventLoop.of(vertx);
-    this.connections =
-        new StreamConnections(
-            vertx, loop.nettyEventLoop(), config, cluster.keys(), this::onPacket, meters);
-    int queueBytesMax =
-        (int) Math.min(16 << 20, Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 64));
+    flushedNanos = loop.nowNanos();
+    wakeNanos = flushedNanos + SECOND;
+    horizonNanos = flushedNanos;
+    slowAdmissionNanos = flushedNanos - 2 * PATIENCE_NANOS;
+    abandonedNanos = flushedNanos - PROBLEM_NANOS;
+    inputAge = new InputAge(flushedNanos);
+    int queueBytesMax = (int) Math.min(16 << 20, Math.max(4 << 20, shards.heapBytes() / 64));
     router =
         new Router(
             selfId,
-            System.currentTimeMillis() * 1_000,
+            loop.epochMillis() * 1_000,
             REQUESTS_MAX,
             queueBytesMax,
             new RouterActions(),
-            System.nanoTime());
+            loop.nowNanos());
     takeover =
         new Takeover(
             selfId, shards.all().size(), TAKEOVER_SPREAD_NANOS, router, new TakeoverActions());
@@ -166,34 +171,40 @@ public final class Routing implements ReportSink {
   /** Starts the timers. */
   public void start() {
     locked(nowNanos -> wakeAt(flushedNanos));
-    vertx.setPeriodic(
+    loop.every(
         SWEEP_MILLIS,
-        timer -> {
-          reregistrations.sweep(System.nanoTime());
-          intervals.sweep(System.nanoTime());
+        () -> {
+          reregistrations.sweep(loop.nowNanos());
+          intervals.sweep(loop.nowNanos());
         });
   }
 
   /** Completes when all requests are answered, or after 2 s. */
   public Future<Void> stop() {
-    return when(() -> requestsWaiting() == 0, System.nanoTime() + WAIT_NANOS_MAX);
+    return when(() -> requestsWaiting() == 0, loop.nowNanos() + WAIT_NANOS_MAX);
   }
 
   /** Completes when the shards have the clients of the present view, or after 2 s. */
   public Future<Void> whenLoaded() {
-    AtomicBoolean isIdle = new AtomicBoolean();
-    return when(
-        () -> {
-          locked(nowNanos -> isIdle.set(takeover.isIdle()));
-          return isIdle.get();
-        },
-        System.nanoTime() + WAIT_NANOS_MAX);
+    return when(this::isLoaded, loop.nowNanos() + WAIT_NANOS_MAX);
+  }
+
+  /** Returns whether no slot waits for its records. */
+  public boolean isLoaded() {
+    synchronized (lock) {
+      return takeover.isIdle();
+    }
+  }
+
+  /** Returns whether the clients of any slot are sent to other nodes. */
+  public boolean isRefusing() {
+    return isRefusing;
   }
 
   private Future<Void> when(BooleanSupplier isDone, long endNanos) {
-    return isDone.getAsBoolean() || System.nanoTime() - endNanos >= 0
+    return isDone.getAsBoolean() || loop.nowNanos() - endNanos >= 0
         ? Future.succeededFuture()
-        : vertx.timer(20).compose(waited -> when(isDone, endNanos));
+        : loop.timer(20).compose(waited -> when(isDone, endNanos));
   }
 
   private int requestsWaiting() {
@@ -206,7 +217,7 @@ public final class Routing implements ReportSink {
   private void locked(LongConsumer task) {
     List<Runnable> steps = List.of();
     synchronized (lock) {
-      task.accept(System.nanoTime());
+      task.accept(loop.nowNanos());
       if (isFlushWanted) {
         isFlushWanted = false;
         wakeAt(flushedNanos + FLUSH_GAP_NANOS);
@@ -222,13 +233,8 @@ public final class Routing implements ReportSink {
   private void wakeAt(long atNanos) {
     if (atNanos - wakeNanos < 0) {
       wakeNanos = atNanos;
-      Runnable wake = () -> loop.dispatch(onLoop -> locked(nowNanos -> onWake(atNanos, nowNanos)));
-      try {
-        var unused =
-            loop.nettyEventLoop().schedule(wake, atNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-      } catch (RejectedExecutionException stopped) {
-        // The node has stopped, and its last connections are closing.
-      }
+      loop.afterPoll(
+          atNanos - loop.nowNanos(), () -> locked(nowNanos -> onWake(atNanos, nowNanos)));
     }
   }
 
@@ -273,7 +279,7 @@ public final class Routing implements ReportSink {
   }
 
   private long heldNanos() {
-    long nanos = System.nanoTime() - horizonNanos;
+    long nanos = loop.nowNanos() - horizonNanos;
     return nanos > BlindPeriods.LATE_NANOS ? nanos : 0;
   }
 
@@ -343,25 +349,19 @@ public final class Routing implements ReportSink {
   public void onMembers(List<PeerStatus> members) {
     Map<String, Endpoint> addresses = new HashMap<>();
     members.forEach(member -> addresses.put(member.node().id(), member.node().gossip()));
-    loop.runOnContext(onLoop -> connections.onPeers(addresses));
+    loop.later(0, () -> connections.onPeers(addresses));
     locked(nowNanos -> router.onMembers(members, nowNanos));
   }
 
-  /** Takes over a connection to the gossip port that carries a stream. */
-  public void onStream(Channel channel, byte[] unread) {
-    connections.accept(channel, unread);
-  }
-
-  private void onPacket(StreamPacket packet) {
-    loop.dispatch(
-        onLoop ->
-            locked(
-                nowNanos -> {
-                  requestsRead = 0;
-                  router.onPacket(packet, nowNanos);
-                  requestsPerPacket = requestsRead > 0 ? requestsRead : requestsPerPacket;
-                  wakeAt(flushedNanos + Router.TICK_NANOS);
-                }));
+  /** Handles a packet of another node. Call it on the routing's loop. */
+  public void onPacket(StreamPacket packet) {
+    locked(
+        nowNanos -> {
+          requestsRead = 0;
+          router.onPacket(packet, nowNanos);
+          requestsPerPacket = requestsRead > 0 ? requestsRead : requestsPerPacket;
+          wakeAt(flushedNanos + Router.TICK_NANOS);
+        });
   }
 
   /** Sends an owner's answer or notice to an access node, which may be this one. */
@@ -382,7 +382,7 @@ public final class Routing implements ReportSink {
 
   @Override
   public long inputSinceNanos() {
-    long nowNanos = System.nanoTime();
+    long nowNanos = loop.nowNanos();
     return nowNanos - waitedNanos(nowNanos);
   }
 
@@ -396,7 +396,7 @@ public final class Routing implements ReportSink {
       return true;
     }
     synchronized (lock) {
-      return router.refusal(slot, System.nanoTime()) == null;
+      return router.refusal(slot, loop.nowNanos()) == null;
     }
   }
 
@@ -414,7 +414,7 @@ public final class Routing implements ReportSink {
 
   @Override
   public void send(Report report) {
-    send(List.of(report), waitedNanos(System.nanoTime()));
+    send(List.of(report), waitedNanos(loop.nowNanos()));
   }
 
   void send(List<Report> reports, long waitedNanos) {
@@ -463,8 +463,8 @@ public final class Routing implements ReportSink {
   }
 
   @Override
-  public Datagrams datagrams(Context context) {
-    return new DatagramBatch(this, shards, context);
+  public Datagrams datagrams(Loop reader) {
+    return new DatagramBatch(this, shards, reader);
   }
 
   /** Doubles as the task of its own beats, so that a beat for this node allocates nothing. */
@@ -502,7 +502,7 @@ public final class Routing implements ReportSink {
 
     @Override
     public void beat() {
-      long nowNanos = System.nanoTime();
+      long nowNanos = loop.nowNanos();
       int slot = Slots.slotOf(spec().id());
       if (!isRefusing && (isOwn(slot) || spec().anonymous()) && waitedNanos(nowNanos) == 0) {
         onBeat(nowNanos);
@@ -540,7 +540,7 @@ public final class Routing implements ReportSink {
      * A connection that closes right after a slow admission is an attempt that its client gave up.
      */
     private Report unlessAbandoned(Report report) {
-      long nowNanos = System.nanoTime();
+      long nowNanos = loop.nowNanos();
       boolean isAbandoned =
           report instanceof Report.Closed end
               && end.cause() == Report.Closed.Cause.LOST
@@ -576,9 +576,9 @@ public final class Routing implements ReportSink {
     @Override
     public void onNotice(Sender.Datagram to, Reply reply) {
       if (reply instanceof Reply.Applied applied) {
-        intervals.put(to.session(), to.sequence(), applied.intervalMillis(), System.nanoTime());
+        intervals.put(to.session(), to.sequence(), applied.intervalMillis(), loop.nowNanos());
       } else if (reply == Reply.Status.UNKNOWN) {
-        reregistrations.add(to.session(), System.nanoTime());
+        reregistrations.add(to.session(), loop.nowNanos());
       }
     }
 
@@ -597,7 +597,7 @@ public final class Routing implements ReportSink {
       Objects.requireNonNull(outcomes.get(outcome)).increment();
       isFlushWanted |= outcome == Router.Outcome.FORWARDED;
       if (outcome == Router.Outcome.ABANDONED) {
-        abandonedNanos = System.nanoTime();
+        abandonedNanos = loop.nowNanos();
       }
     }
   }
@@ -618,7 +618,7 @@ public final class Routing implements ReportSink {
     public void handOver(Delivery request) {
       List<Future<Void>> released = new ArrayList<>();
       for (ShardLoop shard : shards.all()) {
-        Promise<Void> done = loop.promise();
+        Promise<Void> done = Promise.promise();
         shard.command((on, nowNanos) -> done.complete());
         released.add(done.future());
       }

@@ -29,8 +29,9 @@ import io.phial.membership.wire.ReplayGuard;
 import io.phial.membership.wire.StreamPacket;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
-import io.vertx.core.Vertx;
+import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
@@ -54,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * Packets are sealed like gossip frames. One that cannot be written is dropped, because its stream
  * sends it again. Confined to the routing loop, except for {@link #accept}.
  */
-final class StreamConnections {
+public final class StreamConnections implements Routing.Network {
   private static final Logger LOG = LoggerFactory.getLogger(StreamConnections.class);
   private static final int CONNECT_MILLIS = 900;
   private static final long DIAL_GAP_NANOS = 200 * MILLI;
@@ -77,15 +78,16 @@ final class StreamConnections {
   private final Counter refused;
   private @Nullable KeyRing ring;
 
-  StreamConnections(
-      Vertx vertx,
-      EventLoop loop,
+  /** Creates them without dialling. The receiver runs on the context. */
+  public StreamConnections(
+      Context context,
       NodeConfig config,
       @Nullable CurrentKeyRing keys,
       Consumer<StreamPacket> receiver,
       MeterRegistry meters) {
-    this.loop = loop;
-    this.receiver = receiver;
+    ContextInternal inner = (ContextInternal) context;
+    this.loop = inner.nettyEventLoop();
+    this.receiver = packet -> inner.dispatch(packet, receiver::accept);
     this.keys = keys;
     String cluster = config.get(Settings.CLUSTER_NAME);
     seal =
@@ -97,8 +99,10 @@ final class StreamConnections {
             ? new FrameCodec(cluster)
             : GossipSeal.codec(cluster, config.gossip().seal(), seal);
     client =
-        vertx.createNetClient(
-            new NetClientOptions().setConnectTimeout(CONNECT_MILLIS).setTcpNoDelay(true));
+        context
+            .owner()
+            .createNetClient(
+                new NetClientOptions().setConnectTimeout(CONNECT_MILLIS).setTcpNoDelay(true));
     inboundMax = GossipLoop.CONNECTIONS_MAX;
     bytesOut = meters.counter("phial.stream.bytes.out");
     refused = meters.counter("phial.stream.connections.refused");
@@ -120,13 +124,15 @@ final class StreamConnections {
   }
 
   /** Follows the addresses of the other nodes, and closes connections that are no longer used. */
-  void onPeers(Map<String, Endpoint> addresses) {
+  @Override
+  public void onPeers(Map<String, Endpoint> addresses) {
     outbound.entrySet().removeIf(entry -> !entry.getValue().keepIf(addresses.get(entry.getKey())));
     addresses.forEach(
         (node, address) -> outbound.computeIfAbsent(node, id -> new Outbound(address)));
   }
 
-  void transmit(String node, StreamPacket packet) {
+  @Override
+  public void transmit(String node, StreamPacket packet) {
     Outbound connection = outbound.get(node);
     if (connection != null) {
       connection.write(packet);
@@ -134,7 +140,8 @@ final class StreamConnections {
   }
 
   /** TCP backs off for many seconds after a few losses, and a new connection does not. */
-  void reconnect(String node) {
+  @Override
+  public void reconnect(String node) {
     Outbound connection = outbound.get(node);
     if (connection != null) {
       connection.dial();
@@ -221,7 +228,7 @@ final class StreamConnections {
   }
 
   /** Takes over a connection that has sent its greeting. Call it on the connection's event loop. */
-  void accept(Channel channel, byte[] unread) {
+  public void accept(Channel channel, byte[] unread) {
     channel.closeFuture().addListener(closed -> inbound.decrementAndGet());
     if (inbound.incrementAndGet() > inboundMax) {
       refused.increment();

@@ -11,8 +11,8 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.memory.Loop;
 import io.phial.node.routing.ReportSink;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -235,7 +235,7 @@ public final class RecordingSink implements ReportSink {
   }
 
   @Override
-  public Datagrams datagrams(Context loop) {
+  public Datagrams datagrams(Loop loop) {
     return new Datagrams() {
       @Override
       public boolean canRoute(int session) {

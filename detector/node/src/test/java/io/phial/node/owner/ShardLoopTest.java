@@ -92,9 +92,10 @@ class ShardLoopTest {
   @Test
   void shouldTickRarelyWhileItHoldsNobody() throws Exception {
     Vertx vertx = Vertx.vertx();
-    ShardLoop alone = new ShardsFixture("n1", new RecordingStore()).shards.ofId(id);
+    var empty = new ShardsFixture("n1", new RecordingStore());
+    ShardLoop alone = empty.shards.ofId(id);
     try {
-      await(vertx.deployVerticle(alone));
+      await(empty.start(vertx));
       awaitResting(alone, true);
       ClientSpec spec = new ClientSpec(id, 0, 1, Transport.UDP, 200_000_000L, false);
       await(alone.ask((clients, now) -> clients.shard().register(spec, now)));

@@ -30,10 +30,14 @@ import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.memory.ContextLoop;
+import io.phial.node.memory.Loop;
 import io.phial.node.memory.MemoriesFixture;
+import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.store.RecordingBus;
 import io.phial.node.store.RecordingStore;
 import io.phial.node.view.SlotOwners;
@@ -49,6 +53,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -94,8 +99,13 @@ public final class ShardsFixture {
     Map<String, String> all = new HashMap<>(Map.of("node.id", id, "node.event-loops", "2"));
     all.putAll(settings);
     slotOwners = new SlotOwners(id);
-    shards = new Shards(config(all), new Outputs(), meters);
     nowNanos = System.nanoTime();
+    NodeConfig config = config(all);
+    List<Loop> loops =
+        Stream.<Loop>generate(ShardThread::new).limit(config.node().eventLoops()).toList();
+    var machine =
+        new Shards.Machine(loops, new SplittableRandom(), Runtime.getRuntime().maxMemory());
+    shards = new Shards(config, CoreOptionsMapper.shard(config), machine, new Outputs(), meters);
     Wiring wiring = new Wiring();
     Router router = new Router(id, 1, 1, 1, wiring, nowNanos);
     // A takeover would wait for a handover from any node that gossip has not listed yet.
@@ -110,7 +120,32 @@ public final class ShardsFixture {
     takeover = new Takeover(id, shards.all().size(), 0, router, wiring);
   }
 
+  /** Runs nothing until the shards are started. */
+  private final class ShardThread implements Loop {
+    private volatile @Nullable Loop real;
+
+    @Override
+    public long nowNanos() {
+      return isStarted ? System.nanoTime() : nowNanos;
+    }
+
+    @Override
+    public long epochMillis() {
+      return System.currentTimeMillis();
+    }
+
+    @Override
+    public void later(long millis, Runnable task) {
+      Objects.requireNonNull(real).later(millis, task);
+    }
+  }
+
   private final class Outputs implements Shards.Outputs {
+    @Override
+    public long epochMillis() {
+      return System.currentTimeMillis();
+    }
+
     @Override
     public void send(String node, Message message) {
       if (message instanceof Message.Answer answer) {
@@ -200,7 +235,12 @@ public final class ShardsFixture {
   /** Moves the shards to event loops and real time. Afterwards, use only their queues. */
   public Future<?> start(Vertx vertx) {
     isStarted = true;
-    return Future.all(shards.all().stream().map(vertx::deployVerticle).toList());
+    shards
+        .all()
+        .forEach(
+            it -> ((ShardThread) it.loop()).real = new ContextLoop(DedicatedEventLoop.of(vertx)));
+    shards.start();
+    return Future.succeededFuture();
   }
 
   /** Applies a view. */

@@ -14,7 +14,7 @@ class InputAgeTest {
     Vertx vertx = Vertx.vertx();
     try {
       EventLoop loop = ((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop();
-      InputAge age = new InputAge();
+      InputAge age = new InputAge(System.nanoTime());
       // Datagram ports call their receiver directly from Netty.
       loop.submit(() -> age.waitedNanos(System.nanoTime())).get();
 

@@ -26,11 +26,13 @@ class PendingReregistrationsTest {
     long begin = System.nanoTime();
     reregistrations.add(5, begin);
     reregistrations.sweep(begin + 24 * HOUR);
-    assertThat(reregistrations.tell(5)).isTrue();
-    assertThat(reregistrations.tell(5)).as("its ack may have been lost").isTrue();
+    assertThat(reregistrations.tell(5, System::nanoTime)).isTrue();
+    assertThat(reregistrations.tell(5, System::nanoTime)).as("its ack may have been lost").isTrue();
     reregistrations.add(5, begin);
     reregistrations.sweep(System.nanoTime() + 31 * SECOND);
-    assertThat(reregistrations.tell(5)).as("it has another session by now").isFalse();
+    assertThat(reregistrations.tell(5, System::nanoTime))
+        .as("it has another session by now")
+        .isFalse();
   }
 
   @Test

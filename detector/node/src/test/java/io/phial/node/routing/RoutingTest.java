@@ -19,22 +19,25 @@ import io.phial.core.routing.ConnectionListener;
 import io.phial.core.routing.Router;
 import io.phial.core.saved.ServiceState;
 import io.phial.core.spec.ClientSpec;
+import io.phial.membership.wire.StreamPacket;
 import io.phial.node.config.ConfigOverride;
+import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.memory.ContextLoop;
+import io.phial.node.memory.Loop;
 import io.phial.node.memory.MemoriesFixture;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.ShardsFixture;
 import io.phial.node.sockets.AdmissionBacklog;
-import io.phial.node.store.ClusterBackend;
-import io.phial.node.store.RecordingBus;
+import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.store.RecordingStore;
 import io.phial.protocol.SessionMasterSecret;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -69,16 +72,20 @@ class RoutingTest {
             "clients",
             ConfigOverride.with(usual.clients(), "connectsPerSecondMax", connectsPerSecond));
     var meters = new SimpleMeterRegistry();
-    shards = new Shards(config, new Outputs(), meters);
+    var machine =
+        new Shards.Machine(List.of(newLoop(), newLoop()), new SplittableRandom(), 1 << 30);
+    shards = new Shards(config, CoreOptionsMapper.shard(config), machine, new Outputs(), meters);
+    Routing.Network nobody =
+        new Routing.Network() {
+          @Override
+          public void transmit(String node, StreamPacket packet) {}
+
+          @Override
+          public void reconnect(String node) {}
+        };
     routing =
-        new Routing(
-            vertx,
-            config,
-            shards,
-            new ClusterBackend(new RecordingStore(), new RecordingBus(), null),
-            clients,
-            meters);
-    await(Future.all(shards.all().stream().map(vertx::deployVerticle).toList()));
+        new Routing("n1", newLoop(), nobody, AdmissionBacklog.of(vertx), shards, clients, meters);
+    shards.start();
     routing.start();
     routing.onView(ShardsFixture.view("n1"));
     memories.pass(10);
@@ -90,6 +97,10 @@ class RoutingTest {
                         new Report.DeclaredBeat(
                             ShardsFixture.udp("first"), Caller.UNKNOWN, "http", new byte[0], 0)))
                 instanceof Reply.Applied);
+  }
+
+  private Loop newLoop() {
+    return new ContextLoop(DedicatedEventLoop.of(vertx));
   }
 
   @AfterEach
@@ -163,7 +174,7 @@ class RoutingTest {
     Sender to = new Sender.Datagram(session, 0, 1);
     routing.reply("n1", new Message.Notice(to, Status.UNKNOWN));
     routing.reply("n1", new Message.Notice(to, new Reply.Applied(0, 4_000)));
-    ReportSink.Datagrams datagrams = routing.datagrams(vertx.getOrCreateContext());
+    ReportSink.Datagrams datagrams = routing.datagrams(newLoop());
     assertThat(datagrams.mustRegister(session)).isTrue();
     await(routing.request(register));
     assertThat(datagrams.mustRegister(session)).isFalse();
@@ -173,7 +184,7 @@ class RoutingTest {
   @Test
   void shouldRouteNothingAfterItsOwnDeath() throws Exception {
     start(1_000);
-    ReportSink.Datagrams datagrams = routing.datagrams(vertx.getOrCreateContext());
+    ReportSink.Datagrams datagrams = routing.datagrams(newLoop());
     assertThat(datagrams.canRoute(7)).isTrue();
     routing.onOwnDeath();
     assertThat(datagrams.canRoute(7)).isFalse();
@@ -202,6 +213,10 @@ class RoutingTest {
   }
 
   private final class Outputs implements Shards.Outputs {
+    @Override
+    public long epochMillis() {
+      return System.currentTimeMillis();
+    }
 
     @Override
     public void send(String node, Message message) {

@@ -5,6 +5,7 @@ import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.ingress.IngressCounters;
+import io.phial.node.memory.Loop;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.CheckResults;
@@ -12,7 +13,6 @@ import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.SignedRegistration;
 import io.phial.protocol.Tickets;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the datagrams of one socket. Confined to its event loop, except for {@link #close}. */
-final class DatagramHandler implements DatagramPort.Receiver {
+public final class DatagramHandler implements DatagramPort.Receiver {
   /** Limit on the datagrams of one socket that wait for their owner's reply. */
   static final int STATEMENTS_MAX = 16_384;
 
@@ -41,7 +41,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
       boolean isWanted,
       InetSocketAddress to) {}
 
-  private final Context loop;
+  private final Loop loop;
   private final SessionIssuer issuer;
   private final ReportSink sink;
   private final ReportSink.Datagrams datagrams;
@@ -54,7 +54,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
   private int statements;
 
   DatagramHandler(
-      Context loop,
+      Loop loop,
       UdpIngressOptions options,
       SessionIssuer issuer,
       SingleUseCookies cookies,
@@ -70,12 +70,13 @@ final class DatagramHandler implements DatagramPort.Receiver {
     this.rate =
         issuer.isOpen()
             ? null
-            : new SessionRateLimit(new SecureRandom().nextLong(), System.nanoTime());
+            : new SessionRateLimit(new SecureRandom().nextLong(), loop.nowNanos());
     this.registrations =
         new UdpRegistrations(loop, options, issuer, cookies, counters, this::answer);
   }
 
-  void bound(DatagramPort opened) {
+  /** Sets the socket that late answers use. */
+  public void bound(DatagramPort opened) {
     port = opened;
   }
 
@@ -182,7 +183,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
       return true;
     }
     int counter = BeatCodec.counter(data);
-    if (rate != null && !rate.permits(session, ticket, counter, System.nanoTime())) {
+    if (rate != null && !rate.permits(session, ticket, counter, loop.nowNanos())) {
       counters.throttled.increment();
       return true;
     }
@@ -284,7 +285,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
     }
     Future<Reply> reply = sink.request(statement);
     statements++;
-    reply.onComplete(done -> loop.runOnContext(unused -> onReply(ack, done.result())));
+    reply.onComplete(done -> loop.later(0, () -> onReply(ack, done.result())));
   }
 
   /** Without an acknowledgement, the client repeats its statement. */

@@ -5,9 +5,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.datagram.DatagramPort;
-import io.phial.node.datagram.KernelDrops;
 import io.phial.node.datagram.PortOptions;
 import io.phial.node.ingress.IngressCounters;
+import io.phial.node.memory.ContextLoop;
+import io.phial.node.memory.Loop;
 import io.phial.node.routing.ReportSink;
 import io.phial.protocol.SignedRegistration;
 import io.vertx.core.Context;
@@ -98,9 +99,7 @@ public final class UdpIngress {
   }
 
   private Future<Void> open(Context loop, InetSocketAddress address, boolean shared, int count) {
-    DatagramHandler socket =
-        new DatagramHandler(
-            loop, options.share(count), issuer, cookies, sink, counters, () -> draining);
+    DatagramHandler socket = newHandler(new ContextLoop(loop), count);
     PortOptions wanted =
         new PortOptions(
             address,
@@ -118,9 +117,15 @@ public final class UdpIngress {
             });
   }
 
+  /** Creates the handler of one of some sockets. The simulator has a socket of its own. */
+  public DatagramHandler newHandler(Loop loop, int count) {
+    return new DatagramHandler(
+        loop, options.share(count), issuer, cookies, sink, counters, () -> draining);
+  }
+
   // Called during a metrics scrape, on a thread that may block.
   private double unread() {
-    return KernelDrops.of(sockets.stream().flatMap(DatagramHandler::port).toList());
+    return sockets.stream().flatMap(DatagramHandler::port).mapToLong(DatagramPort::drops).sum();
   }
 
   /** The bound port, 0 before the start. */

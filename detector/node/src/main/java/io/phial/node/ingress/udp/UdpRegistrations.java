@@ -3,7 +3,7 @@ package io.phial.node.ingress.udp;
 import io.netty.util.NetUtil;
 import io.phial.common.TokenBucket;
 import io.phial.node.ingress.IngressCounters;
-import io.phial.node.sockets.EventLoopYield;
+import io.phial.node.memory.Loop;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.RegistrationMessage.Challenge;
@@ -12,7 +12,6 @@ import io.phial.protocol.RegistrationMessage.Refused;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.SignedRegistration;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.net.InetSocketAddress;
 import java.util.function.BiConsumer;
@@ -28,7 +27,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
   /** A hello, and the secret of its client's key. */
   private record Request(Hello hello, InetSocketAddress sender, SessionMasterSecret secret) {}
 
-  private final Context loop;
+  private final Loop loop;
   private final UdpIngressOptions options;
   private final SessionIssuer issuer;
   private final SingleUseCookies cookies;
@@ -40,7 +39,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
   private int pending;
 
   UdpRegistrations(
-      Context loop,
+      Loop loop,
       UdpIngressOptions options,
       SessionIssuer issuer,
       SingleUseCookies cookies,
@@ -56,10 +55,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
         new TokenBucket(options.registrationsPerSecondMax(), options.registrationsPerSecondMax());
     this.waiting =
         new RegistrationQueue(
-            options.registrationsWaitingMax(),
-            this,
-            (nanos, task) -> EventLoopYield.run(loop, nanos, task),
-            System::nanoTime);
+            options.registrationsWaitingMax(), this, loop::afterPoll, loop::nowNanos);
   }
 
   void onDatagram(byte[] data, int length, InetSocketAddress sender) {
@@ -92,7 +88,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
   private void onPlain(Hello hello, InetSocketAddress sender) {
     SessionMasterSecret secret = issuer.secret();
     String address = address(sender);
-    long nowEpochMillis = System.currentTimeMillis();
+    long nowEpochMillis = loop.epochMillis();
     if (!secret.isCookie(hello.cookie(), address, hello.id(), nowEpochMillis)) {
       counters.challenges.increment();
       long cookie = secret.cookie(address, hello.id(), nowEpochMillis);
@@ -117,18 +113,18 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
   private void onSigned(Request request) {
     Hello hello = request.hello();
     String sender = address(request.sender()) + " " + hello.id();
-    if (cookies.spend(hello.cookie(), sender, System.nanoTime())) {
+    if (cookies.spend(hello.cookie(), sender, loop.nowNanos())) {
       waiting.add(hello.nonce(), () -> admit(request));
     } else {
       counters.challenges.increment();
-      send(request, new Challenge(hello.nonce(), cookies.issue(sender, System.nanoTime())));
+      send(request, new Challenge(hello.nonce(), cookies.issue(sender, loop.nowNanos())));
     }
   }
 
   private void requireToken(Hello hello, InetSocketAddress sender) {
     counters.refused.increment();
     // Even a log line that is suppressed costs more than the rest of this refusal.
-    long nowNanos = System.nanoTime();
+    long nowNanos = loop.nowNanos();
     if (refusalLog.tryTake(nowNanos)) {
       counters.logRefused(
           hello.id(), NetUtil.toSocketAddressString(sender), Refused.TOKEN_REQUIRED);
@@ -155,7 +151,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
 
   private void admit(Request request) {
     try {
-      if (pending >= options.registrationsPendingMax() || !rate.tryTake(System.nanoTime())) {
+      if (pending >= options.registrationsPendingMax() || !rate.tryTake(loop.nowNanos())) {
         finish(request, refusal(request, "busy"));
       } else {
         register(request);
@@ -181,8 +177,9 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     pending++;
     decision.onSuccess(
         reply ->
-            loop.runOnContext(
-                unused -> {
+            loop.later(
+                0,
+                () -> {
                   pending--;
                   finish(request, reply);
                 }));

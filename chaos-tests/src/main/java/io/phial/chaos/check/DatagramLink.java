@@ -1,6 +1,5 @@
-package io.phial.chaos.check.real;
+package io.phial.chaos.check;
 
-import io.phial.chaos.check.Link;
 import io.phial.protocol.BeatCodec;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.RegistrationMessage;
@@ -10,34 +9,31 @@ import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionRequest;
 import io.phial.protocol.Tickets;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.datagram.DatagramPacket;
-import io.vertx.core.datagram.DatagramSocket;
-import io.vertx.core.net.SocketAddress;
-import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.ObjIntConsumer;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A client's UDP socket and session. */
-final class DatagramLink implements Link {
+/** A client's UDP session, on a real or a simulated socket. */
+public final class DatagramLink implements Link {
   /** After this many attempts without an ack, which take 10 s, the client registers again. */
   private static final int UNANSWERED_MAX = 20;
 
   /** Registers a client at a node with access control. */
-  interface Sessions {
+  public interface Sessions {
     /** Returns the body of the answer, on the clients' event loop. */
     Future<String> request(int node, Hello hello);
   }
 
   private final Sender sender;
-  private final DatagramSocket socket;
-  private final List<SocketAddress> nodes;
+  private final RandomGenerator random;
   private final IntConsumer onSentAway;
   private final @Nullable Sessions sessions;
 
+  private ObjIntConsumer<byte[]> socket = (data, node) -> {};
+  private Runnable closer = () -> {};
   private @Nullable Welcome session;
   private int counter;
   private int unanswered;
@@ -49,22 +45,23 @@ final class DatagramLink implements Link {
   private @Nullable Message message;
   private @Nullable Consumer<Outcome> waiter;
 
-  DatagramLink(
-      Sender sender,
-      DatagramSocket socket,
-      List<SocketAddress> nodes,
-      @Nullable Sessions sessions,
-      IntConsumer onSentAway) {
-    this.sessions = sessions;
+  /** Creates it without a socket. The sessions are null if the nodes are open. */
+  public DatagramLink(
+      Sender sender, RandomGenerator random, @Nullable Sessions sessions, IntConsumer onSentAway) {
     this.sender = sender;
-    this.socket = socket;
-    this.nodes = nodes;
+    this.random = random;
+    this.sessions = sessions;
     this.onSentAway = onSentAway;
+  }
+
+  /** Sets how to send a datagram to the node with an index, and how to close that socket. */
+  public void use(ObjIntConsumer<byte[]> sending, Runnable closing) {
+    socket = sending;
+    closer = closing;
   }
 
   @Override
   public void send(int target, Message next, Consumer<Outcome> onOutcome) {
-    socket.handler(this::onPacket);
     counter += next.equals(message) ? 0 : 1;
     node = target;
     message = next;
@@ -80,15 +77,15 @@ final class DatagramLink implements Link {
       long graceMillis = sender.timing().graceMillis();
       ClientTraits traits =
           graceMillis > 0 ? ClientTraits.NONE.withGrace(graceMillis) : ClientTraits.NONE;
-      long nonce = ThreadLocalRandom.current().nextLong();
+      long nonce = random.nextLong();
       int intervalMillis = (int) sender.timing().intervalMillis();
       hello = new Hello(nonce, 0, sender.incarnation(), intervalMillis, sender.id(), traits);
     }
     if (sessions == null) {
-      write(hello.encode(), nodes.get(node));
+      socket.accept(hello.encode(), node);
     } else {
       long nonce = hello.nonce();
-      SocketAddress from = nodes.get(node);
+      int from = node;
       sessions
           .request(node, hello)
           .onSuccess(body -> onReply(SessionRequest.welcome(nonce, body), from));
@@ -112,27 +109,27 @@ final class DatagramLink implements Link {
               BeatCodec.announcement(session.key(), number, counter, (int) message.quietMillis());
           default -> BeatCodec.goodbye(session.key(), number, counter);
         };
-    write(Tickets.attach(session.ticket(), datagram), nodes.get(node));
+    socket.accept(Tickets.attach(session.ticket(), datagram), node);
   }
 
-  private void onPacket(DatagramPacket packet) {
+  /** Handles a datagram from the node with this index. */
+  public void onDatagram(byte[] data, int from) {
     if (waiter == null) {
       return; // the client may hang, and must then not go on with a registration
     }
-    byte[] data = packet.data().getBytes();
     if (data.length == BeatCodec.ACK_BYTES) {
-      onAck(data, packet.sender());
+      onAck(data, from);
     } else {
-      onReply(RegistrationMessage.decode(data, data.length), packet.sender());
+      onReply(RegistrationMessage.decode(data, data.length), from);
     }
   }
 
-  private void onReply(@Nullable RegistrationMessage reply, SocketAddress from) {
+  private void onReply(@Nullable RegistrationMessage reply, int from) {
     if (waiter == null || hello == null || reply == null || reply.nonce() != hello.nonce()) {
       return;
     }
     if (reply instanceof Challenge challenge) {
-      write(hello.withCookie(challenge.cookie()).encode(), from);
+      socket.accept(hello.withCookie(challenge.cookie()).encode(), from);
     } else if (reply instanceof Welcome welcome) {
       counter = session != null && session.session() == welcome.session() ? counter + 1 : 1;
       session = welcome;
@@ -142,7 +139,7 @@ final class DatagramLink implements Link {
     }
   }
 
-  private void onAck(byte[] data, SocketAddress from) {
+  private void onAck(byte[] data, int from) {
     BeatCodec.Ack ack =
         session == null ? null : BeatCodec.readAck(session.key(), counter, data, data.length);
     if (ack == null) {
@@ -154,22 +151,20 @@ final class DatagramLink implements Link {
     } else if (awaitsRegistration()) {
       return;
     }
+    // The session works, so a registration that is under way need not be repeated.
+    hello = null;
     unanswered = 0;
     Consumer<Outcome> once = waiter;
     waiter = null;
     Objects.requireNonNull(once).accept(Outcome.ACKNOWLEDGED);
-    if (ack.goElsewhere() && from.port() == nodes.get(node).port()) {
+    if (ack.goElsewhere() && from == node) {
       onSentAway.accept(node);
     }
-  }
-
-  private void write(byte[] datagram, SocketAddress to) {
-    socket.send(Buffer.buffer(datagram), to.port(), to.host());
   }
 
   @Override
   public void close() {
     waiter = null;
-    socket.close();
+    closer.run();
   }
 }

@@ -1,11 +1,28 @@
-package io.phial.node;
+package io.phial.node.memory;
 
-import io.phial.node.memory.Loop;
+import io.phial.node.sockets.EventLoopYield;
 import io.vertx.core.Context;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.concurrent.RejectedExecutionException;
 
 /** An event loop of Vert.x, with the system's clocks. Thread-safe. */
-record ContextLoop(Context context) implements Loop {
+public record ContextLoop(Context context) implements Loop {
+  @Override
+  public long usedNanos() {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    return threads.isCurrentThreadCpuTimeSupported() ? threads.getCurrentThreadCpuTime() : 0;
+  }
+
+  @Override
+  public void afterPoll(long nanos, Runnable task) {
+    try {
+      EventLoopYield.run(context, Math.max(1, nanos), task);
+    } catch (RejectedExecutionException stopped) {
+      // The node has stopped.
+    }
+  }
+
   @Override
   public long nowNanos() {
     return System.nanoTime();
