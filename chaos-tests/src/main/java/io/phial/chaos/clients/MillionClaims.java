@@ -43,11 +43,7 @@ class MillionClaims {
     // Leave headroom in clients.max: event loops split the limit evenly, but not the slots.
     List<String> settings =
         List.of(
-            "events.print=false",
-            "cluster.view=embedded",
-            "log.level=warn",
-            "clients.max=1100000",
-            "clients.registrations-per-second-max=20000");
+            "events.print=false", "cluster.view=embedded", "log.level=warn", "clients.max=1100000");
     // The heap that the sizing guide recommends, under a memory limit of 2 GiB.
     ClusterSpec spec = ImageJvm.cluster(claims.seed(), "-Xms614m", "-Xmx614m");
     try (DemoCluster cluster = new DemoCluster(spec.withNodes(1).withSettings(settings))) {

@@ -156,13 +156,8 @@ final class SimProcess {
             meters);
     var profiles = new ClientProfiles(config, meters, random.split()::nextInt);
     var issuer = new SessionIssuer(() -> SimOutputs.SECRET, true, false, 0, routing, profiles);
-    udp =
-        new UdpIngress(
-            new UdpIngressOptions("", 0, 4_096, 16_384, 20_000, 2_000, 0, 0),
-            issuer,
-            routing,
-            meters);
-    DatagramHandler handler = udp.newHandler(loops.get(0), 1);
+    udp = new UdpIngress(new UdpIngressOptions("", 0, 0, 0), issuer, routing, meters);
+    DatagramHandler handler = udp.newHandler(loops.get(0));
     datagrams = new SimPort(this, handler);
     handler.bound(datagrams);
     eachOwner((owner, now) -> owner.impaired(true, now));

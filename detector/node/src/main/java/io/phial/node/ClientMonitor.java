@@ -508,8 +508,7 @@ final class ClientMonitor {
    * Completes when the store has the timings of all released slots, or after a while. Never fails.
    */
   Future<?> whenStored() {
-    Future<?> released =
-        Future.join(shards.all().stream().map(it -> it.ask((own, now) -> true)).toList());
+    Future<?> released = shards.whenCommandsHaveRun();
     return formatLevel == 0
         ? Future.succeededFuture()
         : nodeMemory.onCaller(released.transform(done -> store.whenTimingsShared()));

@@ -73,11 +73,7 @@ final class Ingresses {
   private static final int KEEP_ALIVE_SECONDS_MAX = 300;
 
   private static final int MQTT_PACKET_BYTES_MAX = 65_536;
-  private static final int UDP_RETRY_MILLIS = 2_000;
   private static final int UDP_UNSENT_BYTES_MAX = 1 << 20;
-
-  /** The ratio of queued registrations to registrations in progress. */
-  private static final int WAITING_PER_PENDING = 8;
 
   private final NodeConfig config;
   private final ClientProtocolSettings protocols;
@@ -332,15 +328,7 @@ final class Ingresses {
   }
 
   private UdpIngressOptions udpOptions() {
-    int waitingMax = Math.min(32_768, DerivedLimits.tableSize(32_768));
     return new UdpIngressOptions(
-        bind,
-        config.get(Settings.UDP_PORT),
-        waitingMax / WAITING_PER_PENDING,
-        waitingMax,
-        config.clients().connectsPerSecondMax(),
-        UDP_RETRY_MILLIS,
-        DerivedLimits.byHeap(4 << 20),
-        UDP_UNSENT_BYTES_MAX);
+        bind, config.get(Settings.UDP_PORT), DerivedLimits.byHeap(4 << 20), UDP_UNSENT_BYTES_MAX);
   }
 }

@@ -52,6 +52,8 @@ public record Problem(Cause cause, String text, long beganAgoMillis) {
     LOG,
     /** Probes do not run on time, or count for nothing. */
     PROBES,
+    /** The node drops beats, falls behind with them, or keeps new clients waiting. */
+    OVERLOAD,
     /** The settings have changed in a way that needs a restart. */
     RESTART_NEEDED;
 

@@ -9,10 +9,15 @@ public enum BlindCause {
       "reports were reaching this node late",
       "reports are reaching this node late",
       "silent clients"),
-  /** New connections had to queue for a handshake or a token check. */
+  /** A socket or a queue was full, on this node or on one that passes beats on. */
+  DROPPED(
+      "a node was overloaded and dropped beats",
+      "a node is overloaded and drops beats",
+      "some clients"),
+  /** New connections had to queue for a handshake or a token check, or registrations to wait. */
   ADMISSION(
-      "this node was slow to admit connections",
-      "this node is slow to admit connections",
+      "a node was slow to admit clients",
+      "a node is slow to admit clients",
       "reconnecting clients"),
   /** Gossip heard no peer, or the node was rejoining the cluster. */
   IMPAIRED(

@@ -37,6 +37,14 @@ public record BlindPeriod(
     RESTORED,
     /** The devices behind the MQTT broker that have not been heard since the cause ended. */
     BEHIND_BROKER,
+    /** The services that beat with datagrams. */
+    DATAGRAMS,
+    /** The services that beat on a connection. */
+    CONNECTIONS,
+    /** The services that do neither. */
+    OTHER_INPUTS,
+    /** The datagram clients that have only registered. They may have missed the answer. */
+    WITHOUT_FIRST_BEAT,
     /** The clients whose records are not read yet. None of them is listed. */
     UNLISTED
   }

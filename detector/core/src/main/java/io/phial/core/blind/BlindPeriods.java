@@ -56,7 +56,14 @@ public final class BlindPeriods {
   private static final int WERE_LATE_MAX = 16;
 
   private final long reconnectNanos;
+
+  /** By their ends, so that a question about a recent time looks at few of them. */
   private final List<BlindPeriod> periods = new ArrayList<>();
+
+  private final Map<Scope, BlindPeriod> lastOfScope = new EnumMap<>(Scope.class);
+
+  /** The last time in which registrations were refused. It hides too little to count elsewhere. */
+  private @Nullable BlindPeriod refusing;
 
   /** These move with the time from which reports are missing, and go when the reports have come. */
   private final List<BlindPeriod> late = new ArrayList<>();
@@ -174,6 +181,34 @@ public final class BlindPeriods {
   public void onAdmissionBehind(long waitedNanos, long nowNanos) {
     goOn(
         BlindCause.ADMISSION, Scope.RECONNECTING, nowNanos - waitedNanos, nowNanos, backOffNanos());
+  }
+
+  /**
+   * A node has dropped or refused some input from an instant until now.
+   *
+   * @param waitNanos for how long the refused clients will still stay away
+   */
+  public void onShed(Scope scope, long fromNanos, long waitNanos, long nowNanos) {
+    if (scope != Scope.WITHOUT_FIRST_BEAT) {
+      extend(BlindCause.DROPPED, scope, fromNanos, nowNanos, LATE_NANOS);
+      return;
+    }
+    BlindPeriod before = refusing;
+    long untilNanos = nowNanos + waitNanos + backOffNanos();
+    refusing =
+        before == null || !before.endsAfter(fromNanos)
+            ? new BlindPeriod(BlindCause.ADMISSION, scope, fromNanos, nowNanos, untilNanos)
+            : new BlindPeriod(
+                BlindCause.ADMISSION,
+                scope,
+                before.fromNanos(),
+                nowNanos,
+                Nanos.later(before.untilNanos(), untilNanos));
+  }
+
+  /** Returns the last time in which some node refused registrations, or null. */
+  public @Nullable BlindPeriod refusing() {
+    return refusing;
   }
 
   /** A node that forwarded reports has gone, with those that were still missing. */
@@ -397,13 +432,31 @@ public final class BlindPeriods {
     if (count == PERIODS_PER_CAUSE_MAX) {
       periods.remove(oldest);
     }
-    periods.add(period);
+    periods.add(firstAfter(period.untilNanos()), period);
+    if (!isAnyAfter(period.scope(), period.untilNanos())) {
+      lastOfScope.put(period.scope(), period);
+    }
     lastEndNanos = Nanos.later(lastEndNanos, period.untilNanos());
   }
 
   /** Returns whether any period ends after an instant, or reports have been late since. */
   public boolean isAnyAfter(long nanos) {
     return lastEndNanos - nanos > 0 || wereReportsLateAfter(nanos);
+  }
+
+  /** Returns whether a period with this very scope ends after an instant. */
+  public boolean isAnyAfter(Scope scope, long nanos) {
+    BlindPeriod last = lastOfScope.get(scope);
+    return last != null && last.endsAfter(nanos);
+  }
+
+  /** Returns an index for {@link #get}. No period before it ends after this instant. */
+  public int firstAfter(long nanos) {
+    int index = periods.size();
+    while (index > 0 && periods.get(index - 1).endsAfter(nanos)) {
+      index--;
+    }
+    return index;
   }
 
   /** Returns false if {@link #startBefore(long)} cannot find a blind time. It costs far less. */
@@ -456,7 +509,9 @@ public final class BlindPeriods {
 
   private static long startBefore(List<BlindPeriod> byEnd, long nanos) {
     long startNanos = nanos;
-    for (int i = byEnd.size() - 1; i >= 0; i--) {
+    for (int i = byEnd.size() - 1;
+        i >= 0 && byEnd.get(i).endsAfter(startNanos - 2 * MOVE_NANOS);
+        i--) {
       BlindPeriod period = byEnd.get(i);
       boolean isOwn =
           switch (period.cause()) {
@@ -465,7 +520,7 @@ public final class BlindPeriods {
                 period.untilNanos() - period.fromNanos() >= GIVE_UP_NANOS_MIN;
             default -> true;
           };
-      if (isOwn && period.endsAfter(startNanos - 2 * MOVE_NANOS)) {
+      if (isOwn) {
         startNanos = Nanos.earlier(startNanos, period.fromNanos());
       }
     }

@@ -11,6 +11,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.routing.Router;
 import io.phial.core.routing.StallWatch;
 import io.phial.core.shard.SessionAllocator;
 import io.phial.core.shard.Shard;
@@ -21,6 +22,9 @@ import java.util.Objects;
 /** Applies beats and registrations. A beat that declares nothing new changes only the timing. */
 final class BeatReports extends ReportRules {
   private static final Reply.Refused SLOT_FULL = new Reply.Refused("slot full", 500);
+
+  /** The answer to an older registration might come after its access node has given up. */
+  private static final long REGISTRATION_NANOS_MAX = Router.ANSWER_NANOS * 3 / 4;
 
   private final Profiles profiles;
   private final SessionAllocator sessions;
@@ -52,8 +56,6 @@ final class BeatReports extends ReportRules {
       }
       shard.onInterval(row, -1, interval.millis() * MILLI, nowNanos);
       changed.add(shard.id(row));
-    } else if (report instanceof Report.Deferred deferred) {
-      shard.onQuiet(row, -1, delivery.readNanos() + deferred.millis() * MILLI, nowNanos);
     } else if (report instanceof Report.Beat beat) {
       if (countBeat(delivery, row, nowNanos) && beat.payload().length > 0) {
         actions.onPayload(shard.id(row), "", beat.payload(), nowNanos);
@@ -116,7 +118,9 @@ final class BeatReports extends ReportRules {
 
   Reply onRegister(
       Delivery delivery, Report.Register register, int row, boolean mayBeKnown, long nowNanos) {
-    if (senders.isOutdated(delivery, Gravity.CHANGE, row, nowNanos)) {
+    if (nowNanos - delivery.readNanos() > REGISTRATION_NANOS_MAX) {
+      return Status.OUTDATED;
+    } else if (senders.isOutdated(delivery, Gravity.CHANGE, row, nowNanos)) {
       return Senders.STALE;
     }
     ClientSpec declared = register.spec();
@@ -126,12 +130,17 @@ final class BeatReports extends ReportRules {
     ClientSpec spec = shard.pacing().underLoad(declared);
     SessionAllocator.Given given = sessions.give(shard, spec);
     ClientSpec named = spec.withSession(given.current(), spec.intervalNanos());
+    boolean isSaved =
+        row != Shard.NONE && named.equals(shard.spec(row)) && !changed.contains(spec.id());
     Reply.Refused full =
         given.session() == 0
             ? SLOT_FULL
             : senders.register(named, register.caller(), mayBeKnown, nowNanos);
     if (full != null) {
       return full;
+    } else if (isSaved) {
+      // A whole fleet may register again after it has missed some acks. That is only a beat.
+      changed.remove(spec.id());
     }
     senders.replace(holder, known, register.caller(), spec, nowNanos);
     boolean asDeclared = spec.intervalNanos() == declared.intervalNanos();

@@ -134,7 +134,12 @@ final class ConnectionReports extends ReportRules {
   private Reply registerConnection(Report.Open open, boolean mayBeKnown, long nowNanos) {
     ClientSpec spec = open.spec();
     ClientSpec paced = shard.pacing().underLoad(spec);
-    Reply.Refused full = senders.register(paced, open.details().caller(), mayBeKnown, nowNanos);
+    boolean isNew = shard.rowOf(spec.id()) == Shard.NONE && !mayBeKnown && !open.isRepeat();
+    Reply.Refused later = isNew && !spec.anonymous() ? actions.admit(spec.id()) : null;
+    Reply.Refused full =
+        later != null
+            ? later
+            : senders.register(paced, open.details().caller(), mayBeKnown, nowNanos);
     // A client that was listed before may still follow an interval from that time.
     boolean mayDiffer = open.isRepeat() && spec.terms().chosen() && spec.terms().follows();
     boolean isChosen = mayDiffer || paced.intervalNanos() != spec.intervalNanos();

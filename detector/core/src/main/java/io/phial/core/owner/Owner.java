@@ -5,6 +5,7 @@ import static io.phial.common.Nanos.SECOND;
 
 import io.phial.Verdict;
 import io.phial.common.Nanos;
+import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.limits.SharedCapacity;
 import io.phial.core.placement.Slots;
 import io.phial.core.report.Caller;
@@ -151,7 +152,9 @@ public final class Owner {
     /** Returns the time of day that belongs to an instant. */
     long epochMillisAt(long nowNanos);
 
-    /** Returns why a new client without a connection or a session must wait, or null. */
+    /**
+     * Returns why a new client must wait, or null. Datagram clients were asked for at their port.
+     */
     default Reply.@Nullable Refused admit(String id) {
       return null;
     }
@@ -327,6 +330,10 @@ public final class Owner {
     } else if (report instanceof Report.BrokerState) {
       shard.broker().onAway(nowNanos);
       return;
+    } else if (report instanceof Report.Shed shed) {
+      long sinceNanos = Nanos.earlier(delivery.readNanos() - shed.agoNanos(), nowNanos);
+      shard.blind().onShed(scopeOf(shed.input()), sinceNanos, shed.waitNanos(), nowNanos);
+      return;
     }
     SlotState state = report.from().isAnonymous() ? SlotState.OWNED : slots[report.slot()];
     if (state == SlotState.LOADING && queued.size() < QUEUED_MAX) {
@@ -340,6 +347,15 @@ public final class Owner {
     } else {
       apply(delivery, state == SlotState.INCOMPLETE, nowNanos);
     }
+  }
+
+  private static Scope scopeOf(Report.Input input) {
+    return switch (input) {
+      case DATAGRAMS -> Scope.DATAGRAMS;
+      case CONNECTIONS -> Scope.CONNECTIONS;
+      case OTHERS -> Scope.OTHER_INPUTS;
+      case REGISTRATIONS -> Scope.WITHOUT_FIRST_BEAT;
+    };
   }
 
   /**

@@ -44,7 +44,7 @@ public final class MessageCodec {
   private static final int PAYLOAD = 5;
   private static final int INTERVAL = 6;
   private static final int QUIET = 7;
-  private static final int DEFERRED = 8;
+  private static final int SHED = 8;
   private static final int CLOSED = 9;
   private static final int GOODBYE = 10;
   private static final int FAILURE = 11;
@@ -68,6 +68,7 @@ public final class MessageCodec {
   private static final int FIRST_STATUS = 3;
   private static final List<Reply.Status> STATUSES = List.of(Reply.Status.values());
   private static final List<Reply.Refused.Cause> REFUSALS = List.of(Reply.Refused.Cause.values());
+  private static final List<Report.Input> INPUTS = List.of(Report.Input.values());
   private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
   private static final List<FailedCheck.State> STATES = List.of(FailedCheck.State.values());
 
@@ -154,8 +155,10 @@ public final class MessageCodec {
       writeNumber(interval.millis(), head(INTERVAL, interval, out));
     } else if (report instanceof Report.Quiet quiet) {
       writeNumber(quiet.millis(), head(QUIET, quiet, out));
-    } else if (report instanceof Report.Deferred deferred) {
-      writeNumber(deferred.millis(), head(DEFERRED, deferred, out));
+    } else if (report instanceof Report.Shed shed) {
+      writeNumber(INPUTS.indexOf(shed.input()), out.put((byte) SHED));
+      writeNumber(shed.agoNanos(), out);
+      writeNumber(shed.waitNanos(), out);
     } else if (report instanceof Closed closed) {
       writeNumber(CAUSES.indexOf(closed.cause()), head(CLOSED, closed, out));
     } else if (report instanceof Report.Goodbye goodbye) {
@@ -212,7 +215,11 @@ public final class MessageCodec {
       case PAYLOAD -> new Report.Payload(sender(in), readBytes(in));
       case INTERVAL -> new Report.Interval(sender(in), Math.max(1, millis(in)));
       case QUIET -> new Report.Quiet(sender(in), millis(in));
-      case DEFERRED -> new Report.Deferred(sender(in), millis(in));
+      case SHED ->
+          new Report.Shed(
+              INPUTS.get((int) readNumber(in, INPUTS.size() - 1)),
+              readNumber(in, Long.MAX_VALUE / 16),
+              readNumber(in, Long.MAX_VALUE / 16));
       case CLOSED -> new Closed(sender(in), CAUSES.get((int) readNumber(in, CAUSES.size() - 1)));
       case GOODBYE -> new Report.Goodbye(sender(in), readString(in));
       case RETIREMENT -> new Report.Goodbye(sender(in), readString(in), true);

@@ -167,9 +167,6 @@ public sealed interface Report {
    */
   record Quiet(Sender from, int millis) implements Report {}
 
-  /** A busy node told the client to come back after this time. No beat is due before then. */
-  record Deferred(Sender from, int millis) implements Report {}
-
   /** A connection ended without a goodbye or a failure. */
   record Closed(Sender from, Cause cause) implements Report {
     /** Why a connection ended. The order gives the codes on the wire, so only append. */
@@ -263,6 +260,36 @@ public sealed interface Report {
     /** What a message that was lost behind a working connection adds to the generation. */
     public static final long LOST_MESSAGE = 1L << Integer.SIZE;
   }
+
+  /** A way in which reports reach a node. The order gives the codes on the wire, so only append. */
+  enum Input {
+    /** The datagrams of clients that have a session. */
+    DATAGRAMS,
+    /** All that comes on lasting connections. */
+    CONNECTIONS,
+    /** HTTP requests, probes and the MQTT broker. */
+    OTHERS,
+    /** The registrations of datagram clients. */
+    REGISTRATIONS;
+
+    /** Returns the input that a report has come from. */
+    public static Input of(Report report) {
+      if (report instanceof Register) {
+        return REGISTRATIONS;
+      }
+      return report.from() instanceof Sender.Datagram
+          ? DATAGRAMS
+          : report.from() instanceof Sender.Connected ? CONNECTIONS : OTHERS;
+    }
+  }
+
+  /**
+   * An overloaded node has dropped or refused some of an input. That is blind time for its clients.
+   *
+   * @param agoNanos how long ago it may have begun
+   * @param waitNanos for how long the clients that it has refused will still stay away
+   */
+  record Shed(Input input, long agoNanos, long waitNanos) implements ForNode {}
 
   /** A new owner asks a node to reply once it has saved the slots that it lost up to this view. */
   record Handover(long epoch) implements ForNode {}

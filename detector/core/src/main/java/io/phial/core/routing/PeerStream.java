@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 /*
  * Batches are numbered and kept until the peer acknowledges them. After a second without progress,
- * all of them are sent again, directly and through a third node (go-back-N). A new route therefore
- * loses nothing, and an overloaded peer is not sent the state of every connection again.
+ * the oldest few are sent again, directly and through a third node. The rest follow once those are
+ * acknowledged (go-back-N). A new route therefore loses nothing, and a slow peer gets less traffic.
  *
  * A packet counts only if it names the present run of both ends, so a recording is useless after a
  * restart. Both ends measure the offset of their clocks as NTP does (RFC 5905, section 8), which
@@ -80,6 +80,10 @@ final class PeerStream {
 
   private long progressNanos;
   private long resentNanos;
+
+  /** The last batch that was sent again, while later ones wait for its acknowledgement; or 0. */
+  private long probed;
+
   private @Nullable String relay;
   private long heardDirectlyNanos;
 
@@ -178,7 +182,7 @@ final class PeerStream {
       resentNanos = nowNanos;
       relay = host.onStalled(peer);
       isAckDue = true;
-      unacknowledged.forEach(batch -> transmit(batch, nowNanos));
+      resendOldest(nowNanos);
     } else if (nowNanos - resentNanos >= DETOUR_NANOS_MIN
         && nowNanos - heardDirectlyNanos < TICK_NANOS) {
       relay = null;
@@ -189,8 +193,21 @@ final class PeerStream {
     }
   }
 
+  private void resendOldest(long nowNanos) {
+    int bytes = 0;
+    probed = 0;
+    for (Batch batch : unacknowledged) {
+      if (bytes >= StreamPacket.MESSAGES_BYTES_MAX) {
+        probed = batch.number() - 1;
+        return;
+      }
+      bytes += bytes(batch);
+      transmit(batch, nowNanos);
+    }
+  }
+
   private void sendWindow(long nowNanos) {
-    while (peerRun != 0 && sentBytes < WINDOW_BYTES && !unsent.isEmpty()) {
+    while (peerRun != 0 && probed == 0 && sentBytes < WINDOW_BYTES && !unsent.isEmpty()) {
       Batch batch = unsent.remove();
       unacknowledged.add(batch);
       sentBytes += bytes(batch);
@@ -260,6 +277,7 @@ final class PeerStream {
       unacknowledged.clear();
       open.clear();
       lastNumber = 0;
+      probed = 0;
       queuedBytes = 0;
       sentBytes = 0;
       received = 0;
@@ -274,6 +292,10 @@ final class PeerStream {
       queuedBytes -= bytes;
       sentBytes -= bytes;
       progressNanos = nowNanos;
+    }
+    if (probed != 0 && number >= probed) {
+      probed = 0;
+      unacknowledged.forEach(batch -> transmit(batch, nowNanos));
     }
   }
 

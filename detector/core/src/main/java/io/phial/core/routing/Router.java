@@ -47,13 +47,17 @@ public final class Router {
   /** A report that is older than this is dropped, here and at the owner. */
   public static final long AGE_NANOS_MAX = 60 * SECOND;
 
+  /** How long a report that is not kept waits for its answer. */
+  public static final long ANSWER_NANOS = 2 * SECOND;
+
   /** The reply while the owner is unknown or does not answer. */
   public static final Reply.Refused NOT_REACHED =
       new Reply.Refused(UNDELIVERED, RegistrationMessage.Refused.NOT_REACHED, 500);
 
+  /** The reply if there is no room or no time for a report. */
+  public static final Reply.Refused BUSY = new Reply.Refused(UNDELIVERED, "busy", 1_000);
+
   private static final Reply.Refused STARTING = new Reply.Refused(UNDELIVERED, "starting", 500);
-  private static final Reply.Refused BUSY = new Reply.Refused(UNDELIVERED, "busy", 1_000);
-  private static final long ANSWER_NANOS = 2 * SECOND;
   private static final long CONFIRMATION_NANOS = 8 * SECOND;
   private static final long RETRY_NANOS = 250 * MILLI;
   private static final int REPEATED_OPENS_PER_TICK = 2_000;
@@ -85,6 +89,8 @@ public final class Router {
     FORWARDED,
     /** A plain beat was dropped, because its owner is gone or a queue was full. */
     DROPPED,
+    /** A full socket or queue has cost some reports. Their owner is told. */
+    SHED,
     /** A statement was given up without a confirmation. */
     ABANDONED,
     /** A stream made no progress for a second. */
@@ -138,6 +144,7 @@ public final class Router {
   private final int requestsMax;
   private final Actions actions;
   private final PeerStreams streams;
+  private final ShedInputs shed;
   private final Map<Long, Request> requests = new LinkedHashMap<>();
 
   /**
@@ -159,6 +166,7 @@ public final class Router {
   private long lastRequest;
   private long retryNanos;
   private long tickNanos;
+  private long registrationNanos;
 
   /**
    * Creates a router without a view.
@@ -180,6 +188,7 @@ public final class Router {
     this.streams = new PeerStreams(selfId, firstRun, queueBytesMax, this, actions);
     // An answer to an earlier run of this node must not match a request of this one.
     this.lastRequest = firstRun;
+    this.shed = new ShedInputs(nowNanos);
     this.retryNanos = nowNanos;
     this.tickNanos = nowNanos;
   }
@@ -331,6 +340,7 @@ public final class Router {
     request.reopening = reopening;
     Reply.Refused refusal = refusal(report, nowNanos);
     if (isFull(report)) {
+      onFull(ownerOf(report), report, nowNanos);
       abandon(request, BUSY);
       return;
     }
@@ -461,14 +471,39 @@ public final class Router {
   }
 
   private boolean offer(@Nullable String node, Delivery delivery, long nowNanos) {
-    if (selfId.equals(node)) {
-      return actions.deliver(delivery);
-    }
-    boolean isQueued = node != null && streams.offer(node, delivery, nowNanos);
-    if (isQueued) {
+    boolean isOwn = selfId.equals(node);
+    boolean isQueued =
+        isOwn ? actions.deliver(delivery) : node != null && streams.offer(node, delivery, nowNanos);
+    if (!isQueued) {
+      onFull(node, delivery.report(), nowNanos);
+    } else if (!isOwn) {
       actions.count(Outcome.FORWARDED);
     }
     return isQueued;
+  }
+
+  /** The takeover makes up for the reports to an owner that is gone. */
+  private void onFull(@Nullable String owner, Report report, long nowNanos) {
+    if (owner != null && isRunning(owner) && !(report instanceof Report.ForNode)) {
+      shed.add(owner, Report.Input.of(report), nowNanos, nowNanos);
+      actions.count(Outcome.SHED);
+    }
+  }
+
+  /**
+   * Tells all owners that this node has dropped or refused some of an input since an instant.
+   *
+   * @param untilNanos now, or when the last refused client will be back
+   */
+  public void onShed(Report.Input input, long sinceNanos, long untilNanos) {
+    for (NodeInfo node : view == null ? List.<NodeInfo>of() : view.nodes()) {
+      shed.add(node.id(), input, sinceNanos, untilNanos);
+    }
+  }
+
+  /** Returns how long the oldest registration had waited for its owner, at the last look. */
+  public long registrationNanos() {
+    return registrationNanos;
   }
 
   private void transmit(Request request, long nowNanos) {
@@ -509,9 +544,13 @@ public final class Router {
   /** Sends the requests that no owner has, in their order, and ends those that took too long. */
   private void retry(long nowNanos) {
     retryNanos = nowNanos + RETRY_NANOS;
+    registrationNanos = 0;
     List<Sender> unconfirmed = new ArrayList<>();
     for (Iterator<Request> all = requests.values().iterator(); all.hasNext(); ) {
       Request request = all.next();
+      if (registrationNanos == 0 && request.delivery.report() instanceof Report.Register) {
+        registrationNanos = nowNanos - request.delivery.readNanos();
+      }
       if (isExpired(request, nowNanos)) {
         all.remove();
         sendFollowers(request, nowNanos);
@@ -609,6 +648,7 @@ public final class Router {
       onNotice(notice.to(), notice.reply(), nowNanos);
     } else if (message instanceof Delivery delivery && !actions.deliver(delivery)) {
       actions.count(Outcome.DROPPED);
+      onFull(selfId, delivery.report(), nowNanos);
       if (delivery.request() != 0) {
         reply(node, new Answer(delivery.request(), Status.NOT_NOW), nowNanos);
       }
@@ -678,6 +718,10 @@ public final class Router {
       tickNanos = nowNanos + TICK_NANOS * 4 / 5;
       announceConnections(nowNanos);
     }
+    shed.tell(
+        (node, report) ->
+            !isRunning(node) || offer(node, new Delivery(selfId, 0, report, nowNanos, 0), nowNanos),
+        nowNanos);
     streams.flush(nowNanos - backlogNanos, view == null ? 0 : view.epoch(), nowNanos);
   }
 
@@ -688,7 +732,7 @@ public final class Router {
 
   /** Returns whether there is nothing to do until the next input. */
   public boolean isIdle() {
-    return requests.isEmpty() && connectionsToCheck == 0 && streams.isIdle();
+    return requests.isEmpty() && connectionsToCheck == 0 && shed.isEmpty() && streams.isIdle();
   }
 
   /** Returns how many requests wait for an answer. */

@@ -1,6 +1,7 @@
 package io.phial.core.shard;
 
 import io.phial.Verdict;
+import io.phial.core.blind.BlindPeriod.Scope;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.saved.Evidence;
@@ -211,6 +212,9 @@ final class BeatHandler {
     long lastNanos = clients.lastArrivalNanos(row);
     return clock.isSettling()
         || clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD)
+        // These two only save time, when a node has least of it.
+        || blind.isAnyAfter(Scope.ALL, lastNanos)
+        || blind.isAnyAfter(judge.deadlines().inputOf(row), lastNanos)
         || judge.deadlines().blindTime(row).hasDisturbedBeats(judge.verdict(row) != Verdict.ALIVE)
         || (blind.wereReportsLateAfter(lastNanos) && clients.is(row, RowFlags.DECLARED));
   }

@@ -141,11 +141,15 @@ final class Deadlines {
     boolean isTakenOver = own != null && own.cause() != BlindCause.NODE_LOST;
     long sinceNanos = own != null && isTakenOver ? own.fromNanos() : clients.lastReportNanos(row);
     boolean isAny = periods.isAnyAfter(sinceNanos);
-    for (int i = 0; isAny && i < periods.size(); i++) {
+    for (int i = periods.firstAfter(sinceNanos); isAny && i < periods.size(); i++) {
       BlindPeriod period = periods.get(i);
       if (period.endsAfter(sinceNanos) && isInScope(row, period)) {
         add(row, isTakenOver ? period.from(sinceNanos) : period);
       }
+    }
+    BlindPeriod refusing = periods.refusing();
+    if (refusing != null && refusing.endsAfter(sinceNanos) && isInScope(row, refusing)) {
+      found.add(refusing);
     }
     if (absence != null
         && clients.is(row, RowFlags.CLOSED)
@@ -199,8 +203,18 @@ final class Deadlines {
       case RETURNING -> isReturning(row);
       case RESTORED -> isReturning(row) && clients.is(row, RowFlags.UNHEARD);
       case BEHIND_BROKER -> clients.isViaBroker(row) && isSilentSince(row, period.causeEndNanos());
+      case DATAGRAMS, CONNECTIONS, OTHER_INPUTS -> period.scope() == inputOf(row);
+      case WITHOUT_FIRST_BEAT -> inputOf(row) == Scope.DATAGRAMS && !clients.isSessionUsed(row);
       case JOBS, UNLISTED -> false;
     };
+  }
+
+  /** Returns the scope of the services that beat in the same way as this one. */
+  Scope inputOf(int row) {
+    if (clients.is(row, RowFlags.TCP)) {
+      return Scope.CONNECTIONS;
+    }
+    return clients.records().session(row) != 0 ? Scope.DATAGRAMS : Scope.OTHER_INPUTS;
   }
 
   private boolean isSilentSince(int row, long nanos) {
@@ -218,10 +232,29 @@ final class Deadlines {
   }
 
   private void add(int row, BlindPeriod period) {
-    found.add(period);
+    found.add(period.cause() == BlindCause.DROPPED ? untilNextBeat(row, period) : period);
     if (!clients.jobs().contains(row) && mayHaveLostBeat(row, period)) {
       found.excuse(period.cause(), clients.intervalNanos(row));
     }
+  }
+
+  /**
+   * Short drops may hit each beat of a service, as when a fleet beats in step. So each that covers
+   * a time at which a beat was due lasts until the next one.
+   */
+  private BlindPeriod untilNextBeat(int row, BlindPeriod drop) {
+    long intervalNanos = clients.intervalNanos(row);
+    long lastNanos = clients.lastArrivalNanos(row);
+    long beats = (drop.untilNanos() + slackNanos(intervalNanos) - lastNanos) / intervalNanos;
+    long dueNanos = lastNanos + beats * intervalNanos;
+    return beats < 1 || drop.fromNanos() - dueNanos > slackNanos(intervalNanos)
+        ? drop
+        : new BlindPeriod(
+            drop.cause(),
+            drop.scope(),
+            earlier(drop.fromNanos(), dueNanos),
+            drop.causeEndNanos(),
+            dueNanos + intervalNanos);
   }
 
   /** Whether a service's beat may have gone unheard. It then sends no other for an interval. */
@@ -230,7 +263,7 @@ final class Deadlines {
     long dueNanos = clients.lastArrivalNanos(row) + intervalNanos;
     long slackNanos;
     switch (period.cause()) {
-      case LATE_REPORTS, CROWD -> {
+      case LATE_REPORTS, CROWD, DROPPED -> {
         return false;
       }
       // Stalls are frequent, and they lose only datagrams that find their socket full.

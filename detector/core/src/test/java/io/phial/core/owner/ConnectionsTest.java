@@ -153,25 +153,6 @@ class ConnectionsTest {
   }
 
   @Test
-  void shouldNotAccuseAClientWhileItWasToldToWait() {
-    f.n1.connect(tcp(1)).close();
-    f.n3.send(new Report.Deferred(new Sender.Named(ID), 20_000));
-    f.pass(20_000);
-    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, ALIVE);
-    f.pass(20_000);
-    assertThat(f.verdict()).isEqualTo(DEAD);
-  }
-
-  @Test
-  void shouldForgetTheWaitOfAClientThatCameBack() {
-    f.n1.connect(tcp(1)).close();
-    f.n3.send(new Report.Deferred(new Sender.Named(ID), 20_000));
-    f.n1.connect(tcp(1)).close();
-    f.pass(3_100);
-    assertThat(f.verdict()).isEqualTo(DEAD);
-  }
-
-  @Test
   void shouldLetAClientWithAKeepAliveRestAfterABurst() {
     Connection client = f.n1.connect(tcp(1));
     client.isKeepAlive = true;

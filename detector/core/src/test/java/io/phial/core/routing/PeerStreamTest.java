@@ -11,6 +11,7 @@ import io.phial.core.report.Sender;
 import io.phial.membership.wire.StreamPacket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -109,6 +110,27 @@ class PeerStreamTest {
       flights.removeIf(flight -> flight.dueNanos <= now);
       due.forEach(flight -> flight.to.stream.onPacket(flight.packet, flight.to.now()));
     }
+  }
+
+  @Test
+  void shouldSendASlowPeerOnlyItsOldestBatchesAgain() {
+    a.offer(0);
+    pass(1_000);
+    lossRate = 1;
+    LongStream.range(1, 1_000).forEach(a::offer);
+    pass(500);
+    recorded.clear();
+    pass(1_000);
+    assertThat(
+            recorded.stream()
+                .map(StreamPacket::batch)
+                .filter(Objects::nonNull)
+                .mapToInt(batch -> batch.messages().remaining())
+                .sum())
+        .isBetween(1, 2 * StreamPacket.MESSAGES_BYTES_MAX);
+    lossRate = 0;
+    pass(2_000);
+    assertThat(b.numbers()).isEqualTo(upTo(1_000));
   }
 
   private static List<Long> upTo(long end) {

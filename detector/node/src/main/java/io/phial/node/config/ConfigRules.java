@@ -395,7 +395,6 @@ final class ConfigRules {
         connections > 0 ? connections : DerivedLimits.connectionsMax(this),
         connections > 0 ? 1 : DerivedLimits.TLS_WEIGHT,
         DerivedLimits.BUSY_MAX,
-        DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX)),
         secrets.get(0),
         secrets.subList(1, secrets.size()),
         of(Settings.CLIENTS_SECRET_FILE),

@@ -73,11 +73,6 @@ public final class DerivedLimits {
     return base * (int) Math.max(1, Math.min(10, units));
   }
 
-  /** No other rate limit may undercut the configured one for registrations. */
-  static int admissionsPerSecond(int registrationsPerSecond) {
-    return Math.max(20_000, registrationsPerSecond);
-  }
-
   /** An operation should outlast the time from the hang of a node to its DEAD verdict. */
   static Duration operationTimeout(Duration stability) {
     return Duration.ofSeconds(Math.max(8, Math.min(60, stability.toSeconds() + 5)));

@@ -136,8 +136,6 @@ public record NodeConfig(
    * @param connectionsMax for each of TCP, WebSocket and MQTT
    * @param tlsWeight how much of that limit one TLS connection takes under access control
    * @param busyMax event loop utilization above which clients are slowed down
-   * @param connectsPerSecondMax rate of named connections, and of hellos over UDP, above which
-   *     clients must retry later
    * @param secret key that authenticates client messages
    * @param secretsAccepted additional secrets accepted during rotation
    * @param secretFile the file to reload the secrets from; empty for none
@@ -148,7 +146,6 @@ public record NodeConfig(
       int connectionsMax,
       int tlsWeight,
       double busyMax,
-      int connectsPerSecondMax,
       Secret secret,
       List<Secret> secretsAccepted,
       String secretFile,

@@ -443,11 +443,6 @@ public final class Settings {
           .help(
               "How long a DEAD or LEFT client stays listed. Expected clients and DEAD jobs "
                   + "stay longer. Each listed client takes memory.");
-  public static final Setting<Integer> CLIENTS_REGISTRATIONS_MAX =
-      option("clients.registrations-per-second-max", ValueTypes.integer(1, 1_000_000), "5000")
-          .help(
-              "UDP and HTTP registrations per second on this node. Higher: a fleet returns "
-                  + "sooner after an outage. Lower: its return disturbs other clients less.");
   static final Setting<Secret> CLIENTS_SECRET =
       option("clients.secret", ValueTypes.hex(), "")
           .help(

@@ -64,7 +64,13 @@ public final class ConnectionGuard {
       Counter expelled,
       Counter throttled) {
     this(
-        vertx, authenticator, connectionsMax, 1, expelled, SubjectAllowances.ofRequests(throttled));
+        vertx,
+        authenticator,
+        connectionsMax,
+        1,
+        expelled,
+        SubjectAllowances.ofRequests(throttled),
+        AdmissionBacklog.of(vertx).ofRequests());
   }
 
   /**
@@ -78,7 +84,8 @@ public final class ConnectionGuard {
       int connectionsMax,
       int tlsWeight,
       Counter expelled,
-      SubjectAllowances allowances) {
+      SubjectAllowances allowances,
+      AdmissionBacklog backlog) {
     this.allowances = allowances;
     this.authenticator = authenticator;
     this.connectionsMax = connectionsMax;
@@ -88,9 +95,7 @@ public final class ConnectionGuard {
     // In a storm, thousands of good clients have connected but not sent their tokens yet.
     LongSupplier room =
         () -> Math.max(untrustedMax, Math.min(connectionsMax / 4, files.clientsLeft()));
-    this.pool =
-        new UntrustedPool(
-            room, Runtime.getRuntime().maxMemory() / 32, expelled, AdmissionBacklog.of(vertx));
+    this.pool = new UntrustedPool(room, Runtime.getRuntime().maxMemory() / 32, expelled, backlog);
     authenticator.onRevoked(id -> closeAll(credentials, id));
   }
 

@@ -11,6 +11,7 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.StartException;
 import io.phial.node.routing.ReportSink;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -114,7 +115,8 @@ public abstract class ConnectionIngress<
             options.connectionsMax(),
             sockets.tlsWeight(),
             counters.connectionsExpelled,
-            SubjectAllowances.ofClients(counters.throttled));
+            SubjectAllowances.ofClients(counters.throttled),
+            AdmissionBacklog.of(vertx));
     turns = new TimerOnDemand(vertx, ConnectionTimingWheel.TICK_MILLIS, this::turn);
   }
 

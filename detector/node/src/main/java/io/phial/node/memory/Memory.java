@@ -47,6 +47,7 @@ public final class Memory {
   private static final long GATHER_NANOS = 10 * MILLI;
 
   private static final int BATCHES_PER_TURN = 8;
+  private static final int UNSENT_ROWS_MAX = 1 << 15;
   private static final long REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(90);
   private static final long SHORT_REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(7);
 
@@ -98,6 +99,7 @@ public final class Memory {
   private boolean isFlushPlanned;
   private long flushedNanos;
 
+  private volatile int unsentRows;
   private volatile @Nullable Long startNanos;
   private volatile boolean isStaying = true;
   private volatile long loadedMillis;
@@ -341,9 +343,16 @@ public final class Memory {
     return replica.unsavedMillis(loop.nowNanos());
   }
 
-  /** Returns whether new services must wait for a disk that works. A broken one stops nothing. */
+  /** As {@link #unsavedMillis}, but 0 if the disk is broken. Waiting for that would not help. */
+  public long backlogMillis() {
+    return writer.isBroken() ? 0 : unsavedMillis();
+  }
+
+  /**
+   * Returns whether new services must wait for a disk that works, or for the other nodes' copies.
+   */
   public boolean isDiskBehind() {
-    return unsavedMillis() > UNSAVED_MILLIS_MAX && !writer.isBroken();
+    return backlogMillis() > UNSAVED_MILLIS_MAX || unsentRows > UNSENT_ROWS_MAX / 2;
   }
 
   /** Returns how many rows of its own history this process has dropped. */
@@ -365,7 +374,11 @@ public final class Memory {
   }
 
   private Row send(Row row) {
-    unsent.add(row);
+    // A row that the replica has no room for already counts as dropped.
+    if (unsent.size() < UNSENT_ROWS_MAX || replica.isHeld(row)) {
+      unsent.add(row);
+      unsentRows = unsent.size();
+    }
     planFlush();
     return row;
   }
@@ -422,6 +435,7 @@ public final class Memory {
       bytes += unsent.element().bytes();
       rows.add(unsent.remove());
     }
+    unsentRows = unsent.size();
     if (!unsent.isEmpty()) {
       planFlush();
     }

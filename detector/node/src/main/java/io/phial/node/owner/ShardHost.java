@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -50,12 +49,11 @@ final class ShardHost implements Owner.Actions {
   private final RandomGenerator random;
   private final ShardLoop loop;
   private final IdQuotas.ShardQuotas quotas;
-  private final Function<String, Reply.@Nullable Refused> admission;
+  private final Shards all;
   private final Shards.Outputs outputs;
   private final Map<Verdict, Counter> published = new EnumMap<>(Verdict.class);
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger(ShardHost.class));
   private final Counter evictedJobs;
-  private final Counter deferred;
   private final Counter crashesDropped;
   private volatile long evictionShownUntilNanos;
 
@@ -64,14 +62,14 @@ final class ShardHost implements Owner.Actions {
       Shards.Machine machine,
       ShardLoop loop,
       IdQuotas.ShardQuotas quotas,
-      Function<String, Reply.@Nullable Refused> admission,
+      Shards all,
       Shards.Outputs outputs,
       MeterRegistry meters) {
     this.selfId = selfId;
     this.random = new SplittableRandom(machine.random().nextLong());
     this.loop = loop;
     this.quotas = quotas;
-    this.admission = admission;
+    this.all = all;
     this.outputs = outputs;
     shards = machine.loops().size();
     evictionShownUntilNanos = loop.nowNanos();
@@ -81,7 +79,6 @@ final class ShardHost implements Owner.Actions {
         new LastVerdicts(machine.heapBytes() / LastVerdicts.HEAP_DIVISOR / shards, meters);
     duplicates = new DuplicateIds(meters);
     crashesDropped = meters.counter("phial_table_full", "table", "crashes");
-    deferred = meters.counter("phial.registrations.deferred");
     evictedJobs = meters.counter("phial.jobs.evicted");
     for (Verdict to : Verdict.values()) {
       published.put(to, meters.counter("phial.client.verdicts", "to", to.name()));
@@ -226,8 +223,7 @@ final class ShardHost implements Owner.Actions {
         && !caller.equals(Caller.BROKER)
         && loop.shard().rowOf(spec.id()) == Shard.NONE
         && outputs.store().memory().isDiskBehind()) {
-      deferred.increment();
-      return new Reply.Refused(Reply.Refused.Cause.UNDELIVERED, "busy", 1_000);
+      return all.refusal(all.admission().defer(nowNanos));
     }
     loop.health().onRegistering(spec, nowNanos);
     Runnable add = () -> loop.shard().register(spec, nowNanos);
@@ -249,7 +245,7 @@ final class ShardHost implements Owner.Actions {
 
   @Override
   public Reply.@Nullable Refused admit(String id) {
-    return admission.apply(id);
+    return all.refusal(all.admission().admit(id, false, loop.nowNanos()));
   }
 
   @Override

@@ -26,22 +26,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one {@link Owner} and its shard on one event loop. Work arrives as tasks in a bounded queue,
- * which is drained in batches. A full queue rejects and counts tasks, so a slow shard cannot grow
- * the heap.
+ * Runs one {@link Owner} and its shard on one event loop. Work arrives as tasks in bounded queues,
+ * so a slow shard cannot grow the heap.
+ *
+ * <p>A turn gives each queue a slice of time, in this order: commands, reports, registrations,
+ * queries. So none starves, and reports get the most. Between two turns, the loop reads its sockets
+ * and gives the verdicts that are due.
  */
 public final class ShardLoop {
   private static final Logger LOG = LoggerFactory.getLogger(ShardLoop.class);
-  private static final int DRAIN_MAX = 2048;
 
-  /**
-   * Time limit per turn on the shared event loop. 2,048 tasks usually take 1 to 2 ms, but
-   * registrations in a cold JVM on a busy machine took seconds.
-   */
-  private static final long TURN_NANOS_MAX = 50_000_000L;
+  /** The slice of the reports, and that of the verdicts. */
+  private static final long SLICE_NANOS = 25_000_000L;
 
-  /** After this long, judging resumes even though queued tasks may hold beats. */
-  private static final long BEHIND_NANOS_MAX = 5_000_000_000L;
+  private static final long SHORT_SLICE_NANOS = SLICE_NANOS / 3;
+
+  /** The size of the queues of registrations and of queries. */
+  private static final int WAITING_MAX = 4_096;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
@@ -66,14 +67,19 @@ public final class ShardLoop {
   private final ShardGauges gauges;
   private final MpscArrayQueue<Task> inbox;
   private final Queue<Task> commands = new ConcurrentLinkedQueue<>();
+  private final Queue<Task> registrations = new MpscArrayQueue<>(WAITING_MAX);
+  private final Queue<Task> queries = new MpscArrayQueue<>(WAITING_MAX);
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final AtomicReference<@Nullable EventExecutor> batching = new AtomicReference<>();
   private final Counter overflow;
   private volatile boolean started;
   private long sweptNanos;
-  private long nothingWaitedNanos;
+
+  /** The time up to which all reports have been applied. */
   private long horizonNanos;
-  private boolean behind;
+
+  /** When a later horizon was queued behind the reports, or null if none is waiting there. */
+  private volatile @Nullable Long markedNanos;
 
   /** The number of the timer that counts. */
   private long ticks;
@@ -96,7 +102,6 @@ public final class ShardLoop {
     this.loop = loop;
     this.gauges = new ShardGauges(loop);
     sweptNanos = loop.nowNanos();
-    nothingWaitedNanos = sweptNanos;
     horizonNanos = sweptNanos;
     this.options = options;
     this.horizon = horizon;
@@ -168,7 +173,16 @@ public final class ShardLoop {
    * @return false if the queue is full; the rejection is counted
    */
   public boolean offer(Task task) {
-    if (!inbox.offer(task)) {
+    return offer(inbox, task);
+  }
+
+  /** As {@link #offer}, for work that waits for the reports. */
+  public boolean offerRegistration(Task task) {
+    return offer(registrations, task);
+  }
+
+  private boolean offer(Queue<Task> queue, Task task) {
+    if (!queue.offer(task)) {
       overflow.increment();
       return false;
     }
@@ -204,8 +218,8 @@ public final class ShardLoop {
   }
 
   /**
-   * Queues a task that must not be rejected. Commands run in their order, ahead of other tasks. Use
-   * it only for work that has another bound.
+   * Queues a task that must not be rejected. Commands run in their order, first in a turn. Use it
+   * only for work that has another bound.
    */
   public void command(Task task) {
     commands.add(task);
@@ -222,6 +236,7 @@ public final class ShardLoop {
     Promise<T> answer = Promise.promise();
     boolean taken =
         offer(
+            queries,
             (clients, now) -> {
               try {
                 answer.complete(question.apply(clients, now));
@@ -237,53 +252,43 @@ public final class ShardLoop {
 
   private void schedule() {
     if (started && scheduled.compareAndSet(false, true)) {
-      loop.later(0, () -> drain(loop::nowNanos, TURN_NANOS_MAX));
+      loop.later(0, this::turn);
     }
-  }
-
-  private boolean hasTasks() {
-    return !inbox.isEmpty() || !commands.isEmpty();
   }
 
   /** Runs queued tasks for a limited time. The rest runs after the next socket poll. */
-  void drain(LongSupplier clock, long turnNanosMax) {
+  void turn() {
     try {
-      runWaiting(clock, turnNanosMax);
+      runSlice(commands, SHORT_SLICE_NANOS);
+      runSlice(inbox, SLICE_NANOS);
+      runSlice(registrations, SHORT_SLICE_NANOS);
+      runSlice(queries, SHORT_SLICE_NANOS);
     } finally {
       // If the flag were cleared earlier, a newly offered task would run before the socket poll.
       scheduled.set(false);
-      if (hasTasks() && started && scheduled.compareAndSet(false, true)) {
-        loop.afterPoll(0, () -> drain(loop::nowNanos, TURN_NANOS_MAX));
+      boolean isDone =
+          commands.isEmpty() && inbox.isEmpty() && registrations.isEmpty() && queries.isEmpty();
+      if (!isDone && started && scheduled.compareAndSet(false, true)) {
+        loop.afterPoll(0, this::turn);
       }
     }
   }
 
-  private void runWaiting(LongSupplier clock, long turnNanosMax) {
-    long begunNanos = clock.getAsLong();
-    for (int i = 1; i <= DRAIN_MAX; i++) {
-      Task task = commands.isEmpty() ? inbox.poll() : commands.poll();
-      if (task == null) {
-        behind = false;
-        return;
-      }
-      // With the time of the batch, a beat behind a slow task would count from before it was sent.
-      long nowNanos = clock.getAsLong();
+  private void runSlice(Queue<Task> queue, long sliceNanos) {
+    long begunNanos = loop.nowNanos();
+    for (Task task = queue.poll(); task != null; task = queue.poll()) {
+      // With the time of the slice, a beat behind a slow task would count from before it was sent.
+      long nowNanos = loop.nowNanos();
       run(task, nowNanos);
-      if (nowNanos - begunNanos > turnNanosMax) {
-        behind = true;
+      if (nowNanos - begunNanos > sliceNanos) {
         return;
       }
     }
   }
 
-  /** Runs queued tasks for one turn and returns whether the queue is empty. */
-  private boolean isDrained(LongSupplier clock) {
-    long begunNanos = clock.getAsLong();
-    for (long left = TURN_NANOS_MAX; left > 0 && hasTasks(); ) {
-      drain(clock, left);
-      left = TURN_NANOS_MAX - (clock.getAsLong() - begunNanos);
-    }
-    return !hasTasks();
+  long waitingNanos(long nowNanos) {
+    Long since = markedNanos;
+    return since == null ? 0 : nowNanos - since;
   }
 
   private void run(Task task, long nowNanos) {
@@ -337,29 +342,41 @@ public final class ShardLoop {
       if (batching.get() != null) {
         schedule();
       }
-      tick(loop::nowNanos);
+      tick();
     } finally {
       armTick();
     }
   }
 
-  /**
-   * Judges the clients that are due. Skips the tick while the backlog exceeds one turn; skipped
-   * ticks count as a stall, not as client silence. After a stall, the whole queue is drained first
-   * so that every queued beat counts before the stall ends. Shard thread only.
-   */
-  void tick(LongSupplier clock) {
-    boolean isCurrent = !behind && (!shard.isSettling() || isDrained(clock));
-    long nowNanos = clock.getAsLong();
-    if (isCurrent) {
-      nothingWaitedNanos = nowNanos;
-    } else if (nowNanos - nothingWaitedNanos < BEHIND_NANOS_MAX) {
-      return;
+  /** Follows the routing's horizon. While tasks wait, it goes through their queues behind them. */
+  private void followHorizon(long nowNanos) {
+    long nextNanos = horizon.getAsLong();
+    if (commands.isEmpty() && inbox.isEmpty()) {
+      horizonNanos = nextNanos;
+    } else if (markedNanos == null) {
+      markedNanos = nowNanos;
+      Task mark =
+          (own, now) -> {
+            horizonNanos = nextNanos;
+            markedNanos = null;
+          };
+      command((own, now) -> queueBehindReports(mark));
     }
-    BooleanSupplier hasTime = () -> clock.getAsLong() - nowNanos < TURN_NANOS_MAX;
+  }
+
+  private void queueBehindReports(Task task) {
+    // Other threads may keep the queue full, so make room.
+    while (!inbox.offer(task)) {
+      run(inbox.remove(), loop.nowNanos());
+    }
+  }
+
+  /** Judges the clients that are due. Reports that still wait are blind time. Shard thread only. */
+  void tick() {
+    long nowNanos = loop.nowNanos();
+    followHorizon(nowNanos);
+    BooleanSupplier hasTime = () -> loop.nowNanos() - nowNanos < SLICE_NANOS;
     run((clients, now) -> owner.onTick(now - horizonNanos, now, hasTime), nowNanos);
-    // The reports up to this horizon may still be queued, so it applies from the next tick.
-    horizonNanos = horizon.getAsLong();
     gauges.onTick(owner);
     if (nowNanos - sweptNanos > SWEEP_NANOS) {
       sweptNanos = nowNanos;

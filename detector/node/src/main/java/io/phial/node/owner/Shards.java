@@ -6,10 +6,9 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Verdict;
 import io.phial.common.FairShares;
-import io.phial.common.Nanos;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.ClientHealth;
-import io.phial.core.limits.TenantRateLimit;
+import io.phial.core.limits.Admission;
 import io.phial.core.memory.Row;
 import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
@@ -27,6 +26,8 @@ import io.phial.node.events.VerdictEvent;
 import io.phial.node.memory.Loop;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.SessionMasterSecret;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,13 +47,9 @@ public final class Shards {
 
   private final List<ShardLoop> shards = new ArrayList<>();
   private final Profiles profiles;
-  private final Loop clock;
   private final long heapBytes;
 
-  // Each new client loads the slot's owner and the store. Connections have their own limit, since
-  // they cannot beat while they wait.
-  private final TenantRateLimit registrations;
-  private final TenantRateLimit connections;
+  private final Admission admission;
   private final Counter deferred;
 
   /** What the shards need from the rest of the node. Called on their threads. */
@@ -102,14 +99,9 @@ public final class Shards {
     heapBytes = machine.heapBytes;
     this.profiles = options.allProfiles();
     NodeConfig.Clients limits = config.clients();
-    clock = machine.loops.get(0);
-    long now = clock.nowNanos();
+    long now = machine.loops.get(0).nowNanos();
     this.deferred = meters.counter("phial.registrations.deferred");
-    this.registrations =
-        new TenantRateLimit(
-            config.get(Settings.CLIENTS_REGISTRATIONS_MAX), Nanos.SECOND, limits.tenantsMax(), now);
-    this.connections =
-        new TenantRateLimit(limits.connectsPerSecondMax(), Nanos.SECOND, limits.tenantsMax(), now);
+    this.admission = new Admission(limits.tenantsMax(), now);
     NodeServiceCounts services = new NodeServiceCounts();
     IdQuotas quotas = new IdQuotas(options.clientsMax(), machine.random.nextLong(), meters);
     int traced = (int) Math.min(TRACED_MAX, heapBytes / 16 / ClientTraces.BYTES_MAX) / count;
@@ -121,13 +113,7 @@ public final class Shards {
               config.clients().queueMax(),
               loop ->
                   new ShardHost(
-                      config.node().id(),
-                      machine,
-                      loop,
-                      quotas.forShard(),
-                      this::refuseDatagrams,
-                      outputs,
-                      meters),
+                      config.node().id(), machine, loop, quotas.forShard(), this, outputs, meters),
               outputs::horizonNanos,
               meters);
       shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX);
@@ -139,23 +125,27 @@ public final class Shards {
     meter(meters);
   }
 
-  /** Returns the rejection for a connectionless client, or null if it may register now. */
-  public @Nullable Refused refuseDatagrams(String id) {
-    return refusal(registrations, id);
+  /** Returns what decides how many clients may register. */
+  public Admission admission() {
+    return admission;
   }
 
-  /** Returns the rejection for a connected client, or null if it may register now. */
-  public @Nullable Refused refuseConnection(String id) {
-    return refusal(connections, id);
-  }
-
-  private @Nullable Refused refusal(TenantRateLimit limit, String id) {
-    int retryAfterMillis = limit.retryAfterMillis(id, clock.nowNanos());
+  /** Returns the refusal for one of the {@link #admission}'s delays, or null for 0. */
+  public @Nullable Refused refusal(int retryAfterMillis) {
     if (retryAfterMillis == 0) {
       return null;
     }
     deferred.increment();
     return new Refused(Refused.Cause.UNDELIVERED, "busy", retryAfterMillis);
+  }
+
+  /** Returns for how long the oldest report has been waiting for its shard. Thread-safe. */
+  public long waitingNanos(long nowNanos) {
+    long nanos = 0;
+    for (ShardLoop shard : shards) {
+      nanos = Math.max(nanos, shard.waitingNanos(nowNanos));
+    }
+    return nanos;
   }
 
   /** Begins to run tasks, and to judge. */
@@ -166,6 +156,17 @@ public final class Shards {
   /** Runs a {@linkplain ShardLoop#command command} on each shard. */
   public void command(ShardLoop.Task task) {
     shards.forEach(shard -> shard.command(task));
+  }
+
+  /** Completes on a shard's thread when all have run the commands so far. */
+  public Future<?> whenCommandsHaveRun() {
+    List<Future<Void>> all = new ArrayList<>();
+    for (ShardLoop shard : shards) {
+      Promise<Void> done = Promise.promise();
+      shard.command((own, now) -> done.complete());
+      all.add(done.future());
+    }
+    return Future.all(all);
   }
 
   /** Returns whether any shard lists a job. Thread-safe. */
@@ -294,6 +295,8 @@ public final class Shards {
 
   private void meter(MeterRegistry meters) {
     meterVerdicts(meters);
+    Gauge.builder("phial.registrations.waiting", admission, Admission::waiting).register(meters);
+    Gauge.builder("phial.registrations.rate.max", admission, Admission::rate).register(meters);
     Gauge.builder("phial.clients.restarting", this, c -> c.restarting().size()).register(meters);
     Gauge.builder("phial.clients", this, Shards::size).register(meters);
     Gauge.builder(

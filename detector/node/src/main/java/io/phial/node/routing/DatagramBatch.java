@@ -1,8 +1,10 @@
 package io.phial.node.routing;
 
 import io.phial.core.placement.Slots;
+import io.phial.core.report.Message.Delivery;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.routing.StallWatch;
 import io.phial.node.memory.Loop;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -46,7 +48,7 @@ final class DatagramBatch implements ReportSink.Datagrams {
       waitedNanos = routing.waitedNanos(clock.getAsLong());
     }
     int slot = Slots.slotOfSession(session);
-    if (waitedNanos == 0 && routing.isOwn(slot)) {
+    if (routing.isOwn(slot)) {
       local.get(shards.indexOfSlot(slot)).add(session, ticket, sequence);
     } else {
       routed.add(
@@ -70,6 +72,11 @@ final class DatagramBatch implements ReportSink.Datagrams {
   }
 
   @Override
+  public void onDropped(long sinceNanos) {
+    routing.onDropped(Report.Input.DATAGRAMS, sinceNanos);
+  }
+
+  @Override
   public void flush() {
     for (int i = 0; i < local.size(); i++) {
       local.get(i).flush();
@@ -82,17 +89,34 @@ final class DatagramBatch implements ReportSink.Datagrams {
   }
 
   /** The beats for one shard of this node. */
-  private static final class Beats implements ShardLoop.Task {
+  private final class Beats implements ShardLoop.Task {
     private final ShardLoop shard;
     private final boolean isOnThisLoop;
-    private final int[] sessions = new int[BEATS_MAX];
-    private final long[] tickets = new long[BEATS_MAX];
-    private final int[] sequences = new int[BEATS_MAX];
+    private final int[] sessions;
+    private final long[] tickets;
+    private final int[] sequences;
     private int count;
+    private long readNanos;
+    private long ownWaitedNanos;
 
     Beats(ShardLoop shard, boolean isOnThisLoop) {
       this.shard = shard;
       this.isOnThisLoop = isOnThisLoop;
+      sessions = new int[BEATS_MAX];
+      tickets = new long[BEATS_MAX];
+      sequences = new int[BEATS_MAX];
+    }
+
+    /** Copies beats for a shard on another loop. */
+    Beats(Beats read) {
+      shard = read.shard;
+      isOnThisLoop = false;
+      count = read.count;
+      sessions = Arrays.copyOf(read.sessions, count);
+      tickets = Arrays.copyOf(read.tickets, count);
+      sequences = Arrays.copyOf(read.sequences, count);
+      readNanos = read.readNanos;
+      ownWaitedNanos = read.ownWaitedNanos;
     }
 
     void add(int session, long ticket, int sequence) {
@@ -105,24 +129,33 @@ final class DatagramBatch implements ReportSink.Datagrams {
     }
 
     void flush() {
-      if (count > 0 && isOnThisLoop) {
+      if (count == 0) {
+        return;
+      }
+      readNanos = clock.getAsLong();
+      ownWaitedNanos = waitedNanos;
+      if (isOnThisLoop) {
         shard.now(this);
-      } else if (count > 0) {
-        int[] ownSessions = Arrays.copyOf(sessions, count);
-        long[] ownTickets = Arrays.copyOf(tickets, count);
-        int[] ownSequences = Arrays.copyOf(sequences, count);
-        // A full queue drops and counts the batch. Its clients each lose a beat.
-        shard.offer(
-            (to, now) ->
-                to.owner()
-                    .onLocalBeats(ownSessions, ownTickets, ownSequences, ownSessions.length, now));
+      } else if (!shard.offer(new Beats(this))) {
+        onDropped(readNanos);
       }
       count = 0;
     }
 
     @Override
     public void run(ShardLoop to, long nowNanos) {
-      to.owner().onLocalBeats(sessions, tickets, sequences, count, nowNanos);
+      if (ownWaitedNanos == 0 && nowNanos - readNanos < StallWatch.STALL_NANOS) {
+        to.owner().onLocalBeats(sessions, tickets, sequences, count, nowNanos);
+        return;
+      }
+      for (int i = 0; i < count; i++) {
+        var beat =
+            new Report.Beat(
+                new Sender.Datagram(sessions[i], tickets[i], sequences[i]), Routing.NO_PAYLOAD);
+        to.owner()
+            .onDelivery(
+                new Delivery(routing.selfId(), 0, beat, readNanos, ownWaitedNanos), nowNanos);
+      }
     }
   }
 }

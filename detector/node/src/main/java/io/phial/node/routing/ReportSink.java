@@ -34,6 +34,14 @@ public interface ReportSink {
     return request(report, inputSinceNanos());
   }
 
+  /**
+   * Returns why a datagram client should not even begin to register now, or null. This costs far
+   * less than a {@link #request}.
+   */
+  default Reply.@Nullable Refused screen(String id) {
+    return null;
+  }
+
   /** Returns since when input that is read now may have waited in its socket. Usually now. */
   long inputSinceNanos();
 
@@ -101,6 +109,9 @@ public interface ReportSink {
 
     /** Returns the interval for the ack of this beat in milliseconds, or 0 for none. */
     int ackIntervalMillis(int session, int sequence);
+
+    /** Reports that the socket has dropped datagrams since an instant. */
+    default void onDropped(long sinceNanos) {}
 
     /** Delivers the current batch. */
     void flush();

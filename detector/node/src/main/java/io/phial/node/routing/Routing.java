@@ -85,6 +85,7 @@ public final class Routing implements ReportSink {
   private final Loop loop;
   private final Network connections;
   private final InputAge inputAge;
+  private final NodeLoad load;
   private final Map<Router.Outcome, Counter> outcomes = new EnumMap<>(Router.Outcome.class);
   private final AdmissionBacklog admissions;
   private volatile long horizonNanos;
@@ -143,6 +144,7 @@ public final class Routing implements ReportSink {
     slowAdmissionNanos = flushedNanos - 2 * PATIENCE_NANOS;
     abandonedNanos = flushedNanos - PROBLEM_NANOS;
     inputAge = new InputAge(flushedNanos);
+    load = new NodeLoad(shards, store.memory(), inputAge, flushedNanos);
     int queueBytesMax = (int) Math.min(16 << 20, Math.max(4 << 20, shards.heapBytes() / 64));
     router =
         new Router(
@@ -252,13 +254,14 @@ public final class Routing implements ReportSink {
         nowNanos
             + (router.isIdle() && takeover.isIdle() ? StallWatch.TICK_NANOS : Router.TICK_NANOS));
     inputAge.onTick(nowNanos);
-    if (admissions.waitingNanos(nowNanos) > PATIENCE_NANOS) {
+    long admissionNanos = admissions.connectionsWaitingNanos(nowNanos);
+    if (admissionNanos > PATIENCE_NANOS) {
       slowAdmissionNanos = nowNanos;
     }
-    long admissionNanos = admissions.waitingNanos(nowNanos);
     if (admissionNanos > BlindPeriods.LATE_NANOS) {
       shards.command((own, now) -> own.shard().blind().onAdmissionBehind(admissionNanos, now));
     }
+    load.onTick(nowNanos - atNanos, router, nowNanos);
     long backlogNanos = backlogNanos(nowNanos);
     router.flush(backlogNanos, nowNanos);
     takeover.onTick(nowNanos);
@@ -299,6 +302,7 @@ public final class Routing implements ReportSink {
                           + stream.relay()));
             }
           }
+          problems.addAll(load.problems());
           if (nowNanos - abandonedNanos < PROBLEM_NANOS) {
             problems.add(
                 new Problem(
@@ -376,6 +380,20 @@ public final class Routing implements ReportSink {
         });
   }
 
+  /** Tells the owners that this node has dropped some of an input since an instant. */
+  void onDropped(Report.Input input, long sinceNanos) {
+    locked(
+        nowNanos -> {
+          router.onShed(input, sinceNanos, nowNanos);
+          load.onDropped();
+          isFlushWanted = true;
+        });
+  }
+
+  String selfId() {
+    return selfId;
+  }
+
   long waitedNanos(long nowNanos) {
     return inputAge.waitedNanos(nowNanos);
   }
@@ -428,12 +446,35 @@ public final class Routing implements ReportSink {
 
   @Override
   public Future<Reply> request(Report report, long sinceNanos) {
-    if (report instanceof Report.Register register) {
-      Reply.Refused later = shards.refuseDatagrams(register.spec().id());
-      if (later != null) {
-        return Future.succeededFuture(later);
-      }
+    if (!(report instanceof Report.Register register)) {
+      return route(report, sinceNanos);
     }
+    Reply.Refused later =
+        shards.refusal(shards.admission().admit(register.spec().id(), true, loop.nowNanos()));
+    return later != null
+        ? Future.succeededFuture(later)
+        : route(report, sinceNanos).map(this::paced);
+  }
+
+  @Override
+  public Reply.@Nullable Refused screen(String id) {
+    return shards.refusal(shards.admission().screen(id, loop.nowNanos()));
+  }
+
+  /** A refused fleet must not return at once. But a client that may be registered has no time. */
+  private Reply paced(Reply reply) {
+    Reply plain = reply == Reply.Status.OUTDATED ? Router.BUSY : reply;
+    if (!(plain instanceof Reply.Refused refused)
+        || refused.cause() != Reply.Refused.Cause.UNDELIVERED
+        || refused.equals(Router.NOT_REACHED)) {
+      return reply;
+    }
+    load.onOwnerBehind();
+    return new Reply.Refused(
+        refused.cause(), refused.reason(), shards.admission().defer(loop.nowNanos()));
+  }
+
+  private Future<Reply> route(Report report, long sinceNanos) {
     Promise<Reply> reply = Promise.promise();
     locked(
         nowNanos -> {
@@ -476,13 +517,6 @@ public final class Routing implements ReportSink {
     @Override
     public Future<Reply> declare(ClientSpec spec) {
       boolean isNew = spec().equals(UNDECLARED);
-      Reply.Refused later = isNew && !spec.anonymous() ? shards.refuseConnection(spec.id()) : null;
-      if (later != null) {
-        Routing.this.send(
-            new Report.Deferred(new Sender.Named(spec.id()), later.retryAfterMillis()));
-        locked(nowNanos -> router.refuse(this, later, nowNanos));
-        return Future.succeededFuture(later);
-      }
       Promise<Reply> reply = Promise.promise();
       locked(
           nowNanos -> {
@@ -506,7 +540,9 @@ public final class Routing implements ReportSink {
       int slot = Slots.slotOf(spec().id());
       if (!isRefusing && (isOwn(slot) || spec().anonymous()) && waitedNanos(nowNanos) == 0) {
         onBeat(nowNanos);
-        shards.ofSlot(slot).offer(this);
+        if (!shards.ofSlot(slot).offer(this)) {
+          onDropped(Report.Input.CONNECTIONS, nowNanos);
+        }
       } else {
         send(from -> new Report.Beat(from, NO_PAYLOAD));
       }
@@ -560,8 +596,12 @@ public final class Routing implements ReportSink {
       ShardLoop.Task task = (shard, nowNanos) -> shard.owner().onDelivery(delivery, nowNanos);
       if (delivery.report() instanceof Report.Handover) {
         takeover.onHandoverRequest(delivery);
+      } else if (delivery.report() instanceof Report.Shed) {
+        shards.command(task);
       } else if (delivery.report() instanceof Report.ForNode) {
         shards.all().forEach(shard -> shard.offer(task));
+      } else if (delivery.report() instanceof Report.Register) {
+        return shards.ofSlot(delivery.report().slot()).offerRegistration(task);
       } else {
         return shards.ofSlot(delivery.report().slot()).offerInBatch(task);
       }
@@ -598,6 +638,8 @@ public final class Routing implements ReportSink {
       isFlushWanted |= outcome == Router.Outcome.FORWARDED;
       if (outcome == Router.Outcome.ABANDONED) {
         abandonedNanos = loop.nowNanos();
+      } else if (outcome == Router.Outcome.SHED) {
+        load.onDropped();
       }
     }
   }
@@ -616,15 +658,10 @@ public final class Routing implements ReportSink {
 
     @Override
     public void handOver(Delivery request) {
-      List<Future<Void>> released = new ArrayList<>();
-      for (ShardLoop shard : shards.all()) {
-        Promise<Void> done = Promise.promise();
-        shard.command((on, nowNanos) -> done.complete());
-        released.add(done.future());
-      }
       afterwards.add(
           () ->
-              Future.all(released)
+              shards
+                  .whenCommandsHaveRun()
                   .compose(all -> store.whenTimingsShared())
                   .onSuccess(
                       written ->

@@ -5,6 +5,7 @@ import io.vertx.core.shareddata.Shareable;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how long new connections have been waiting for this node, in any of its queues of
@@ -15,6 +16,7 @@ public final class AdmissionBacklog implements Shareable {
 
   private final Set<Object> occupied = Collections.newSetFromMap(new IdentityHashMap<>());
   private long sinceNanos;
+  private @Nullable AdmissionBacklog ofRequests;
 
   /** Returns the backlog of a Vert.x instance. */
   public static AdmissionBacklog of(Vertx vertx) {
@@ -22,6 +24,14 @@ public final class AdmissionBacklog implements Shareable {
         .sharedData()
         .<String, AdmissionBacklog>getLocalMap(KEY)
         .computeIfAbsent(KEY, key -> new AdmissionBacklog());
+  }
+
+  /** Returns the backlog of the HTTP port, in which no client with a lasting connection waits. */
+  public synchronized AdmissionBacklog ofRequests() {
+    if (ofRequests == null) {
+      ofRequests = new AdmissionBacklog();
+    }
+    return ofRequests;
   }
 
   /** Records how many items wait in a queue. Call at least when it fills and when it empties. */
@@ -34,7 +44,13 @@ public final class AdmissionBacklog implements Shareable {
   }
 
   /** Returns the time since all queues were last empty, or 0 if they are empty now. */
-  public synchronized long waitingNanos(long nowNanos) {
+  public long waitingNanos(long nowNanos) {
+    return Math.max(
+        connectionsWaitingNanos(nowNanos), ofRequests().connectionsWaitingNanos(nowNanos));
+  }
+
+  /** As {@link #waitingNanos}, without the queues {@linkplain #ofRequests of requests}. */
+  public synchronized long connectionsWaitingNanos(long nowNanos) {
     return occupied.isEmpty() ? 0 : Math.max(0, nowNanos - sinceNanos);
   }
 }

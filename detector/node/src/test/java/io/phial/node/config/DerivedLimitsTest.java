@@ -18,8 +18,6 @@ class DerivedLimitsTest {
   void shouldDeriveLimitsFromSettings() throws ConfigException {
     Map<String, String> flags =
         Map.of(
-            "clients.registrations-per-second-max",
-            "50000",
             "member.stability",
             "10s",
             "http.event-keep-alive",
@@ -27,7 +25,6 @@ class DerivedLimitsTest {
             "profiles.iot.payload-bytes-max",
             "1000");
     NodeConfig config = ConfigLoader.load(null, Map.of(), flags).config();
-    assertThat(config.clients().connectsPerSecondMax()).isEqualTo(50_000);
     assertThat(config.cluster().operationTimeout()).hasSeconds(15);
     assertThat(config.http().idleTimeout()).hasMinutes(10);
     assertThat(config.protocols().payloadBytesMax()).isEqualTo(1000);

@@ -29,7 +29,7 @@ public final class OpenIngress {
   }
 
   public static UdpIngressOptions udpOptions(int port) {
-    return new UdpIngressOptions("127.0.0.1", port, 4_096, 16_384, 20_000, 2_000, 4 << 20, 1 << 20);
+    return new UdpIngressOptions("127.0.0.1", port, 4 << 20, 1 << 20);
   }
 
   public static TcpIngress tcp(

@@ -54,7 +54,8 @@ class OverloadTest {
           1_000,
           1,
           counters.connectionsExpelled,
-          SubjectAllowances.ofClients(counters.throttled));
+          SubjectAllowances.ofClients(counters.throttled),
+          AdmissionBacklog.of(vertx));
   private final List<String> handled = new CopyOnWriteArrayList<>();
   private final List<Socket> sockets = new ArrayList<>();
   private final AtomicInteger open = new AtomicInteger();

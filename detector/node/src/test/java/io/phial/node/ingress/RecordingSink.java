@@ -42,6 +42,8 @@ public final class RecordingSink implements ReportSink {
   public final List<ClientSpec> specs = new CopyOnWriteArrayList<>();
   public final AtomicInteger beats = new AtomicInteger();
   public volatile boolean full;
+  public volatile boolean hasDropped;
+  public volatile Reply.@Nullable Refused later;
   public final List<String> payloads = new CopyOnWriteArrayList<>();
   public final List<ConnectionListener> listeners = new CopyOnWriteArrayList<>();
   public final List<Report> reports = new CopyOnWriteArrayList<>();
@@ -235,8 +237,18 @@ public final class RecordingSink implements ReportSink {
   }
 
   @Override
+  public Reply.@Nullable Refused screen(String id) {
+    return later;
+  }
+
+  @Override
   public Datagrams datagrams(Loop loop) {
     return new Datagrams() {
+      @Override
+      public void onDropped(long sinceNanos) {
+        hasDropped = true;
+      }
+
       @Override
       public boolean canRoute(int session) {
         return session != unroutableSession;

@@ -14,8 +14,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,17 +47,10 @@ class ShardLoopTest {
     parts.datagramBeat(session, ++beats);
   }
 
-  private void fallBehind() {
-    for (int i = 0; i < TASKS; i++) {
-      shard.offer((clients, now) -> {});
-    }
-    shard.drain(() -> parts.nowNanos, -1);
-  }
-
   private void tick(Duration time) {
     for (long ends = parts.nowNanos + time.toNanos(); parts.nowNanos < ends; ) {
       parts.nowNanos += TICK;
-      shard.tick(() -> parts.nowNanos);
+      shard.tick();
     }
   }
 
@@ -67,7 +62,7 @@ class ShardLoopTest {
     fresh.adopt(own);
     for (long left = Duration.ofMinutes(1).toNanos(); left > 0; left -= restingTickNanos) {
       fresh.nowNanos += restingTickNanos;
-      fresh.shards.all().forEach(all -> all.tick(() -> fresh.nowNanos));
+      fresh.shards.all().forEach(ShardLoop::tick);
     }
     // The last possible moment before the next tick.
     fresh.nowNanos += restingTickNanos - 1;
@@ -132,7 +127,7 @@ class ShardLoopTest {
 
   @Test
   void shouldNotJudgeWhileTasksWaitThatMayHoldBeats() {
-    fallBehind();
+    shard.offer((clients, now) -> {});
     tick(Duration.ofSeconds(4));
     parts.turn();
     beat();
@@ -140,33 +135,36 @@ class ShardLoopTest {
   }
 
   @Test
-  void shouldNotHoldUpItsLoopWithAllThatCameWhileItStoodStill() {
-    parts.nowNanos += 3_000_000_000L;
-    int[] ran = {0};
+  void shouldGiveEachKindOfWorkASliceOfATurnAndReportsTheMost() {
+    List<String> ran = new ArrayList<>();
+    Function<String, ShardLoop.Task> slow =
+        kind ->
+            (clients, now) -> {
+              ran.add(kind);
+              parts.nowNanos += 5_000_000L;
+            };
     for (int i = 0; i < TASKS; i++) {
-      shard.offer(
-          (clients, now) -> {
-            ran[0]++;
-            parts.nowNanos += 5_000_000L;
-          });
+      var unused = shard.ask((clients, now) -> ran.add("query"));
+      shard.offerRegistration(slow.apply("registration"));
+      shard.offer(slow.apply("report"));
+      shard.command(slow.apply("command"));
     }
-    // The first tick detects the delay.
-    tick(Duration.ofMillis(20));
-    assertThat(ran[0]).isBetween(1, TASKS - 1);
-    parts.turn();
-    tick(Duration.ofMillis(100));
-    assertThat(ran[0]).isEqualTo(TASKS);
-    assertThat(parts.events(id)).containsExactly("UNKNOWN ALIVE");
+    shard.turn();
+    assertThat(ran.stream().distinct())
+        .containsExactly("command", "report", "registration", "query");
+    assertThat(Collections.frequency(ran, "report"))
+        .isLessThan(TASKS)
+        .isGreaterThan(Collections.frequency(ran, "command"));
   }
 
   @Test
-  void shouldJudgeAfterSomeSecondsHoweverMuchWaits() {
-    fallBehind();
-    for (int i = 0; i < 10; i++) {
-      tick(Duration.ofSeconds(4));
-      fallBehind();
-    }
-    assertThat(parts.verdict(id)).isNotEqualTo(Verdict.ALIVE);
+  void shouldSaySoWhenReportsKeepWaiting() {
+    shard.offer((clients, now) -> {});
+    tick(Duration.ofSeconds(55));
+    assertThat(parts.shards.waitingNanos(parts.nowNanos)).isGreaterThan(50_000_000_000L);
+    assertThat(shard.shard().blindness(parts.nowNanos))
+        .extracting(Blindness::cause)
+        .containsExactly(BlindCause.LATE_REPORTS);
   }
 
   private void registerCrowd(int clients) {
@@ -224,7 +222,7 @@ class ShardLoopTest {
           parts.nowNanos += 500_000_000;
           shard.offer((next, nowNanos) -> times.add(nowNanos));
         });
-    shard.drain(() -> parts.nowNanos, Long.MAX_VALUE);
+    shard.turn();
     assertThat(times).containsExactly(parts.nowNanos);
   }
 }

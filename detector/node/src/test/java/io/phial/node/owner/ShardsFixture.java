@@ -256,7 +256,7 @@ public final class ShardsFixture {
       reads.remove().run();
     }
     for (int i = 0; i < 4; i++) {
-      shards.all().forEach(shard -> shard.drain(() -> nowNanos, Long.MAX_VALUE));
+      shards.all().forEach(ShardLoop::turn);
     }
   }
 
@@ -264,7 +264,7 @@ public final class ShardsFixture {
   public void pass(Duration time) {
     for (long ends = nowNanos + time.toNanos(); nowNanos - ends < 0; ) {
       nowNanos += ShardOptions.defaults().tickNanos();
-      shards.all().forEach(shard -> shard.tick(() -> nowNanos));
+      shards.all().forEach(ShardLoop::tick);
       turn();
     }
   }

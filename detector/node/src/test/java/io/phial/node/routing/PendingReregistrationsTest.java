@@ -51,9 +51,9 @@ class PendingReregistrationsTest {
   void shouldTellAClientAfterOthersFilledTheTable() {
     IntStream.rangeClosed(1, 1 << 18).forEach(session -> reregistrations.add(session, 0));
     reregistrations.add(-5, 0);
-    assertThat(reregistrations.tell(-5)).isTrue();
-    assertThat(reregistrations.tell(-5)).isFalse();
-    assertThat(reregistrations.tell(-6)).isFalse();
+    assertThat(reregistrations.tell(-5, System::nanoTime)).isTrue();
+    assertThat(reregistrations.tell(-5, System::nanoTime)).isFalse();
+    assertThat(reregistrations.tell(-6, System::nanoTime)).isFalse();
   }
 
   @Test

@@ -20,7 +20,6 @@ import io.phial.core.routing.Router;
 import io.phial.core.saved.ServiceState;
 import io.phial.core.spec.ClientSpec;
 import io.phial.membership.wire.StreamPacket;
-import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
@@ -64,13 +63,8 @@ class RoutingTest {
           new RecordingStore(),
           task -> routing.withTakeover(task));
 
-  private void start(int connectsPerSecond) throws Exception {
-    NodeConfig usual = ShardsFixture.config(Map.of("node.id", "n1"));
-    NodeConfig config =
-        ConfigOverride.with(
-            usual,
-            "clients",
-            ConfigOverride.with(usual.clients(), "connectsPerSecondMax", connectsPerSecond));
+  private void start() throws Exception {
+    NodeConfig config = ShardsFixture.config(Map.of("node.id", "n1"));
     var meters = new SimpleMeterRegistry();
     var machine =
         new Shards.Machine(List.of(newLoop(), newLoop()), new SplittableRandom(), 1 << 30);
@@ -109,26 +103,26 @@ class RoutingTest {
   }
 
   @Test
-  void shouldNotAccuseAClientThatItToldToWait() throws Exception {
-    start(1);
-    ReportSink.Connection first = routing.connection(new Listener());
-    await(first.declare(CLIENT));
-    await(first.request(from -> new Report.Closed(from, Report.Closed.Cause.LOST)));
+  void shouldKeepOnlyNewClientsWaiting() throws Exception {
+    start();
+    await(routing.connection(new Listener()).declare(CLIENT));
+    AtomicInteger attempts = new AtomicInteger();
     until(
-        "a client must wait",
-        () ->
-            await(routing.connection(new Listener()).declare(ShardsFixture.tcp("crowd")))
-                    instanceof Reply.Refused no
-                && no.retryAfterMillis() > 10_000);
-    Reply reply = await(routing.connection(new Listener()).declare(CLIENT));
-    assertThat(refusals).last().isEqualTo(reply);
-    until("the suspicion ends", () -> verdicts.size() == 3);
-    assertThat(verdicts).endsWith("ALIVE");
+        "a new client must wait",
+        () -> {
+          while (shards.admission().admit("crowd", false, System.nanoTime()) == 0) {
+            // Use up the permits.
+          }
+          ClientSpec next = ShardsFixture.tcp("new-" + attempts.incrementAndGet());
+          return await(routing.connection(new Listener()).declare(next)) instanceof Reply.Refused;
+        });
+    assertThat(refusals).last().extracting(Reply.Refused::reason).isEqualTo("busy");
+    assertThat(await(routing.connection(new Listener()).declare(CLIENT))).isEqualTo(APPLIED);
   }
 
   @Test
   void shouldNotAccuseAClientThatGaveUpWhileItWaitedToBeAdmitted() throws Exception {
-    start(1_000);
+    start();
     AdmissionBacklog.of(vertx).report(this, 1);
     // A stall of this test makes a connection look old, so try until one is fresh.
     AtomicInteger attempts = new AtomicInteger();
@@ -146,17 +140,8 @@ class RoutingTest {
   }
 
   @Test
-  void shouldNotLimitAConnectionThatDeclaresAgain() throws Exception {
-    start(1);
-    ReportSink.Connection connection = routing.connection(new Listener());
-    for (int i = 0; i < 30; i++) {
-      assertThat(await(connection.declare(CLIENT))).isEqualTo(APPLIED);
-    }
-  }
-
-  @Test
   void shouldDoNothingForAConnectionThatHasEnded() throws Exception {
-    start(1_000);
+    start();
     ReportSink.Connection connection = routing.connection(new Listener());
     await(connection.declare(CLIENT));
     assertThat(await(connection.request(from -> new Report.Goodbye(from, "")))).isEqualTo(APPLIED);
@@ -168,7 +153,7 @@ class RoutingTest {
 
   @Test
   void shouldForgetItsInstructionsForASessionThatRegistersAgain() throws Exception {
-    start(1_000);
+    start();
     Report register = new Report.Register(ShardsFixture.udp("sensor"), Caller.UNKNOWN);
     int session = ((Reply.Applied) await(routing.request(register))).session();
     Sender to = new Sender.Datagram(session, 0, 1);
@@ -183,7 +168,7 @@ class RoutingTest {
 
   @Test
   void shouldRouteNothingAfterItsOwnDeath() throws Exception {
-    start(1_000);
+    start();
     ReportSink.Datagrams datagrams = routing.datagrams(newLoop());
     assertThat(datagrams.canRoute(7)).isTrue();
     routing.onOwnDeath();

@@ -1,8 +1,10 @@
 package io.phial.node.ingress.udp;
 
+import io.phial.common.Nanos;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.routing.StallWatch;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.memory.Loop;
@@ -52,16 +54,19 @@ public final class DatagramHandler implements DatagramPort.Receiver {
   private volatile @Nullable DatagramPort port;
   private int beats;
   private int statements;
+  private int read;
+  private long drops;
+  private long lookedNanos;
 
   DatagramHandler(
       Loop loop,
-      UdpIngressOptions options,
       SessionIssuer issuer,
       SingleUseCookies cookies,
       ReportSink sink,
       IngressCounters counters,
       BooleanSupplier draining) {
     this.loop = loop;
+    this.lookedNanos = loop.nowNanos();
     this.issuer = issuer;
     this.sink = sink;
     this.datagrams = sink.datagrams(loop);
@@ -71,8 +76,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
         issuer.isOpen()
             ? null
             : new SessionRateLimit(new SecureRandom().nextLong(), loop.nowNanos());
-    this.registrations =
-        new UdpRegistrations(loop, options, issuer, cookies, counters, this::answer);
+    this.registrations = new UdpRegistrations(loop, issuer, cookies, sink, counters, this::answer);
   }
 
   /** Sets the socket that late answers use. */
@@ -93,6 +97,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
 
   @Override
   public void onDatagram(DatagramPort from, byte[] data, int length) {
+    read++;
     try {
       if (length > SignedRegistration.BYTES_MAX) {
         counters.oversized.increment();
@@ -129,7 +134,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
   private void onHeader(DatagramPort from, byte[] data, int length) {
     long ticket = issuer.isOpen() ? Tickets.NONE : Tickets.read(data, length);
     if (ticket == Tickets.NONE) {
-      registrations.onDatagram(data, length, from.sender());
+      registrations.onDatagram(from, data, length);
       return;
     }
     byte[] inner = Arrays.copyOfRange(data, Tickets.HEADER_BYTES, length);
@@ -315,6 +320,24 @@ public final class DatagramHandler implements DatagramPort.Receiver {
       beats = 0;
     }
     datagrams.flush();
+    reportDrops();
+  }
+
+  /** A socket drops only while it is full, so a single datagram rarely needs the system call. */
+  private void reportDrops() {
+    DatagramPort open = port;
+    long nowNanos = loop.nowNanos();
+    if (open != null && (read > 1 || nowNanos - lookedNanos > StallWatch.TICK_NANOS)) {
+      long before = drops;
+      drops = open.drops();
+      if (drops != before) {
+        // Without a stall, the socket was read a moment ago.
+        datagrams.onDropped(
+            Nanos.later(lookedNanos, sink.inputSinceNanos() - StallWatch.STALL_NANOS));
+      }
+      lookedNanos = nowNanos;
+    }
+    read = 0;
   }
 
   @Override

@@ -66,12 +66,11 @@ public final class UdpIngress {
     try {
       InetSocketAddress given = new InetSocketAddress(options.host(), options.port());
       InetSocketAddress wanted = shared ? free(given) : given;
-      Future<?> opened = open(used.get(0), wanted, shared, used.size());
+      Future<?> opened = open(used.get(0), wanted, shared);
       for (Context loop : used.subList(1, used.size())) {
         opened =
             opened.compose(
-                before ->
-                    open(loop, new InetSocketAddress(options.host(), port), shared, used.size()));
+                before -> open(loop, new InetSocketAddress(options.host(), port), shared));
       }
       return opened
           .<Void>map(
@@ -98,8 +97,8 @@ public final class UdpIngress {
     }
   }
 
-  private Future<Void> open(Context loop, InetSocketAddress address, boolean shared, int count) {
-    DatagramHandler socket = newHandler(new ContextLoop(loop), count);
+  private Future<Void> open(Context loop, InetSocketAddress address, boolean shared) {
+    DatagramHandler socket = newHandler(new ContextLoop(loop));
     PortOptions wanted =
         new PortOptions(
             address,
@@ -117,10 +116,9 @@ public final class UdpIngress {
             });
   }
 
-  /** Creates the handler of one of some sockets. The simulator has a socket of its own. */
-  public DatagramHandler newHandler(Loop loop, int count) {
-    return new DatagramHandler(
-        loop, options.share(count), issuer, cookies, sink, counters, () -> draining);
+  /** Creates the handler of one socket. The simulator has a socket of its own. */
+  public DatagramHandler newHandler(Loop loop) {
+    return new DatagramHandler(loop, issuer, cookies, sink, counters, () -> draining);
   }
 
   // Called during a metrics scrape, on a thread that may block.

@@ -2,8 +2,12 @@ package io.phial.node.ingress.udp;
 
 import io.netty.util.NetUtil;
 import io.phial.common.TokenBucket;
+import io.phial.core.placement.Slots;
+import io.phial.core.report.Reply;
+import io.phial.node.datagram.DatagramPort;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.memory.Loop;
+import io.phial.node.routing.ReportSink;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.RegistrationMessage.Challenge;
@@ -12,58 +16,69 @@ import io.phial.protocol.RegistrationMessage.Refused;
 import io.phial.protocol.RegistrationMessage.Welcome;
 import io.phial.protocol.SessionMasterSecret;
 import io.phial.protocol.SignedRegistration;
-import io.vertx.core.Future;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers UDP clients. The client first answers a challenge. Under access control it must also
- * sign its hello, or it uses neither the queue nor the rate limit. The owner of its slot then
- * accepts or rejects it. Confined to one event loop.
+ * Registers UDP clients. The client first answers a challenge, and under access control it must
+ * sign its hello. The owner of its slot then accepts or rejects it. A busy node says "later" at the
+ * first datagram. Confined to one event loop.
  */
-final class UdpRegistrations implements RegistrationQueue.Sink {
+final class UdpRegistrations {
+
+  private static final int TOKEN_RETRY_MILLIS = 2_000;
 
   /** A hello, and the secret of its client's key. */
   private record Request(Hello hello, InetSocketAddress sender, SessionMasterSecret secret) {}
 
   private final Loop loop;
-  private final UdpIngressOptions options;
   private final SessionIssuer issuer;
   private final SingleUseCookies cookies;
+  private final ReportSink sink;
   private final IngressCounters counters;
-  private final BiConsumer<byte[], InetSocketAddress> answer;
-  private final TokenBucket rate;
   private final TokenBucket refusalLog = new TokenBucket(10, 10);
-  private final RegistrationQueue waiting;
-  private int pending;
+  private final BiConsumer<byte[], InetSocketAddress> answer;
+
+  /** The registrations that wait for their owners. Admission bounds them. */
+  private final Set<Long> pending = new HashSet<>();
+
+  /** Those that wait for the beats of the same batch. */
+  private final List<Request> proven = new ArrayList<>();
+
+  private final Queue<Map.Entry<Request, RegistrationMessage>> decided =
+      new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean isReplyPlanned = new AtomicBoolean();
 
   UdpRegistrations(
       Loop loop,
-      UdpIngressOptions options,
       SessionIssuer issuer,
       SingleUseCookies cookies,
+      ReportSink sink,
       IngressCounters counters,
       BiConsumer<byte[], InetSocketAddress> answer) {
     this.loop = loop;
-    this.options = options;
     this.issuer = issuer;
     this.cookies = cookies;
+    this.sink = sink;
     this.counters = counters;
     this.answer = answer;
-    this.rate =
-        new TokenBucket(options.registrationsPerSecondMax(), options.registrationsPerSecondMax());
-    this.waiting =
-        new RegistrationQueue(
-            options.registrationsWaitingMax(), this, loop::afterPoll, loop::nowNanos);
   }
 
-  void onDatagram(byte[] data, int length, InetSocketAddress sender) {
+  void onDatagram(DatagramPort from, byte[] data, int length) {
     if (RegistrationMessage.decode(data, length) instanceof Hello hello) {
       if (issuer.isOpen()) {
-        onPlain(hello, sender);
+        onHello(from, hello, issuer.secret());
       } else {
-        requireToken(hello, sender);
+        requireToken(from, hello);
       }
       return;
     }
@@ -72,30 +87,50 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
       counters.malformed.increment();
       String id = RegistrationMessage.invalidId(data, length);
       if (id != null) {
-        counters.logRefused(id, NetUtil.toSocketAddressString(sender), ClientIds.ASCII_WORD_RULE);
+        counters.logRefused(
+            id, NetUtil.toSocketAddressString(from.sender()), ClientIds.ASCII_WORD_RULE);
       }
       return;
     }
     SessionMasterSecret secret = issuer.isOpen() ? null : signer(signed.id(), data, length);
     if (secret == null) {
       counters.badMac.increment();
-      requireToken(signed, sender);
+      requireToken(from, signed);
     } else {
-      onSigned(new Request(signed, sender, secret));
+      onHello(from, signed, secret);
     }
   }
 
-  private void onPlain(Hello hello, InetSocketAddress sender) {
-    SessionMasterSecret secret = issuer.secret();
-    String address = address(sender);
-    long nowEpochMillis = loop.epochMillis();
-    if (!secret.isCookie(hello.cookie(), address, hello.id(), nowEpochMillis)) {
-      counters.challenges.increment();
-      long cookie = secret.cookie(address, hello.id(), nowEpochMillis);
-      answer.accept(new Challenge(hello.nonce(), cookie).encode(), sender);
-    } else {
-      waiting.add(hello, sender);
+  private void onHello(DatagramPort from, Hello hello, SessionMasterSecret secret) {
+    if (pending.contains(keyOf(hello))) {
+      return;
+    } else if (hello.cookie() != 0 && isProven(hello, from.sender(), secret)) {
+      pending.add(keyOf(hello));
+      proven.add(new Request(hello, from.sender(), secret));
+      if (proven.size() == 1) {
+        loop.afterPoll(0, this::register);
+      }
+      return;
     }
+    Reply.Refused later = sink.screen(hello.id());
+    (later == null ? counters.challenges : counters.refused).increment();
+    RegistrationMessage reply =
+        later == null
+            ? new Challenge(hello.nonce(), cookie(hello, from.sender(), secret))
+            : new Refused(hello.nonce(), later.retryAfterMillis(), later.reason());
+    from.answer(encode(reply, hello, secret));
+  }
+
+  private long cookie(Hello hello, InetSocketAddress sender, SessionMasterSecret secret) {
+    return issuer.isOpen()
+        ? secret.cookie(address(sender), hello.id(), loop.epochMillis())
+        : cookies.issue(address(sender) + " " + hello.id(), loop.nowNanos());
+  }
+
+  private boolean isProven(Hello hello, InetSocketAddress sender, SessionMasterSecret secret) {
+    return issuer.isOpen()
+        ? secret.isCookie(hello.cookie(), address(sender), hello.id(), loop.epochMillis())
+        : cookies.spend(hello.cookie(), address(sender) + " " + hello.id(), loop.nowNanos());
   }
 
   /** Returns the accepted secret that gave this id the key of the signature, or null. */
@@ -110,96 +145,59 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     return null;
   }
 
-  private void onSigned(Request request) {
-    Hello hello = request.hello();
-    String sender = address(request.sender()) + " " + hello.id();
-    if (cookies.spend(hello.cookie(), sender, loop.nowNanos())) {
-      waiting.add(hello.nonce(), () -> admit(request));
-    } else {
-      counters.challenges.increment();
-      send(request, new Challenge(hello.nonce(), cookies.issue(sender, loop.nowNanos())));
-    }
-  }
-
-  private void requireToken(Hello hello, InetSocketAddress sender) {
+  private void requireToken(DatagramPort from, Hello hello) {
     counters.refused.increment();
     // Even a log line that is suppressed costs more than the rest of this refusal.
-    long nowNanos = loop.nowNanos();
-    if (refusalLog.tryTake(nowNanos)) {
+    if (refusalLog.tryTake(loop.nowNanos())) {
       counters.logRefused(
-          hello.id(), NetUtil.toSocketAddressString(sender), Refused.TOKEN_REQUIRED);
+          hello.id(), NetUtil.toSocketAddressString(from.sender()), Refused.TOKEN_REQUIRED);
     }
-    answer.accept(
-        new Refused(hello.nonce(), options.retryAfterMillis(), Refused.TOKEN_REQUIRED).encode(),
-        sender);
+    from.answer(new Refused(hello.nonce(), TOKEN_RETRY_MILLIS, Refused.TOKEN_REQUIRED).encode());
   }
 
-  @Override
-  public void onHello(Hello hello, InetSocketAddress sender) {
-    admit(new Request(hello, sender, issuer.secret()));
-  }
-
-  @Override
-  public void onDropped() {
-    counters.dropped.increment();
-  }
-
-  @Override
-  public boolean isBusy() {
-    return pending >= options.registrationsBusy();
-  }
-
-  private void admit(Request request) {
-    try {
-      if (pending >= options.registrationsPendingMax() || !rate.tryTake(loop.nowNanos())) {
-        finish(request, refusal(request, "busy"));
-      } else {
-        register(request);
-      }
-    } catch (RuntimeException e) {
-      // A bug in the node must not stop the queue.
-      counters.defect(e);
-    }
-  }
-
-  private void register(Request request) {
-    String address = NetUtil.toSocketAddressString(request.sender());
-    Future<RegistrationMessage> decision =
+  private void register() {
+    for (Request request : proven) {
+      try {
         issuer
-            .register(request.hello(), address, request.secret())
-            .map(SessionIssuer.Outcome::message);
-    if (decision.result() instanceof Refused refused) {
-      // This rejection was cheap. Refund it, so that one tenant's burst cannot starve the others.
-      rate.spend(-1);
-      finish(request, refused);
-      return;
+            .register(
+                request.hello(), NetUtil.toSocketAddressString(request.sender()), request.secret())
+            .onSuccess(outcome -> onDecided(request, outcome.message()));
+      } catch (RuntimeException e) {
+        // A bug in the node must not stop the others.
+        pending.remove(keyOf(request.hello()));
+        counters.defect(e);
+      }
     }
-    pending++;
-    decision.onSuccess(
-        reply ->
-            loop.later(
-                0,
-                () -> {
-                  pending--;
-                  finish(request, reply);
-                }));
+    proven.clear();
   }
 
-  private Refused refusal(Request request, String reason) {
-    return new Refused(request.hello().nonce(), options.retryAfterMillis(), reason);
+  /** On any thread. The replies of one turn share a task. */
+  private void onDecided(Request request, RegistrationMessage reply) {
+    decided.add(Map.entry(request, reply));
+    if (isReplyPlanned.compareAndSet(false, true)) {
+      loop.later(0, this::reply);
+    }
   }
 
-  private void finish(Request request, RegistrationMessage reply) {
-    (reply instanceof Welcome ? counters.registrations : counters.refused).increment();
-    send(request, reply);
+  private void reply() {
+    isReplyPlanned.set(false);
+    for (var next = decided.poll(); next != null; next = decided.poll()) {
+      Request request = next.getKey();
+      pending.remove(keyOf(request.hello()));
+      (next.getValue() instanceof Welcome ? counters.registrations : counters.refused).increment();
+      answer.accept(encode(next.getValue(), request.hello(), request.secret()), request.sender());
+    }
   }
 
-  private void send(Request request, RegistrationMessage reply) {
-    byte[] data =
-        issuer.isOpen()
-            ? reply.encode()
-            : SignedRegistration.encode(reply, request.secret().keyOfId(request.hello().id()));
-    answer.accept(data, request.sender());
+  private byte[] encode(RegistrationMessage reply, Hello to, SessionMasterSecret secret) {
+    return issuer.isOpen()
+        ? reply.encode()
+        : SignedRegistration.encode(reply, secret.keyOfId(to.id()));
+  }
+
+  /** Simple clients may all use the same nonce. */
+  private static long keyOf(Hello hello) {
+    return hello.nonce() + Slots.hash64(hello.id());
   }
 
   private static String address(InetSocketAddress sender) {

@@ -264,23 +264,13 @@ class UdpIngressTest {
   }
 
   @Test
-  void shouldBoundTheRateOfRegistrations() throws Exception {
-    start(new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 1 << 16, 1 << 16));
-    assertThat(register("a")).isInstanceOf(RegistrationMessage.Welcome.class);
-    var refused = (RegistrationMessage.Refused) register("b");
-    assertThat(refused.reason()).isEqualTo("busy");
-    assertThat(refused.retryAfterMillis()).isEqualTo(700);
-  }
-
-  @Test
-  void shouldLetHellosWaitBeforeAnyIsRefusedHoweverManySocketsShareTheBound() {
-    UdpIngressOptions all = OpenIngress.udpOptions(0);
-    assertThat(all.registrationsBusy()).isEqualTo(1_024);
-    for (int sockets : new int[] {2, 4, 16, 64}) {
-      UdpIngressOptions one = all.share(sockets);
-      assertThat(one.registrationsBusy()).isLessThanOrEqualTo(one.registrationsPendingMax() / 2);
-    }
-    assertThat(all.share(5_000).registrationsBusy()).isEqualTo(1);
+  void shouldSayLaterAtTheFirstDatagram() throws Exception {
+    sink.later = new Reply.Refused("busy", 700);
+    send(new RegistrationMessage.Hello(1, 0, 1, 0, "a").encode());
+    byte[] reply = receive();
+    assertThat(RegistrationMessage.decode(reply, reply.length))
+        .isEqualTo(new RegistrationMessage.Refused(1, 700, "busy"));
+    assertThat(sink.specs).isEmpty();
   }
 
   @Test
@@ -289,11 +279,7 @@ class UdpIngressTest {
     CountDownLatch busy = new CountDownLatch(1);
     SimpleMeterRegistry own = new SimpleMeterRegistry();
     UdpIngress small =
-        OpenIngress.udp(
-            new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 4_096, 1 << 16),
-            SECRET,
-            sink,
-            own);
+        OpenIngress.udp(new UdpIngressOptions("127.0.0.1", 0, 4_096, 1 << 16), SECRET, sink, own);
     try {
       assumeTrue(nativeVertx.isNativeTransportEnabled(), "native transport");
       Context one = nativeVertx.getOrCreateContext();
@@ -313,23 +299,13 @@ class UdpIngressTest {
             new DatagramPacket(beat, beat.length, InetAddress.getLoopbackAddress(), small.port()));
       }
       assertThat(own.get("phial_ingress_unread").functionCounter().count()).isBetween(1.0, 500.0);
+      busy.countDown();
+      Await.isTrue(() -> sink.hasDropped);
     } finally {
       busy.countDown();
       Await.completed(small.stop());
       Await.completed(nativeVertx.close());
     }
-  }
-
-  @Test
-  void shouldNotCountWhomTheSinkSendsAwayAtOnce() throws Exception {
-    start(new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 1 << 16, 1 << 16));
-    sink.full = true;
-    for (int i = 0; i < 5; i++) {
-      var refused = (RegistrationMessage.Refused) register("greedy/" + i);
-      assertThat(refused.reason()).isEqualTo("no room");
-    }
-    sink.full = false;
-    assertThat(register("modest/1")).isInstanceOf(RegistrationMessage.Welcome.class);
   }
 
   @Test

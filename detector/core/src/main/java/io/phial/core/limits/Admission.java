@@ -1,0 +1,208 @@
+package io.phial.core.limits;
+
+import static io.phial.common.Nanos.MILLI;
+import static io.phial.common.Nanos.SECOND;
+
+import io.phial.common.TokenBucket;
+import io.phial.protocol.ClientIds;
+import java.util.function.Function;
+
+/**
+ * Decides how many clients one node lets register, and when the others should come back.
+ * Thread-safe. Instants are on the monotonic clock.
+ *
+ * <p>The rate follows one signal, the age of the oldest work that waits at the node. It rises while
+ * that age is below a target, and falls while the age grows beyond it, as in PIE (RFC 8033).
+ *
+ * <p>A tenant may use all that others leave, except for a reserve. That is for the tenants that
+ * have used little, so one tenant's fleet cannot lock out the others.
+ */
+public final class Admission {
+  /** Call {@link #onTick} about this often. */
+  public static final long STEP_NANOS = 250 * MILLI;
+
+  /** Work that has waited for longer shows that the node is behind. */
+  public static final long AGE_NANOS_TARGET = 500 * MILLI;
+
+  static final int RETRY_SECONDS_MAX = 60;
+
+  /** However busy a node is, it admits this many clients a second. */
+  static final double RATE_MIN = 50;
+
+  /** A cold node manages this, and a warm one gets beyond it within seconds. */
+  private static final double RATE_AT_FIRST = 500;
+
+  private static final double RISE = 1.15;
+  private static final double FALL = 0.8;
+
+  /** The permits that a calm node has in stock. */
+  static final int STOCK = 1_000;
+
+  /** The reserve for light tenants, and the stock of a node that is behind. */
+  static final int RESERVE = STOCK / 10;
+
+  /** Refusing a connection or a request costs about as much as serving it, so these go first. */
+  private static final int CREDIT = 4 * STOCK;
+
+  /** A light tenant registers this many clients a second at most. */
+  private static final double LIGHT_RATE = RATE_MIN / 10;
+
+  /** The rate of a storm's first seconds says little, so its first delays are shorter. */
+  private static final long FIRST_SPREAD_NANOS = 10 * SECOND;
+
+  /**
+   * Refused clients return faster by this factor, so that the node stays busy if its rate rises.
+   */
+  private static final double HASTE = 2;
+
+  private static final long RETRY_NANOS_MIN = 250 * MILLI;
+
+  /** Multiples of this fill the unit interval evenly, however many there are. */
+  private static final double GOLDEN = 0.6180339887498949;
+
+  private final Function<String, TokenBucket> reserveOfTenant;
+
+  /** How many clients were told to come back in each of the next seconds. A ring. */
+  private final int[] returning = new int[RETRY_SECONDS_MAX + 2];
+
+  private double rate = RATE_AT_FIRST;
+  private double permits = STOCK;
+  private double challenges;
+  private int admitted;
+  private int waiting;
+  private double phase;
+  private long filledNanos;
+  private long steppedNanos;
+  private long lastAgeNanos;
+  private long second;
+  private long refusedNanos;
+  private long waitingSinceNanos;
+  private long returnNanos;
+
+  /**
+   * Creates it with a full stock.
+   *
+   * @param tenantsMax beyond this, the tenant that was seen least recently counts as light again
+   */
+  public Admission(int tenantsMax, long nowNanos) {
+    reserveOfTenant = TokenBucket.perKey(tenantsMax, RESERVE, LIGHT_RATE);
+    filledNanos = nowNanos;
+    steppedNanos = nowNanos;
+    second = Math.floorDiv(nowNanos, SECOND);
+    refusedNanos = nowNanos - SECOND;
+    returnNanos = nowNanos;
+  }
+
+  /**
+   * Takes a permit for a client and returns 0, or returns after how long it should try again.
+   *
+   * @param isDatagram false for a client on a connection or with a request
+   */
+  public synchronized int admit(String id, boolean isDatagram, long nowNanos) {
+    advance(nowNanos);
+    TokenBucket own = reserveOfTenant.apply(ClientIds.tenant(id));
+    boolean isLight = own.left(nowNanos) >= 1;
+    // Debts of connections must not lock out a light tenant's datagram clients either.
+    double needed = 1 - (isDatagram && !isLight ? 0 : CREDIT) - (isLight ? RESERVE : 0);
+    if (permits < needed) {
+      return defer(nowNanos);
+    }
+    own.spend(isLight ? 1 : 0);
+    permits--;
+    admitted++;
+    return 0;
+  }
+
+  /**
+   * As {@link #admit} for a first datagram, whose sender is not proven yet. It takes no permit, and
+   * refuses only while proven clients are refused. So forged datagrams cannot lock anybody out.
+   */
+  public synchronized int screen(String id, long nowNanos) {
+    advance(nowNanos);
+    if (nowNanos - refusedNanos >= SECOND) {
+      return 0;
+    } else if (challenges >= 1) {
+      challenges--;
+      return 0;
+    }
+    boolean isLight = reserveOfTenant.apply(ClientIds.tenant(id)).left(nowNanos) >= 1;
+    return isLight && permits >= 1 - CREDIT - RESERVE ? 0 : delayMillis(nowNanos);
+  }
+
+  /** Returns after how many milliseconds a client should try again that the node cannot take. */
+  public synchronized int defer(long nowNanos) {
+    advance(nowNanos);
+    refusedNanos = nowNanos;
+    return delayMillis(nowNanos);
+  }
+
+  /** Spreads the waiting clients evenly over the time that they need. */
+  private int delayMillis(long nowNanos) {
+    waitingSinceNanos = waiting == 0 ? nowNanos : waitingSinceNanos;
+    double spreadNanos =
+        Math.min(
+            RETRY_NANOS_MIN + waiting / (HASTE * rate) * SECOND,
+            Math.max(FIRST_SPREAD_NANOS, nowNanos - waitingSinceNanos));
+    phase = (phase + GOLDEN) % 1;
+    long nanos =
+        RETRY_NANOS_MIN
+            + (long) (phase * Math.min(spreadNanos, RETRY_SECONDS_MAX * SECOND - RETRY_NANOS_MIN));
+    returning[Math.floorMod(Math.floorDiv(filledNanos + nanos, SECOND), returning.length)]++;
+    waiting++;
+    returnNanos = nowNanos + nanos - returnNanos > 0 ? nowNanos + nanos : returnNanos;
+    return (int) (nanos / MILLI);
+  }
+
+  private void advance(long nowNanos) {
+    // Threads may bring their times out of order.
+    if (nowNanos - filledNanos <= 0) {
+      return;
+    }
+    double earned = rate * (nowNanos - filledNanos) / SECOND;
+    filledNanos = nowNanos;
+    permits = Math.min(STOCK, permits + earned);
+    // Some more than the permits, so that none goes unused and the refusals go on.
+    challenges = Math.min(STOCK, challenges + earned * RISE);
+    long present = Math.floorDiv(nowNanos, SECOND);
+    for (; waiting > 0 && second != present; second++) {
+      int at = Math.floorMod(second, returning.length);
+      waiting -= returning[at];
+      returning[at] = 0;
+    }
+    second = present;
+  }
+
+  /**
+   * Adjusts the rate to the age of the oldest work that waits.
+   *
+   * @param hasShed whether any work was given up since the last call, so that it has no age
+   */
+  public synchronized void onTick(long ageNanos, boolean hasShed, long nowNanos) {
+    advance(nowNanos);
+    double used = (double) admitted * SECOND / Math.max(1, nowNanos - steppedNanos);
+    if (ageNanos <= AGE_NANOS_TARGET && !hasShed) {
+      rate = Math.min(RISE * rate, Math.max(rate, Math.max(RATE_AT_FIRST, 2 * used)));
+    } else {
+      rate = Math.max(RATE_MIN, hasShed || ageNanos > lastAgeNanos ? FALL * rate : rate);
+      permits = Math.min(permits, RESERVE);
+    }
+    lastAgeNanos = ageNanos;
+    admitted = 0;
+    steppedNanos = nowNanos;
+  }
+
+  /** Returns about how many clients were told to come back, and are not due yet. */
+  public synchronized int waiting() {
+    return waiting;
+  }
+
+  /** Returns how many clients a second it admits at present. */
+  public synchronized double rate() {
+    return rate;
+  }
+
+  /** Returns for how long some refused client will still be waiting, or 0. */
+  public synchronized long waitNanos(long nowNanos) {
+    return Math.max(0, returnNanos - nowNanos);
+  }
+}
