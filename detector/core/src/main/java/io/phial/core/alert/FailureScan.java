@@ -88,12 +88,14 @@ public final class FailureScan {
     if (!isScanning() && (!hasScanned || nowNanos - restUntilNanos >= 0)) {
       startPass(nowNanos);
     }
+    List<Tally.Count> news = news(nowNanos);
+    // They may recover before their alerts ask for the cause. Only a few fit into the message.
+    news.stream()
+        .flatMap(count -> count.ids().stream())
+        .limit(tallySize / 64)
+        .forEach(id -> explanations.put(id, explain(shard.rowOf(id), id, nowNanos)));
     return new Findings(
-        news(nowNanos),
-        states,
-        explanations,
-        members(interest, nowNanos),
-        shard.blindness(nowNanos));
+        news, states, explanations, members(interest, nowNanos), shard.blindness(nowNanos));
   }
 
   /** Returns whether a pass over the rows is unfinished. */

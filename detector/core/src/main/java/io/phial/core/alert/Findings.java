@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * @param failing the failing clients that are not watched, and that need an alert
  * @param watched the health of each watched client that is listed
- * @param explanations by id, for the failing clients that were asked about
+ * @param explanations by id, for the failing clients that were asked about, and a few new ones
  * @param members by group, the failing members of the groups that were asked about, and of managed
  *     groups with one that fails in place
  * @param blindness why verdicts are overdue; a cause appears once for each shard that it affects

@@ -275,6 +275,19 @@ class FromBeatToChatTest {
   }
 
   @Test
+  void shouldGiveTheCauseOfAFailureThatLastsOneStep() {
+    start("www");
+    pass(5);
+    fail("www", "answered 503");
+    pass(1);
+    start("www");
+    pass(15);
+
+    assertThat(news()).containsExactly("OPENED client:www");
+    assertThat(last().reason()).contains("answered 503");
+  }
+
+  @Test
   void shouldNameTheMembersThatFailedLast() {
     start("web/a", "web/b", "web/c", "web/d", "web/e", "web/f");
     minimums.put("web", 2);
