@@ -57,7 +57,7 @@ final class CheckCommand extends QueryCommand {
           summary,
           terminal ->
               subject.map(found -> found.headline(terminal) + ": ").orElse("")
-                  + Terminal.escape(summary.text("reason"))
+                  + Terminal.escape(summary.text("reason").replaceFirst("^keeps failing: ", ""))
                   + (summary.is("partial") ? " (another node may know better)\n" : "\n"));
     }
     boolean isFailing = subject.isPresent() && subject.get().row().is("failing");

@@ -263,11 +263,11 @@ class QueryCommandsTest {
     String site =
         """
         {"id":"site","verdict":"ALIVE","health":"KEEPS_FAILING","failing":true,"protocol":"probe",
-        "intervalMs":1000,"home":"n1","reason":"9 of 64 checks failed"}
+        "intervalMs":1000,"home":"n1","reason":"keeps failing: 9 of 64 checks failed"}
         """;
     server.createContext("/v1/clients/site", exchange -> send(exchange, 200, site));
     assertThat(phial.run("check", "site", api())).isEqualTo(4);
-    assertThat(phial.output()).contains("is ALIVE but keeps failing");
+    assertThat(phial.output()).contains("is ALIVE but keeps failing: 9 of 64");
     assertThat(phial.run("explain", "site", api())).isZero();
     assertThat(phial.output()).contains("checks it every 1s").doesNotContain("schedule", "silent");
   }
