@@ -220,6 +220,17 @@ class PageIT {
     request("DELETE", "/v1/expectations/mail/imap", "");
   }
 
+  @Test
+  @Order(2)
+  void shouldNotShowAClientThatKeepsFailingAsAliveInTheTree() throws Exception {
+    send("PUT", "flaky/api");
+    request("PUT", "/v1/checks/flaky/api?count=64&failed=5555555555555554&period=1h", "");
+    open("/groups?open=flaky/");
+    browser.await("[data-group=flaky]", "Open alert");
+    browser.await("[data-group='flaky/api']", "Open alert");
+    request("DELETE", "/v1/expectations/flaky/api", "");
+  }
+
   @ParameterizedTest
   @Order(2)
   @CsvSource(

@@ -102,6 +102,10 @@ export class GroupTree {
       const below = `${group.id}/`;
       const isOpen = !group.leaf && this.open.startsWith(below);
       const onclick = () => this.#show(isOpen ? prefix : below);
+      const isFailing = this.page.connection.summary.alerts?.some(
+        ({ kind, subject, closesAt }) =>
+          (kind === "CLIENT" || kind === "MANY") && !closesAt && `${subject}/`.startsWith(below),
+      );
       const label = group.id.slice(prefix.length);
       const toggle = { "aria-expanded": isOpen, "aria-label": `Members of ${group.id}`, onclick };
       const name = !group.leaf
@@ -111,7 +115,7 @@ export class GroupTree {
             group.clients ? clientLink(group.id, label || group.id) : groupLink(group.id, label),
           ];
       return [
-        row(`group ${group.id}`, indent(...name), group, this.#bar(group)),
+        row(`group ${group.id}`, indent(...name), { ...group, isFailing }, this.#bar(group)),
         ...(isOpen ? this.#rows(below, depth + 1, unmet) : []),
       ];
     });
@@ -143,11 +147,12 @@ function row(key, name, group, bar) {
   return { key, "data-group": id || null, cells: [name, stateOf(group), number(live), bar] };
 }
 
-function stateOf({ leaf, score, unmetBelow, clients }) {
+function stateOf({ leaf, score, unmetBelow, clients, isFailing }) {
   if (score) return verdict("DEAD", `${score} live`);
   if (unmetBelow) return verdict("DEAD", `${number(unmetBelow)} unmet`);
   if (!clients) return null;
   const trouble = TROUBLES.find((state) => clients[state]);
+  if (!trouble && isFailing) return verdict("SUSPECT", "Open alert");
   if (!trouble) return verdict(clients.ALIVE ? "ALIVE" : "LEFT");
   if (leaf) return verdict(trouble);
   return verdict(trouble, `${number(clients[trouble])} ${trouble.toLowerCase()}`);
