@@ -375,6 +375,16 @@ class PageIT {
 
   @Test
   @Order(3)
+  void shouldKeepAnAvailabilityOnOneLine() throws Exception {
+    open("/clients");
+    browser.await(".uptime", "%");
+    String figure = "document.querySelector('.uptime > :last-child')";
+    assertThat(browser.number("Object.assign(" + figure + ", {innerText: '88.83%'}).offsetHeight"))
+        .isLessThan(30);
+  }
+
+  @Test
+  @Order(3)
   void shouldFoldALongLevelIntoOneRow() throws Exception {
     for (int i = 0; i < 60; i++) {
       send("PUT", "meters/" + i);
