@@ -156,6 +156,10 @@ public final class CheckTable {
       return;
     }
     entry.partMillis -= SavedChecks.LENGTH_MILLIS_MIN;
+    if (Math.abs(millis - entry.countedMillis) < periodMillis) {
+      // The one before was dated by a repetition of its results, which is up to a period late.
+      millis = entry.countedMillis + periodMillis;
+    }
     long sinceMillis = millis - entry.countedMillis;
     // Only a step of the clock goes back by more than the window is long.
     if (sinceMillis >= SavedChecks.LENGTH_MILLIS_MIN / 2

@@ -330,6 +330,20 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldCountAFailureRightAfterOneWhoseResultsCameLate() {
+    check(false, false);
+    check(true, true);
+    f.pass(970);
+    f.n3.send(new Report.Checks(new Sender.Named(ID), own));
+    own = own.after("answered 502");
+    f.n3.send(new Report.Checks(new Sender.Named(ID), own));
+
+    List<Long> times = failedChecks();
+    assertThat(times).hasSize(2);
+    assertThat(times.get(1) - times.get(0)).isEqualTo(1_000);
+  }
+
+  @Test
   void shouldDateTheFailureOfAnAgentFromItsFirstFailedCheck() {
     check(false, false);
     for (int i = 0; i < 4; i++) {
