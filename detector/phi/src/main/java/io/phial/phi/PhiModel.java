@@ -57,6 +57,12 @@ public final class PhiModel {
 
   private static final double FIRST_LOSS_RATE = lossRateFor(FIRST_INTERVALS);
 
+  /**
+   * From 10 s on, the floor outlasts a connection's retransmissions. A measured interval may come
+   * out a little shorter.
+   */
+  private static final long CONNECTED_NANOS_MIN = 9_900_000_000L;
+
   /** The rule of three: n beats without a loss leave a rate of 3/n plausible, at 95 %. */
   private static final double UNSEEN_LOSSES = 3;
 
@@ -175,10 +181,10 @@ public final class PhiModel {
     long intervalNanos = History.intervalNanos(state, at);
     double stallNanos = History.stallNanos(state, at) * (1 - 1.0 / MEMORY_BEATS);
     if (gapNanos > SilenceLimits.ONE_LOSS_INTERVALS * intervalNanos
-        && lossPhi(state, at, gapNanos) > STALL_PHI) {
+        && lossPhi(state, at, gapNanos, false) > STALL_PHI) {
       double outageNanos =
           Math.max(
-              silenceNanos(state, at, OUTAGE_PHI),
+              silenceNanos(state, at, OUTAGE_PHI, false),
               (double) SilenceLimits.floorNanos(intervalNanos));
       double counted = Math.min((double) gapNanos, outageNanos);
       stallNanos = Math.max(stallNanos, counted + Math.min(counted, stallNanos));
@@ -208,42 +214,60 @@ public final class PhiModel {
 
   /** Returns -log10 of the probability that a live sender stays silent this long. */
   public static double phi(long[] state, int at, long nowNanos) {
+    return phi(state, at, nowNanos, false);
+  }
+
+  /**
+   * Returns phi for a sender that may be on a connection, which loses no beats. From an interval of
+   * 10 s on, such a sender reaches phi 8 at the default floor, unless it has missed a beat.
+   */
+  public static double phi(long[] state, int at, long nowNanos, boolean isConnected) {
     long intervalNanos = History.intervalNanos(state, at);
     long silenceNanos = nowNanos - History.lastNanos(state, at);
     if (silenceNanos <= intervalNanos) {
       return 0;
     }
-    double phi = lossPhi(state, at, silenceNanos);
+    double phi = lossPhi(state, at, silenceNanos, isConnected);
     double stallNanos = History.stallNanos(state, at);
     return stallNanos > 0 ? Math.min(phi, PHI_PER_STALL * silenceNanos / stallNanos) : phi;
   }
 
   /** Returns the instant at which phi reaches the threshold, if no beat comes. */
   public static long deadlineNanos(long[] state, int at, double threshold) {
+    return deadlineNanos(state, at, threshold, false);
+  }
+
+  /** Returns that instant for {@link #phi(long[], int, long, boolean)}. */
+  public static long deadlineNanos(long[] state, int at, double threshold, boolean isConnected) {
     // The extra nanosecond and the factor keep rounding from ending the silence too early.
-    double nanos = threshold > 0 ? silenceNanos(state, at, threshold) * (1 + 1e-14) + 1 : 0;
+    double nanos =
+        threshold > 0 ? silenceNanos(state, at, threshold, isConnected) * (1 + 1e-14) + 1 : 0;
     return History.lastNanos(state, at) + Math.min(SILENCE_NANOS_MAX, (long) nanos);
   }
 
-  private static double lossPhi(long[] state, int at, long silenceNanos) {
+  private static double lossPhi(long[] state, int at, long silenceNanos, boolean isConnected) {
     double intervals = (double) silenceNanos / History.intervalNanos(state, at);
-    return phiPerBeat(state, at) * Math.min(2 * (intervals - 1), intervals - 0.5);
+    return phiPerBeat(state, at, isConnected) * Math.min(2 * (intervals - 1), intervals - 0.5);
   }
 
   /** The inverse of {@link #phi}. */
-  private static double silenceNanos(long[] state, int at, double phi) {
-    double beats = phi / phiPerBeat(state, at);
+  private static double silenceNanos(long[] state, int at, double phi, boolean isConnected) {
+    double beats = phi / phiPerBeat(state, at, isConnected);
     double lossNanos = Math.max(1 + beats / 2, 0.5 + beats) * History.intervalNanos(state, at);
     return Math.max(lossNanos, phi / PHI_PER_STALL * History.stallNanos(state, at));
   }
 
   /** Returns what each missing beat adds to phi. The margin is for what so few beats may hide. */
-  private static double phiPerBeat(long[] state, int at) {
+  private static double phiPerBeat(long[] state, int at, boolean isConnected) {
     double rate = History.lossRate(state, at);
+    long intervalNanos = History.intervalNanos(state, at);
+    boolean isSteady = rate == 0 && History.stallNanos(state, at) == 0;
+    if (isConnected && isSteady && intervalNanos >= CONNECTED_NANOS_MIN) {
+      return OUTAGE_PHI / ((double) SilenceLimits.floorNanos(intervalNanos) / intervalNanos - 0.5);
+    }
     int gaps = History.gaps(state, at);
     int trusted = History.hasFirstGuess(state, at) ? gaps : MEMORY_BEATS;
-    double unseen =
-        Math.min(UNSEEN_LOSSES / trusted, firstLossRate(History.intervalNanos(state, at)));
+    double unseen = Math.min(UNSEEN_LOSSES / trusted, firstLossRate(intervalNanos));
     double margin = Math.sqrt(rate / gaps) + unseen;
     return -Math.log10(Math.min(LOSS_RATE_MAX, rate + margin));
   }

@@ -111,8 +111,14 @@ final class Deadlines {
     Profile profile = clients.profile(row);
     double threshold = verdict == Verdict.DEAD ? profile.deadPhi() : profile.suspectPhi();
     RowStorage records = clients.records();
-    return PhiModel.deadlineNanos(records.page(row), records.at(row), threshold)
+    return PhiModel.deadlineNanos(records.page(row), records.at(row), threshold, isConnected(row))
         - clients.lastArrivalNanos(row);
+  }
+
+  /** An assumed interval may be far too short, so its client keeps the allowance for loss. */
+  private boolean isConnected(int row) {
+    return clients.is(row, RowFlags.TCP)
+        && RowFlags.origin(clients.records().flags(row)) != ClientReasonText.Origin.ASSUMED;
   }
 
   /** Returns the longest silence that phi may allow. */
@@ -345,6 +351,7 @@ final class Deadlines {
     long graceNanos = clients.timeoutGraceNanos(row);
     return graceNanos > 0
         ? deadPhi * Math.max(0, countedNanos - dueNanos) / graceNanos
-        : PhiModel.phi(clients.records().page(row), clients.records().at(row), countedNanos);
+        : PhiModel.phi(
+            clients.records().page(row), clients.records().at(row), countedNanos, isConnected(row));
   }
 }
