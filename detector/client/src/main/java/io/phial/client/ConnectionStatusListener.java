@@ -10,7 +10,8 @@ import java.time.Duration;
  */
 public interface ConnectionStatusListener {
   /**
-   * Called after each successful registration. The cluster now monitors this client.
+   * Called after each successful registration, and when acks return after a long outage. The
+   * cluster now monitors this client.
    *
    * @param node the node that answered
    * @param interval the time between beats that the cluster asks for

@@ -100,13 +100,18 @@ final class ConnectionStatusTracker {
   }
 
   void registered(int index, long intervalNanos) {
+    registrations++;
+    resumed(index, intervalNanos);
+  }
+
+  /** The client has contact again, and its session is still valid. */
+  void resumed(int index, long intervalNanos) {
     redirect(index);
     good = index;
     tried = NONE;
     unanswered = 0;
     registered = true;
     problem = "";
-    registrations++;
     listener.onRegistered(nodes.get(index), Duration.ofNanos(intervalNanos));
   }
 

@@ -29,6 +29,10 @@ final class TicketSender {
     return ticket != Tickets.NONE;
   }
 
+  boolean isRejection(byte[] data, int length) {
+    return Tickets.isRejection(data, length, ticket);
+  }
+
   /** Sends an ordinary beat. */
   void send(int node, byte[] datagram) {
     if (!hasTicket() || (informed & (1L << node)) == 0) {

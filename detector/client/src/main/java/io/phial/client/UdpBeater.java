@@ -18,16 +18,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The UDP client protocol.
  *
- * <p>A client that gets no acks for a long time registers again but keeps beating, because only the
- * acks may be getting lost. It retries an unacknowledged beat on the next node with the same
- * counter, so the cluster counts it once. It repeats a statement in the same way, at one node after
- * another.
+ * <p>A client that gets no acks keeps beating, and registers again only when a node asks. Otherwise
+ * a slow node would get the registrations of all its clients on top of their beats. A client
+ * retries an unacknowledged beat on the next node with the same counter, so the cluster counts it
+ * once. It repeats a statement in the same way, at one node after another.
  */
 final class UdpBeater extends Beater {
   private static final long NEVER = Long.MAX_VALUE / 4;
   private static final long REPEAT_NANOS = 250 * MILLI;
   private static final long LOST_NANOS_MIN = 10_000 * MILLI;
   private static final int SENT = 16;
+  // A little later, the counter has wrapped so far that nodes take new beats for old ones.
+  private static final int UNANSWERED_BEATS_MAX = 60_000;
   // For this many beats after a registration, another node may still send the old interval.
   // Ignoring it is safe: nodes repeat a new interval until the client adopts it.
   private static final int BEATS_OF_OLD_INTERVALS = 4;
@@ -43,6 +45,8 @@ final class UdpBeater extends Beater {
   private SessionKey key = new SessionKey(0, 0);
   private int counter;
   private int beatsSinceWelcome;
+  // The beats since contact was lost. The application is told, but the session remains.
+  private long beatsWithoutContact;
 
   // Acks may arrive late, so keep recent beats, indexed by the 4 bits that an ack echoes.
   private final int[] sentCounter = new int[SENT];
@@ -119,6 +123,7 @@ final class UdpBeater extends Beater {
   void rejoin(int node, long nowNanos) {
     if (!isClosing() && session != 0) {
       carriers = 0;
+      beatsWithoutContact = 0;
       tally.unregistered();
       tally.redirect(node);
       registration.start(nowNanos);
@@ -127,8 +132,8 @@ final class UdpBeater extends Beater {
 
   /** Handles a datagram from the node with this index, which is -1 for an unknown address. */
   void onDatagram(int node, byte[] data, int length, long nowNanos) {
-    if (!tickets.hasTicket() && Tickets.isRequest(data, length, session, counter)) {
-      rejoin(tally.node(), nowNanos); // An open node restarted with a new secret.
+    if (isKeyRejected(data, length, nowNanos)) {
+      rejoin(tally.node(), nowNanos);
     }
     tickets.onDatagram(data, length);
     if (isDone() || length < BeatCodec.ACK_BYTES) {
@@ -145,6 +150,20 @@ final class UdpBeater extends Beater {
     } else if (session != 0 && BeatCodec.session(data) == session) {
       onAck(node, data, length, nowNanos);
     }
+  }
+
+  /** Rejections have no MAC. Under access control they count only while no acks come. */
+  private boolean isKeyRejected(byte[] data, int length, long nowNanos) {
+    if (tickets.hasTicket()) {
+      return tickets.isRejection(data, length) && isLost(nowNanos);
+    }
+    for (int slot = 0; length == Tickets.REQUEST_BYTES && slot < SENT; slot++) {
+      boolean isCurrent = awaited[slot] || sentCounter[slot] == counter;
+      if (isCurrent && Tickets.isRequest(data, length, session, sentCounter[slot])) {
+        return true;
+      }
+    }
+    return false;
   }
 
   void onSessionResponse(String json, long nowNanos) {
@@ -171,6 +190,7 @@ final class UdpBeater extends Beater {
     }
     pending = false;
     beatsSinceWelcome = 0;
+    beatsWithoutContact = 0;
     answeredNanos = nowNanos;
     if (isClosing()) {
       onStatement(nowNanos);
@@ -226,6 +246,12 @@ final class UdpBeater extends Beater {
     tickets.onAck(from);
     tally.acknowledged(from, nowNanos - sentNanos[slot]);
     follow(ack, nowNanos);
+    if (beatsWithoutContact > UNANSWERED_BEATS_MAX) {
+      rejoin(tally.node(), nowNanos);
+    } else if (beatsWithoutContact > 0) {
+      beatsWithoutContact = 0;
+      tally.resumed(from, schedule.intervalNanos());
+    }
     if (ack.notOwner() && latest && from == tally.node()) {
       askForOwner(nowNanos);
     }
@@ -385,7 +411,8 @@ final class UdpBeater extends Beater {
       }
     }
     if (isLost(nowNanos) && !registration.isRunning()) {
-      rejoin(tally.node(), nowNanos);
+      beatsWithoutContact++;
+      tally.unregistered();
     }
 
     if (!statements.isFailure()) {

@@ -15,6 +15,7 @@ import io.phial.protocol.SessionRequest;
 import io.phial.protocol.SignedRegistration;
 import io.phial.protocol.Tickets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
@@ -111,6 +112,25 @@ class ProtectedSessionTest implements DrivenClient.Network {
     assertThat(sent).as("the request is for another beat").hasSize(1);
     receive(Tickets.request(last()));
     assertThat(RegistrationMessage.decode(last(), last().length)).isInstanceOf(Hello.class);
+  }
+
+  @Test
+  void shouldRegisterAgainOnlyIfItsTicketIsRejectedAndNoAcksCome() {
+    grant(KEY, 9);
+    wake();
+    byte[] rejection = Arrays.copyOf(last(), Tickets.HEADER_BYTES);
+    receive(rejection);
+    while (now < 60 * SECOND) {
+      wake();
+      receive(Tickets.request(BeatCodec.beat(KEY, SESSION, (int) beater.status().beats())));
+      receive(Arrays.copyOf(Tickets.attach(8, new byte[10]), Tickets.HEADER_BYTES));
+    }
+    assertThat(sent).allMatch(data -> Tickets.read(data, data.length) == 9);
+
+    receive(rejection);
+    receive(new Refused(hello().nonce(), 0, Refused.TOKEN_REQUIRED).encode());
+    wake();
+    assertThat(requests).hasSize(2);
   }
 
   @Test

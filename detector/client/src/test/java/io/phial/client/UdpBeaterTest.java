@@ -8,8 +8,11 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.ClientTraits;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.Tickets;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -27,6 +30,7 @@ class UdpBeaterTest {
 
   private static final class Outbox implements DrivenClient.Network {
     final ArrayDeque<Sent> sent = new ArrayDeque<>();
+    final Set<Integer> refreshed = new HashSet<>();
 
     @Override
     public void send(int node, byte[] data) {
@@ -39,7 +43,9 @@ class UdpBeaterTest {
     }
 
     @Override
-    public void refresh(int node) {}
+    public void refresh(int node) {
+      refreshed.add(node);
+    }
   }
 
   private final Recorder recorder = new Recorder();
@@ -301,21 +307,71 @@ class UdpBeaterTest {
   }
 
   @Test
-  void shouldRegisterAgainAndStillBeatWhenNothingAnswers() {
+  void shouldOnlyBeatAndResolveNamesWhenNothingAnswers() {
     register();
-    long until = now + 15 * SECOND;
-    int hellos = 0;
-    int beats = 0;
-    while (now - until < 0) {
+    beatUnanswered(15);
+    outbox.refreshed.clear();
+    beatUnanswered(10);
+    assertThat(outbox.refreshed).containsExactlyInAnyOrder(0, 1, 2);
+  }
+
+  @Test
+  void shouldReportLostContactAndItsReturnWithoutRegistering() {
+    register();
+    Sent last = beatUnanswered(15);
+    assertThat(beater.status().registered()).isFalse();
+    recorder.drain();
+
+    ack(last.node, BeatCodec.counter(last.data), 0, 0);
+
+    assertThat(beater.status())
+        .returns(true, ConnectionStatus::registered)
+        .returns("", ConnectionStatus::problem)
+        .returns(1L, ConnectionStatus::registrations);
+    assertThat(recorder.drain()).contains("registered " + (last.node + 1) + " 1000");
+    assertThat(outbox.sent).isEmpty();
+  }
+
+  @Test
+  void shouldRegisterWhenTheFirstAckAfterAnOutageAsksForIt() {
+    register();
+    Sent last = beatUnanswered(15);
+    recorder.drain();
+    ack(last.node, BeatCodec.counter(last.data), BeatCodec.REGISTER_AGAIN, 0);
+    ack(last.node, BeatCodec.counter(last.data) - 1, 0, 0);
+    assertThat(nextHello(beater.node())).isNotNull();
+    assertThat(beater.status().registered()).isFalse();
+    assertThat(recorder.drain()).noneMatch(call -> call.startsWith("registered"));
+  }
+
+  @Test
+  void shouldRegisterWhenADistantNodeRejectsAnEarlierBeat() {
+    register();
+    Sent earlier = beatUnanswered(1);
+    beatUnanswered(2);
+    receive(earlier.node, Tickets.request(earlier.data));
+    assertThat(nextHello(beater.node())).isNotNull();
+  }
+
+  @Test
+  void shouldRegisterWhenItsCounterHasNearlyLappedTheNodes() {
+    register();
+    Sent last = beatUnanswered(62_000);
+    ack(last.node, BeatCodec.counter(last.data), 0, 0);
+    assertThat(nextHello(beater.node())).isNotNull();
+  }
+
+  /** Checks that the client sends nothing but beats, and returns the last one. */
+  private Sent beatUnanswered(int beats) {
+    long total = beater.status().beats() + beats;
+    while (beater.status().beats() < total) {
       passTime();
-      for (Sent sent = outbox.sent.poll(); sent != null; sent = outbox.sent.poll()) {
-        boolean beat = BeatCodec.kindOf(sent.data, sent.data.length) == BeatCodec.Kind.BEAT;
-        beats += beat ? 1 : 0;
-        hellos += beat ? 0 : 1;
-      }
     }
-    assertThat(hellos).isBetween(2, 10);
-    assertThat(beats).isBetween(28, 32);
+    Sent last = outbox.sent.getLast();
+    while (!outbox.sent.isEmpty()) {
+      nextBeat(outbox.sent.element().node);
+    }
+    return last;
   }
 
   /** After four beats the client follows the interval in acks. */

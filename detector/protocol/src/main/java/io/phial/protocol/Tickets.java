@@ -43,6 +43,18 @@ public final class Tickets {
     return Arrays.copyOf(datagram, REQUEST_BYTES);
   }
 
+  /** Encodes the answer to a datagram that is not authentic although it has a ticket. */
+  public static byte[] rejection(byte[] datagram) {
+    return Arrays.copyOf(datagram, HEADER_BYTES);
+  }
+
+  /** True if a node says that it does not accept this ticket's key. Anyone can forge that. */
+  public static boolean isRejection(byte[] data, int length, long ticket) {
+    return length == HEADER_BYTES
+        && RegistrationCodec.type(data) == TYPE
+        && ByteArrayNumbers.get(data, 8, 8) == ticket;
+  }
+
   /** True for a request to repeat the datagram with this counter. Anyone can forge one. */
   public static boolean isRequest(byte[] data, int length, int session, int counter) {
     return length == REQUEST_BYTES

@@ -1,5 +1,6 @@
 package io.phial.node.ingress;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -8,6 +9,7 @@ import io.phial.Transport;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
 import io.phial.node.ingress.tcp.TcpIngress;
+import io.phial.node.ingress.udp.SessionIssuer;
 import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.protocol.SessionMasterSecret;
 import io.vertx.core.Vertx;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -141,6 +144,27 @@ class SdkIngressTest {
     Await.isTrue(() -> first.sink.calls.size() >= 2);
     first.sink.forgetful = false;
     Await.isTrue(() -> phial.status().registrations() >= 2);
+  }
+
+  @Test
+  void shouldRegisterAgainWhenTheConfiguredSecretIsReplaced() throws Exception {
+    var secret = new AtomicReference<>(SessionMasterSecret.of(new byte[16]));
+    var issuer = new SessionIssuer(secret::get, true, false, 0, first.sink, first.sink.profiles);
+    var udp = new UdpIngress(OpenIngress.udpOptions(0), issuer, first.sink, meters);
+    Await.completed(udp.start(List.of(vertx.getOrCreateContext())));
+    try (Phial phial =
+        Phial.builder()
+            .id("a")
+            .transport(Transport.UDP)
+            .interval(Duration.ofMillis(100))
+            .nodes("127.0.0.1:" + udp.port())
+            .connect()) {
+      phial.awaitRegistered(Duration.ofSeconds(20));
+      secret.set(SessionMasterSecret.of("another 16 bytes".getBytes(US_ASCII)));
+      Await.isTrue(() -> phial.status().registrations() >= 2);
+    } finally {
+      Await.completed(udp.stop());
+    }
   }
 
   @Test

@@ -132,16 +132,18 @@ public final class DatagramHandler implements DatagramPort.Receiver {
 
   /** Handles a hello, or a datagram that comes with its ticket. */
   private void onHeader(DatagramPort from, byte[] data, int length) {
-    long ticket = issuer.isOpen() ? Tickets.NONE : Tickets.read(data, length);
+    long ticket = Tickets.read(data, length);
     if (ticket == Tickets.NONE) {
       registrations.onDatagram(from, data, length);
       return;
     }
     byte[] inner = Arrays.copyOfRange(data, Tickets.HEADER_BYTES, length);
-    if (accept(from, BeatCodec.kindOf(inner, inner.length), inner, inner.length, ticket)) {
+    if (!issuer.isOpen()
+        && accept(from, BeatCodec.kindOf(inner, inner.length), inner, inner.length, ticket)) {
       issuer.tickets().put(BeatCodec.session(inner), ticket);
     } else {
       counters.badMac.increment();
+      from.answer(Tickets.rejection(data));
     }
   }
 
@@ -150,8 +152,8 @@ public final class DatagramHandler implements DatagramPort.Receiver {
       if (!accept(from, kind, data, length, Tickets.NONE)) {
         counters.badMac.increment();
         // Not while starting: the registration would be refused, and the client would back off.
-        if (issuer.isSecretNew() && datagrams.canRoute(BeatCodec.session(data))) {
-          // The key may be from before a restart. A client without a ticket then registers again.
+        if (datagrams.canRoute(BeatCodec.session(data))) {
+          // The key may be from an old secret. A client without a ticket then registers again.
           from.answer(Tickets.request(data));
         }
       }

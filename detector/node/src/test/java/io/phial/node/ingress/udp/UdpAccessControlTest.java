@@ -77,12 +77,13 @@ class UdpAccessControlTest {
   }
 
   @Test
-  void shouldReportAnUnknownKeyWhenOpenWithAGeneratedSecret() throws Exception {
+  void shouldReportAnUnknownKeyWhenOpen() throws Exception {
     socket.close();
     NodeFixture.await(ingress.stop());
-    listen(new SessionIssuer(secrets, true, true, 1, sink, sink.profiles));
+    listen(new SessionIssuer(secrets, true, false, 1, sink, sink.profiles));
     byte[] beat = BeatCodec.beat(key, SESSION, 1);
     assertThat(ask(beat)).isEqualTo(Tickets.request(beat));
+    assertRejected(Tickets.attach(ticket, beat));
     assertThat(sink.calls).isEmpty();
   }
 
@@ -131,10 +132,11 @@ class UdpAccessControlTest {
   @Test
   void shouldAcceptNoOtherSessionAndNoKeyOfAnOpenNode() throws Exception {
     byte[] open = BeatCodec.goodbye(secrets.get().keyOf(SESSION), SESSION, 1);
-    send(Tickets.attach(ticket, BeatCodec.goodbye(key, SESSION + 1, 1)));
-    send(Tickets.attach(ticket, open));
-    for (int length = 0; length < 200; length += 9) {
-      send(Tickets.attach(ticket, new byte[length]));
+    assertRejected(Tickets.attach(ticket, BeatCodec.goodbye(key, SESSION + 1, 1)));
+    assertRejected(Tickets.attach(ticket, open));
+    send(Tickets.attach(ticket, new byte[0]));
+    for (int length = 10; length < 150; length += 9) {
+      assertRejected(Tickets.attach(ticket, new byte[length]));
     }
     assertThat(ask(open)).isEqualTo(Tickets.request(open));
     assertThat(sink.calls).isEmpty();
@@ -156,6 +158,7 @@ class UdpAccessControlTest {
 
     rewrite(NEW, "changed");
     assertThat(ack(beat)).isNull();
+    assertRejected(Tickets.attach(ticket, beat));
     assertNeedsToken(SignedRegistration.encode(HELLO, key));
   }
 
@@ -190,6 +193,10 @@ class UdpAccessControlTest {
     Files.move(
         Files.writeString(file.resolveSibling("next"), text), file, StandardCopyOption.ATOMIC_MOVE);
     NodeFixture.until("a reload", () -> reloads.count() > before);
+  }
+
+  private void assertRejected(byte[] data) throws IOException {
+    assertThat(ask(data)).isEqualTo(Arrays.copyOf(data, Tickets.HEADER_BYTES));
   }
 
   private void assertNeedsToken(byte[] hello) throws IOException {

@@ -12,6 +12,7 @@ import io.phial.protocol.BeatCodec;
 import io.phial.protocol.RegistrationMessage;
 import io.phial.protocol.SessionKey;
 import io.phial.protocol.SessionMasterSecret;
+import io.phial.protocol.Tickets;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -162,13 +163,15 @@ class UdpIngressTest {
   }
 
   @Test
-  void shouldAnswerNothingToWrongMacsAndNoise() throws Exception {
+  void shouldRejectWrongMacsAndAnswerNothingToNoise() throws Exception {
     byte[] wrong = BeatCodec.beat(KEY, SESSION, 1);
     wrong[9] ^= 1;
     send(wrong);
+    assertThat(receive()).isEqualTo(Tickets.request(wrong));
     byte[] goodbye = BeatCodec.goodbye(KEY, SESSION, 1);
     goodbye[13] ^= 1;
     send(goodbye);
+    assertThat(receive()).isEqualTo(Tickets.request(goodbye));
     for (int length = 0; length < 10; length++) {
       send(Arrays.copyOf(BeatCodec.beat(KEY, SESSION, 1), length));
     }
@@ -197,6 +200,9 @@ class UdpIngressTest {
       if (i % 50 == 0) {
         send(BeatCodec.beat(KEY, SESSION, i));
         byte[] ack = receive();
+        while (ack.length == Tickets.REQUEST_BYTES) {
+          ack = receive(); // Some noise looks like a beat with a wrong MAC.
+        }
         assertThat(BeatCodec.readAck(KEY, i, ack, ack.length)).isNotNull();
       }
     }
