@@ -276,6 +276,28 @@ class AlertsTest {
   }
 
   @Test
+  void shouldNameOverdueClientsOnlyToThoseWhoMayReadThem() throws Exception {
+    TokenIssuer issuer = TokenIssuer.generate();
+    settings.put("auth.jwks", Files.writeString(directory.resolve("k"), issuer.jwks()).toString());
+    settings.put("alerts.receivers", receiver.url("/chat") + " format=text prefix=bank/");
+    settings.put("mqtt.broker.url", "mqtt://127.0.0.1:" + NodeFixture.freePort());
+    settings.put("mqtt.broker.topics", "tele/{id}");
+    settings.putAll(Map.of("expect.ids", "shop/till,bank/safe", "expect.within", "5s"));
+    PhialNode node = start("n1");
+    List<String> shop = List.of("shop/");
+    long expiry = System.currentTimeMillis() + 3_600_000;
+    token = issuer.issue(new Rights("s", shop, shop, shop, false, expiry));
+
+    until("the chat", 120, () -> receiver.requests.toString().contains("overdue: bank/safe and 1"));
+    until("the alert", () -> alerts(node).toString().contains("shop/till"));
+
+    assertThat(receiver.requests.toString()).doesNotContain("shop/till");
+    for (String path : List.of("/v1/alerts", "/v1/summary", "/v1/history", "/v1/nodes")) {
+      assertThat(call(node, "GET", path, "").body()).as(path).doesNotContain("bank/safe");
+    }
+  }
+
+  @Test
   void shouldKeepTheAlertOfAnUnlistedClientWhenAllNodesRestart() throws Exception {
     int port = cluster(0);
     start("n1", port);

@@ -18,8 +18,8 @@ import java.util.function.Predicate;
  * @param details the client's last payload, such as the end of a job's log
  * @param machine the one that all of its clients run on
  * @param closedAtMillis 0 while the alert is open
- * @param members a few failing members, if it is about a group's minimum; or the workloads and
- *     nodes on a dark machine
+ * @param members a few failing members, if it is about a group's minimum; the workloads and nodes
+ *     on a dark machine; or the latest clients that blind time has left overdue
  * @param isWarning true if its clients are members of a group with a minimum, which has an alert of
  *     its own when it matters
  * @param ending how it has ended, or would end if nothing else went wrong
@@ -106,7 +106,7 @@ public record Alert(
     OUTDATED
   }
 
-  /** A failing member of a group. */
+  /** Something that an alert names, and what is wrong with it. */
   public record Member(String id, String reason) {}
 
   /** Rejects missing values, since an alert may come from another node. */

@@ -88,7 +88,7 @@ public final class AlertTable {
    * A group below its minimum, a dark machine, a problem of Phial, or blind time. Their sources
    * bound their number.
    *
-   * @param members for blind time, the nodes that have it
+   * @param blindNodes for blind time, the nodes that have it
    * @param patienceMillis how long it must last before its alert opens
    * @param beganAgoMillis when its cause began; 0 if that is known only from finding it
    * @param endedAgoMillis when its cause ended; 0 while that goes on
@@ -100,6 +100,7 @@ public final class AlertTable {
       int count,
       String reason,
       List<Alert.Member> members,
+      List<String> blindNodes,
       long patienceMillis,
       long beganAgoMillis,
       long endedAgoMillis) {
@@ -112,12 +113,21 @@ public final class AlertTable {
         String reason,
         List<Alert.Member> members,
         long patienceMillis) {
-      this(key, kind, subject, count, reason, members, patienceMillis, 0, 0);
+      this(key, kind, subject, count, reason, members, List.of(), patienceMillis, 0, 0);
     }
 
     Condition dated(long beganMillis, long endedMillis) {
       return new Condition(
-          key, kind, subject, count, reason, members, patienceMillis, beganMillis, endedMillis);
+          key,
+          kind,
+          subject,
+          count,
+          reason,
+          members,
+          blindNodes,
+          patienceMillis,
+          beganMillis,
+          endedMillis);
     }
 
     /** Creates a condition that names no members. */
@@ -622,10 +632,8 @@ public final class AlertTable {
       entry.isFound = true;
       entry.isFailing = true;
       entry.count = condition.count;
-      boolean isBlind = condition.kind == Kind.BLIND;
-      entry.members = isBlind ? List.of() : condition.members;
-      entry.blindNodes =
-          isBlind ? condition.members.stream().map(Alert.Member::id).toList() : List.of();
+      entry.members = condition.members;
+      entry.blindNodes = condition.blindNodes;
       entry.why = new Explanation(condition.reason);
       entry.endedAtMillis =
           condition.endedAgoMillis == 0

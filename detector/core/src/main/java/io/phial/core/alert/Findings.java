@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param explanations by id, for the failing clients that were asked about, and a few new ones
  * @param members by group, the failing members of the groups that were asked about, and of managed
  *     groups with one that fails in place
- * @param blindness why verdicts are overdue; a cause appears once for each shard that it affects
+ * @param blindness why verdicts are overdue, by cause
  */
 public record Findings(
     List<Tally.Count> failing,
@@ -130,6 +130,6 @@ public record Findings(
       part.members.forEach((group, own) -> members.merge(group, own, Members::plus));
     }
     List<Blindness> blindness = parts.stream().flatMap(part -> part.blindness.stream()).toList();
-    return new Findings(failing, watched, explanations, members, blindness);
+    return new Findings(failing, watched, explanations, members, Blindness.sum(blindness));
   }
 }

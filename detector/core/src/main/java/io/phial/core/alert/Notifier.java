@@ -2,6 +2,7 @@ package io.phial.core.alert;
 
 import io.phial.common.Xxh64;
 import io.phial.core.alert.Alert.Basis;
+import io.phial.core.blind.Blindness;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -27,6 +28,9 @@ public final class Notifier {
 
   /** The least time between two chat messages, unless Phial has gone blind. */
   public static final long CHAT_GAP_MILLIS = 30_000;
+
+  /** A client is overdue 45 s after its deadline, which leaves time for this pause. */
+  private static final long OVERDUE_GAP_MILLIS = 10_000;
 
   private static final long REPEAT_MILLIS = 60_000;
 
@@ -113,6 +117,9 @@ public final class Notifier {
 
   /** Since when an alert has stood for fewer clients than the receiver knows of. */
   private final Map<Long, Long> shrunkAtMillis = new HashMap<>();
+
+  /** The members in the last message about blind time. The next sending node tells them again. */
+  private final Map<Long, List<Alert.Member>> toldOverdue = new HashMap<>();
 
   /** By cause, the mass failures with deaths that the chat has not heard of. */
   private final Map<String, Wave> waves = new HashMap<>();
@@ -294,6 +301,7 @@ public final class Notifier {
   private List<Notice> pending(List<Alert> alerts, Predicate<Alert> isMuted, long nowMillis) {
     told.keySet().retainAll(alerts.stream().map(Notifier::episode).collect(Collectors.toSet()));
     shrunkAtMillis.keySet().retainAll(told.keySet());
+    toldOverdue.keySet().retainAll(told.keySet());
     Map<String, Alert> latest = new LinkedHashMap<>();
     alerts.forEach(
         alert -> latest.merge(alert.key(), alert, (one, other) -> later(one, other, nowMillis)));
@@ -356,8 +364,19 @@ public final class Notifier {
       remember(before.news(), alert, before.atMillis());
       return News.REPEATED;
     }
-    boolean hasGrown = alert.kind() != Alert.Kind.BLIND && alert.count() > before.count();
-    return hasGrown && !isMirror ? News.OPENED : News.REPEATED;
+    boolean hasGrown =
+        alert.kind() == Alert.Kind.BLIND
+            ? hasFurtherOverdue(alert, before)
+                && Math.abs(nowMillis - before.atMillis()) >= OVERDUE_GAP_MILLIS
+            : !isMirror && alert.count() > before.count();
+    return hasGrown ? News.OPENED : News.REPEATED;
+  }
+
+  /** The count covers all tenants, so it is news only where the list of names is full. */
+  private boolean hasFurtherOverdue(Alert alert, Told before) {
+    return alert.basis() != Basis.UNCONFIRMED
+        && (!toldOverdue.getOrDefault(episode(alert), List.of()).containsAll(alert.members())
+            || (alert.members().size() == Blindness.NAMED_MAX && alert.count() > before.count()));
   }
 
   private boolean hasShrunk(Alert alert, Told before, long nowMillis) {
@@ -385,6 +404,9 @@ public final class Notifier {
     for (Notice notice : sending == null ? List.<Notice>of() : sending) {
       if (isMirror) {
         repeated.add(episode(notice.alert()));
+      }
+      if (notice.alert().kind() == Alert.Kind.BLIND) {
+        toldOverdue.put(episode(notice.alert()), notice.alert().members());
       }
       // A mirror's repeats leave the state as it is, so that nobody has to store it again. But
       // those of a cut-off node may reopen what the others have closed.

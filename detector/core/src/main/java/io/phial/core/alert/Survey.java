@@ -157,7 +157,7 @@ public record Survey(
     }
     answers.forEach(answer -> conditions.addAll(answer.machines));
     problems().forEach((node, own) -> addProblems(node, own, conditions));
-    blindByCause(clients.blindness()).values().forEach(one -> conditions.add(blind(one)));
+    clients.blindness().forEach(one -> conditions.add(blind(one)));
     long lostMillis = watchesMachines ? CAUSE_MILLIS : LOST_MILLIS;
     Set<String> wellNodes = new HashSet<>();
     for (PeerStatus node : nodes) {
@@ -325,16 +325,10 @@ public record Survey(
 
   /** Returns one sentence for each cause of a node's blind time. */
   public static List<String> describe(List<Blindness> ofShards) {
-    return blindByCause(ofShards).values().stream().map(Survey::cannotTell).toList();
+    return Blindness.sum(ofShards).stream().map(Survey::cannotTell).toList();
   }
 
-  private static Map<BlindCause, Blindness> blindByCause(List<Blindness> ofShards) {
-    Map<BlindCause, Blindness> byCause = new EnumMap<>(BlindCause.class);
-    ofShards.forEach(one -> byCause.merge(one.cause(), one, Blindness::plus));
-    return byCause;
-  }
-
-  /** It names no ids, because every tenant reads it. */
+  /** It names no ids, because every tenant reads it. They are the alert's members. */
   private static String cannotTell(Blindness blind) {
     BlindCause cause = blind.cause();
     String some = blind.postponed() == 1 ? "1 client is" : blind.postponed() + " clients are";
@@ -353,21 +347,25 @@ public record Survey(
     BlindCause cause = blind.cause();
     List<String> affected =
         answers.stream()
-            .filter(answer -> blindByCause(answer.clients.blindness()).containsKey(cause))
+            .filter(
+                answer -> answer.clients.blindness().stream().anyMatch(it -> it.cause() == cause))
             .map(Answer::node)
             .sorted()
             .toList();
     String reason = cannotTell(blind) + " (on " + String.join(", ", affected) + ")";
     String subject = cause.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    List<Alert.Member> where = affected.stream().map(node -> new Alert.Member(node, "")).toList();
+    List<Alert.Member> overdue = new ArrayList<>();
+    blind.overdue().forEach(one -> overdue.add(0, new Alert.Member(one.id(), "is overdue")));
     return new Condition(
-            "blind:" + cause,
-            Kind.BLIND,
-            subject,
-            blind.postponed(),
-            reason,
-            where,
-            cause == BlindCause.CLOCK_JUMP ? PROBLEM_MILLIS : 0)
-        .dated(blind.beganAgoMillis(), blind.endedAgoMillis());
+        "blind:" + cause,
+        Kind.BLIND,
+        subject,
+        blind.postponed(),
+        reason,
+        overdue,
+        affected,
+        cause == BlindCause.CLOCK_JUMP ? PROBLEM_MILLIS : 0,
+        blind.beganAgoMillis(),
+        blind.endedAgoMillis());
   }
 }

@@ -6,7 +6,6 @@ import static io.phial.common.Nanos.SECOND;
 import io.phial.common.Nanos;
 import io.phial.core.blind.BlindPeriod.Scope;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +70,8 @@ public final class BlindPeriods {
   /** The last long ones of those. They delay no verdict, but make the time of a report unsure. */
   private final List<BlindPeriod> wereLate = new ArrayList<>();
 
-  private final Map<BlindCause, Integer> waitsPostponed = new EnumMap<>(BlindCause.class);
+  private final Map<BlindCause, List<Blindness.Overdue>> waitsPostponed =
+      new EnumMap<>(BlindCause.class);
 
   private ServiceCounts services = ServiceCounts.ofOneThread();
   private long lastEndNanos;
@@ -556,22 +556,25 @@ public final class BlindPeriods {
   }
 
   /** Says since when each of the clients that have never been heard is awaited, and how long. */
-  public void onWaits(Collection<Long> fromNanos, long waitNanos, long nowNanos) {
+  public void onWaits(Map<String, Long> fromNanos, long waitNanos, long nowNanos) {
     waitsPostponed.clear();
-    for (long sinceNanos : fromNanos) {
-      if (nowNanos - sinceNanos - waitNanos >= PATIENCE_NANOS) {
+    for (var wait : fromNanos.entrySet()) {
+      long agoNanos = nowNanos - wait.getValue() - waitNanos - PATIENCE_NANOS;
+      if (agoNanos >= 0) {
         long recentNanos = nowNanos - waitNanos - PATIENCE_NANOS;
         List<BlindCause> causes = ofUnheard(recentNanos).causesSince(recentNanos);
         // Without a period, the client's slot has just moved here.
-        waitsPostponed.merge(
-            causes.isEmpty() ? BlindCause.TAKEOVER : causes.get(0), 1, Integer::sum);
+        BlindCause cause = causes.isEmpty() ? BlindCause.TAKEOVER : causes.get(0);
+        waitsPostponed
+            .computeIfAbsent(cause, first -> new ArrayList<>())
+            .add(new Blindness.Overdue(wait.getKey(), agoNanos / Nanos.MILLI));
       }
     }
   }
 
-  /** Returns how many of those waits have been postponed for too long, mainly for this cause. */
-  public int countWaitsPostponed(BlindCause cause) {
-    return waitsPostponed.getOrDefault(cause, 0);
+  /** Returns the clients whose waits have been postponed for too long, mainly for this cause. */
+  public List<Blindness.Overdue> waitsPostponed(BlindCause cause) {
+    return waitsPostponed.getOrDefault(cause, List.of());
   }
 
   /** A client that has never been heard cannot have fallen silent with a crowd. */

@@ -632,8 +632,8 @@ public final class Owner {
       }
     }
 
-    List<Long> awaitedSinceNanos =
-        missingSinceNanos.keySet().stream().map(expectedSinceNanos::get).toList();
+    Map<String, Long> awaitedSinceNanos = new HashMap<>(expectedSinceNanos);
+    awaitedSinceNanos.keySet().retainAll(missingSinceNanos.keySet());
     shard.blind().onWaits(awaitedSinceNanos, waitNanos, nowNanos);
     saveChanges(nowNanos);
   }

@@ -15,6 +15,8 @@ import io.phial.core.shard.VerdictChange.Onset;
 import io.phial.core.spec.Profiles;
 import io.phial.phi.PhiModel;
 import io.phial.protocol.FailedCheck;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,7 @@ final class ClientJudge {
   private final Deadlines deadlines;
   private final ClientTraces traces;
   private final RowMarks marks = new RowMarks();
+  private final Map<BlindCause, OverdueClients> overdue = new EnumMap<>(BlindCause.class);
   final StateVersions versions;
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private Set<String> expected = Set.of();
@@ -527,9 +530,16 @@ final class ClientJudge {
       lookNanos = Nanos.earlier(lookNanos, lastNanos + clients.intervalNanos(row));
       forgetSettled(row);
     }
+    if (cause != null && !marks.isPostponed(row, cause)) {
+      overdue(cause).add(clients.id(row), nowNanos);
+    }
     marks.postponed(row, cause);
     records.deadline(row, lookNanos);
     wheel.schedule(row);
+  }
+
+  OverdueClients overdue(BlindCause cause) {
+    return overdue.computeIfAbsent(cause, first -> new OverdueClients());
   }
 
   private void forgetSettled(int row) {

@@ -52,9 +52,11 @@ public final class JobTable {
     return jobs.size();
   }
 
-  int count(BiPredicate<Job, Integer> isCounted) {
-    return (int)
-        jobs.entrySet().stream().filter(it -> isCounted.test(it.getValue(), it.getKey())).count();
+  int[] rows(BiPredicate<Job, Integer> isWanted) {
+    return jobs.entrySet().stream()
+        .filter(it -> isWanted.test(it.getValue(), it.getKey()))
+        .mapToInt(Map.Entry::getKey)
+        .toArray();
   }
 
   /** Visits the row of every job. */

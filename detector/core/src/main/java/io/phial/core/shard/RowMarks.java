@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Flags that few clients have and that no usual beat reads, so they stay out of the records. */
@@ -43,6 +44,15 @@ final class RowMarks {
 
   int countPostponed(BlindCause cause) {
     return Objects.requireNonNull(postponed.get(cause)).cardinality();
+  }
+
+  /** Returns the rows that this cause has postponed. */
+  IntStream postponedRows(BlindCause cause) {
+    return Objects.requireNonNull(postponed.get(cause)).stream();
+  }
+
+  boolean isPostponed(int row, BlindCause cause) {
+    return Objects.requireNonNull(postponed.get(cause)).get(row);
   }
 
   /** Returns a row that this cause has postponed, or a negative number. */

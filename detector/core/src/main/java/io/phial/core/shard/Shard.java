@@ -6,6 +6,7 @@ import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.BlindPeriod;
 import io.phial.core.blind.BlindPeriods;
 import io.phial.core.blind.Blindness;
+import io.phial.core.blind.Blindness.Overdue;
 import io.phial.core.limits.SharedCapacity;
 import io.phial.core.rows.RowStorage;
 import io.phial.core.rows.TimingWheel;
@@ -28,6 +29,9 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +60,9 @@ public final class Shard {
 
   private static final int DUE_PER_TICK = 20_000;
   private static final int DUE_PER_STEP = 50;
+
+  /** So many postponed rows are searched for names that an alert can give. */
+  private static final int OVERDUE_LOOKS = 500;
 
   private final BlindPeriods blind;
   private final ShardClock clock;
@@ -490,10 +497,11 @@ public final class Shard {
   public List<Blindness> blindness(long nowNanos) {
     List<Blindness> all = new ArrayList<>();
     for (BlindCause cause : BlindCause.values()) {
+      int[] jumped = cause == BlindCause.CLOCK_JUMP ? jumpedRuns(nowNanos) : null;
       int postponed =
-          cause == BlindCause.CLOCK_JUMP
-              ? countJumpedRuns(nowNanos)
-              : judge.marks().countPostponed(cause) + blind.countWaitsPostponed(cause);
+          jumped != null
+              ? jumped.length
+              : judge.marks().countPostponed(cause) + blind.waitsPostponed(cause).size();
       // A cause that goes on was last recorded at a tick.
       BlindPeriod period =
           cause == BlindCause.STALL && wheel.lagNanos() >= BlindPeriods.PATIENCE_NANOS
@@ -506,10 +514,24 @@ public final class Shard {
           // A period that is over still delays the services that have been silent since.
           period = blind.lastLong(cause, clients.lastArrivalNanos(row));
         }
-        all.add(Blindness.of(cause, postponed, isOngoing, period, nowNanos));
+        IntStream rows = jumped != null ? IntStream.of(jumped) : judge.marks().postponedRows(cause);
+        List<Overdue> overdue = overdue(cause, rows, nowNanos);
+        all.add(Blindness.of(cause, postponed, overdue, isOngoing, period, nowNanos));
       }
     }
     return all;
+  }
+
+  /** Returns the latest overdue clients, and others that take their place when they are heard. */
+  private List<Overdue> overdue(BlindCause cause, IntStream rows, long nowNanos) {
+    Predicate<String> isOverdue =
+        id -> rowOf(id) != NONE && judge.marks().isPostponed(rowOf(id), cause);
+    return Stream.of(
+            judge.overdue(cause).retain(isOverdue, nowNanos),
+            blind.waitsPostponed(cause).stream(),
+            rows.limit(OVERDUE_LOOKS).mapToObj(row -> new Overdue(clients.id(row), Long.MAX_VALUE)))
+        .flatMap(part -> part)
+        .toList();
   }
 
   /**
@@ -556,11 +578,11 @@ public final class Shard {
   }
 
   /** Counts the jobs whose runs are overdue by the wall clock alone. */
-  private int countJumpedRuns(long nowNanos) {
+  private int[] jumpedRuns(long nowNanos) {
     long nowMillis = clock.epochMillisAt(nowNanos);
     return clients
         .jobs()
-        .count(
+        .rows(
             (job, row) ->
                 job.deadlineBeforeJumpMillis != 0
                     && job.deadlineBeforeJumpMillis < nowMillis

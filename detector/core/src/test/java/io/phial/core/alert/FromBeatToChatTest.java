@@ -19,6 +19,7 @@ import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.shard.VerdictChange;
 import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.IntervalPreferences;
 import io.phial.core.spec.Schedule;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
@@ -469,6 +470,66 @@ class FromBeatToChatTest {
         .matches(alert -> alert.key().equals("blind:BROKER_AWAY"))
         .matches(alert -> alert.reason().contains("the MQTT broker is away (on n1)"));
     assertThat(canTell).isFalse();
+  }
+
+  /** Returns the names in the chat's last message about blind time. */
+  private List<String> namedOverdue() {
+    return heard.stream()
+        .map(Notice::alert)
+        .filter(alert -> alert.kind() == Kind.BLIND)
+        .reduce((first, second) -> second)
+        .orElseThrow()
+        .members()
+        .stream()
+        .map(Alert.Member::id)
+        .toList();
+  }
+
+  /** Starts devices whose deadline is 2 s away. */
+  private void startDevices(String prefix, int count) {
+    for (int i = 0; i < count; i++) {
+      var spec = new ClientSpec(prefix + i, 0, 0, Transport.UDP, SECOND, false);
+      shard.register(spec.withGrace(SECOND).withTerms(IntervalPreferences.BROKER), nowNanos);
+    }
+  }
+
+  @Test
+  void shouldNameEachFurtherOverdueClientWithinAMinute() {
+    shard.broker().enable(nowNanos);
+    startDevices("a", 1);
+    shard.broker().onAway(nowNanos);
+    pass(1);
+    startDevices("b", 1);
+    pass(2 + 59);
+    assertThat(namedOverdue()).containsExactly("b0", "a0");
+
+    // One goes as another becomes overdue, so the count stays the same.
+    startDevices("c", 1);
+    pass(45);
+    shard.onGoodbye(shard.rowOf("a0"), nowNanos);
+    pass(2 + 15);
+    assertThat(namedOverdue()).containsExactly("c0", "b0");
+
+    heard.clear();
+    shard.onGoodbye(shard.rowOf("b0"), nowNanos);
+    pass(120);
+    assertThat(heard).isEmpty();
+  }
+
+  @Test
+  void shouldNameTheLatestOverdueClientsOfEachTenant() {
+    shard.broker().enable(nowNanos);
+    startDevices("quiet/", 1);
+    shard.broker().onAway(nowNanos);
+    pass(5);
+    startDevices("loud/", 2_000);
+    pass(5);
+    startDevices("loud/late", 1);
+    startDevices("other/", 1);
+    pass(2 + 60);
+
+    assertThat(namedOverdue()).hasSize(20).contains("quiet/0", "loud/late0", "other/0");
+    assertThat(last().reason()).contains("2003 clients are overdue").doesNotContain("loud");
   }
 
   @Test

@@ -66,8 +66,8 @@ class SurveyTest {
 
   @Test
   void shouldGiveOneAlertForEachCauseOfBlindTime() {
-    var broker = new Blindness(BlindCause.BROKER_AWAY, 2, true, 45_000, 0);
-    var stall = new Blindness(BlindCause.STALL, 1, false, 45_000, 0);
+    var broker = new Blindness(BlindCause.BROKER_AWAY, 2, true, 45_000, 0, List.of());
+    var stall = new Blindness(BlindCause.STALL, 1, false, 45_000, 0, List.of());
     Survey survey = survey(blind("n2", broker, broker), blind("n1", broker, stall), blind("n3"));
 
     assertThat(survey.canTell()).isFalse();
@@ -103,8 +103,8 @@ class SurveyTest {
 
   @Test
   void shouldKeepTheTimesOfACauseAcrossTakeovers() {
-    var away = new Blindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0);
-    var back = new Blindness(BlindCause.BROKER_AWAY, 0, true, 85_000, 5_000);
+    var away = new Blindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0, List.of());
+    var back = new Blindness(BlindCause.BROKER_AWAY, 0, true, 85_000, 5_000, List.of());
     assertThat(Survey.describe(List.of(back))).singleElement().asString().endsWith("was away");
 
     List<AlertTable.Row> rows = takeOver(List.of(), survey(blind("n2", away)), 145_000);

@@ -55,6 +55,10 @@ class ExpectedClientsTest {
     assertThat(shard.blindness(f.now))
         .extracting(Blindness::cause, Blindness::postponed, Blindness::isOngoing)
         .contains(tuple(BlindCause.BROKER_AWAY, 1, false));
+    assertThat(shard.blindness(f.now))
+        .flatMap(Blindness::overdue)
+        .map(Blindness.Overdue::id)
+        .containsExactly(ID);
   }
 
   @Test

@@ -230,7 +230,13 @@ class BlindPeriodsTest {
     impaired(100);
     f.pass(10 * SECOND);
     assertThat(f.shard.blindness(f.now))
-        .containsExactly(new Blindness(BlindCause.IMPAIRED, 1, false, 110_000, 10_000));
+        .extracting(
+            Blindness::cause,
+            Blindness::postponed,
+            Blindness::isOngoing,
+            Blindness::beganAgoMillis,
+            Blindness::endedAgoMillis)
+        .containsExactly(tuple(BlindCause.IMPAIRED, 1, false, 110_000L, 10_000L));
   }
 
   @Test

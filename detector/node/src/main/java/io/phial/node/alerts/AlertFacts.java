@@ -450,6 +450,8 @@ final class AlertFacts {
                   "reason",
                   alert.reason()
                       + alert.members().stream()
+                          // Readers of a cause of blind time need not have a right to these ids.
+                          .filter(one -> alert.kind() != Alert.Kind.BLIND)
                           .map(one -> "; " + one.id() + ": " + one.reason())
                           .collect(Collectors.joining()))
               .put("since", sinceMillis);

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
@@ -314,7 +315,9 @@ record Messages(
   }
 
   private static String members(Alert alert, String quote) {
-    if (alert.kind() == Alert.Kind.MACHINE && !alert.members().isEmpty()) {
+    if (alert.kind() == Alert.Kind.BLIND && !alert.members().isEmpty()) {
+      return overdue(alert, quote);
+    } else if (alert.kind() == Alert.Kind.MACHINE && !alert.members().isEmpty()) {
       String all =
           alert.members().stream()
               .map(one -> one.id().replaceFirst("/$", ""))
@@ -326,6 +329,19 @@ record Messages(
             one ->
                 "\n    " + quoted(one.id(), quote, 140) + ": " + quoted(one.reason(), quote, 120))
         .collect(Collectors.joining());
+  }
+
+  /** Long ids get half of a message at most. */
+  private static String overdue(Alert alert, String quote) {
+    StringJoiner names = new StringJoiner(", ", "\n    overdue: ", "");
+    int rest = alert.count();
+    for (Alert.Member one : alert.members()) {
+      if (bytes(names.toString()) < CHAT_BYTES_MAX / 2) {
+        names.add(quoted(one.id(), quote, 140));
+        rest--;
+      }
+    }
+    return names + (rest > 0 ? " and " + rest + " more" : "");
   }
 
   private static String why(Notice notice, String quote, boolean hasRoom) {

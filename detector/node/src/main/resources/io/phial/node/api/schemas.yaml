@@ -384,7 +384,7 @@ Alerts:
     alerts: {type: array, items: {$ref: '#/Alert'}, description: Newest first.}
 
 FailingMember:
-  description: A failing member of a group.
+  description: A failing member of a group, or an overdue client.
   type: object
   required: [id, reason]
   properties:
@@ -406,7 +406,7 @@ Alert:
     group: {type: string, description: The group that the subject is or belongs to.}
     count: {type: integer, description: 'The failed clients, the members that a group lacks, the problems, or the postponed verdicts.'}
     examples: {type: array, items: {type: string}, description: A few of the many failed clients.}
-    members: {type: array, items: {$ref: '#/FailingMember'}, description: The three members of a group that failed last.}
+    members: {type: array, items: {$ref: '#/FailingMember'}, description: 'The three members of a group that failed last, or up to 20 clients that blind time has left overdue.'}
     warning: {type: boolean, description: 'Its clients fail their checks, but belong to a group with a minimum. Also true for a certificate.'}
     reason: {type: string, description: What is wrong.}
     details: {type: string, description: "The client's last payload, such as the end of a job's log."}

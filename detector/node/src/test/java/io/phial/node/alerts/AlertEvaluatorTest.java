@@ -352,8 +352,31 @@ class AlertEvaluatorTest {
     new Node("n2", 0);
     pass(65);
 
-    nodes.get(blind).blindness = List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0));
+    nodes.get(blind).blindness =
+        List.of(new Blindness(BlindCause.BROKER_AWAY, 0, true, 45_000, 0, List.of()));
     assertThat(pass(4)).containsExactly("ALERT: Phial broker-away");
+  }
+
+  @Test
+  void shouldTellBothReceiversOfAFurtherOverdueClient() throws Exception {
+    List<String> history = new ArrayList<>();
+    new Node("n1", 0)
+        .process.memory.listen(
+            rows ->
+                rows.stream()
+                    .filter(row -> row.text().kind().equals("alert"))
+                    .forEach(row -> history.add(row.text().details())));
+    Node blind = new Node("n2", 0);
+    pass(65);
+    List<Blindness.Overdue> overdue = new ArrayList<>();
+    for (String id : List.of("shop/a", "shop/b", "shop/c")) {
+      overdue.add(new Blindness.Overdue(id, 0));
+      blind.blindness = List.of(new Blindness(BlindCause.STALL, 9, true, 45_000, 0, overdue));
+      pass(12);
+      assertThat(String.join("", pager)).contains(id + ": is overdue");
+    }
+    assertThat(chat).contains("    overdue: shop/c, shop/b, shop/a and 6 more");
+    assertThat(history).singleElement().asString().contains("9 clients").doesNotContain("shop");
   }
 
   @Test
