@@ -42,7 +42,13 @@ public final class ClientIds {
 
   /** True for a valid id in ASCII without spaces. TCP lines and datagrams carry only these. */
   public static boolean isAsciiWord(String id) {
-    return isValid(id) && id.chars().allMatch(c -> c > ' ' && c <= '~');
+    // Every hello of a storm is checked, while the code is still cold.
+    for (int i = 0; i < id.length(); i++) {
+      if (id.charAt(i) <= ' ' || id.charAt(i) > '~') {
+        return false;
+      }
+    }
+    return !id.isEmpty() && id.length() <= LENGTH_MAX && !id.startsWith(ANONYMOUS_PREFIX);
   }
 
   /** Returns why a client cannot choose this id, as "must ...", or null if it can. */

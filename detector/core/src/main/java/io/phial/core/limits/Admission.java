@@ -32,8 +32,14 @@ public final class Admission {
   /** A cold node manages this, and a warm one gets beyond it within seconds. */
   private static final double RATE_AT_FIRST = 500;
 
-  private static final double RISE = 1.15;
-  private static final double FALL = 0.8;
+  /** The rise in a step of an idle node. It shrinks as the age nears the target. */
+  private static final double RISE = 0.3;
+
+  /** The age answers a second late. A steeper fall would leave the node idle after each peak. */
+  private static final double FALL = 0.92;
+
+  /** The recent best rate is forgotten by half in about 20 s. */
+  private static final double FORGET = 0.99;
 
   /** The permits that a calm node has in stock. */
   static final int STOCK = 1_000;
@@ -48,12 +54,12 @@ public final class Admission {
   private static final double LIGHT_RATE = RATE_MIN / 10;
 
   /** The rate of a storm's first seconds says little, so its first delays are shorter. */
-  private static final long FIRST_SPREAD_NANOS = 10 * SECOND;
+  private static final long FIRST_SPREAD_NANOS = 14 * SECOND;
 
   /**
    * Refused clients return faster by this factor, so that the node stays busy if its rate rises.
    */
-  private static final double HASTE = 2;
+  private static final double HASTE = 1.8;
 
   private static final long RETRY_NANOS_MIN = 250 * MILLI;
 
@@ -66,6 +72,7 @@ public final class Admission {
   private final int[] returning = new int[RETRY_SECONDS_MAX + 2];
 
   private double rate = RATE_AT_FIRST;
+  private double bestRate = RATE_AT_FIRST;
   private double permits = STOCK;
   private double challenges;
   private int admitted;
@@ -136,17 +143,25 @@ public final class Admission {
     return delayMillis(nowNanos);
   }
 
-  /** Spreads the waiting clients evenly over the time that they need. */
+  /** Gives a client the first second that has room, or else any time but an early one. */
   private int delayMillis(long nowNanos) {
     waitingSinceNanos = waiting == 0 ? nowNanos : waitingSinceNanos;
-    double spreadNanos =
+    long spreadNanos =
         Math.min(
-            RETRY_NANOS_MIN + waiting / (HASTE * rate) * SECOND,
-            Math.max(FIRST_SPREAD_NANOS, nowNanos - waitingSinceNanos));
+            RETRY_SECONDS_MAX * SECOND,
+            Math.max(FIRST_SPREAD_NANOS, 3 * (nowNanos - waitingSinceNanos)));
     phase = (phase + GOLDEN) % 1;
-    long nanos =
-        RETRY_NANOS_MIN
-            + (long) (phase * Math.min(spreadNanos, RETRY_SECONDS_MAX * SECOND - RETRY_NANOS_MIN));
+    long nanos = (long) ((1 + 3 * phase) / 4 * spreadNanos);
+    double room = HASTE * bestRate;
+    for (long from = RETRY_NANOS_MIN; from + SECOND <= spreadNanos; from += SECOND) {
+      int planned =
+          returning[Math.floorMod(Math.floorDiv(filledNanos + from, SECOND), returning.length)];
+      if (planned < room) {
+        long pastNanos = Math.floorMod(filledNanos + from, SECOND);
+        nanos = Math.max(RETRY_NANOS_MIN, from - pastNanos + (long) (planned / room * SECOND));
+        break;
+      }
+    }
     returning[Math.floorMod(Math.floorDiv(filledNanos + nanos, SECOND), returning.length)]++;
     waiting++;
     returnNanos = nowNanos + nanos - returnNanos > 0 ? nowNanos + nanos : returnNanos;
@@ -162,7 +177,7 @@ public final class Admission {
     filledNanos = nowNanos;
     permits = Math.min(STOCK, permits + earned);
     // Some more than the permits, so that none goes unused and the refusals go on.
-    challenges = Math.min(STOCK, challenges + earned * RISE);
+    challenges = Math.min(STOCK, challenges + earned * 1.2);
     long present = Math.floorDiv(nowNanos, SECOND);
     for (; waiting > 0 && second != present; second++) {
       int at = Math.floorMod(second, returning.length);
@@ -181,11 +196,13 @@ public final class Admission {
     advance(nowNanos);
     double used = (double) admitted * SECOND / Math.max(1, nowNanos - steppedNanos);
     if (ageNanos <= AGE_NANOS_TARGET && !hasShed) {
-      rate = Math.min(RISE * rate, Math.max(rate, Math.max(RATE_AT_FIRST, 2 * used)));
+      double rise = 1 + RISE * Math.pow(1 - (double) ageNanos / AGE_NANOS_TARGET, 2);
+      rate = Math.min(rise * rate, Math.max(rate, Math.max(RATE_AT_FIRST, 2 * used)));
     } else {
       rate = Math.max(RATE_MIN, hasShed || ageNanos > lastAgeNanos ? FALL * rate : rate);
       permits = Math.min(permits, RESERVE);
     }
+    bestRate = Math.max(rate, FORGET * bestRate);
     lastAgeNanos = ageNanos;
     admitted = 0;
     steppedNanos = nowNanos;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replica {
   /** Runs and changes wait for at most this much other history in a transaction. */
-  private static final int HISTORY_ROWS_PER_WRITE = 1_024;
+  private static final int HISTORY_ROWS_PER_WRITE = 4_096;
 
   private record Name(long stream, long number) {
     static final Comparator<Name> ORDER =

@@ -58,7 +58,7 @@ final class DatabaseFile {
   /** A supervisor may start the next process while the last one is still ending. */
   private static final int LOCK_MILLIS_MAX = 2_000;
 
-  private static final int WAL_BYTES_KEPT = 4 << 20;
+  private static final int WAL_BYTES_KEPT = 32 << 20;
 
   /** SQLite takes damage in its log for the end of that log, so little must be only there. */
   private static final long LOG_NANOS_MAX = 5 * Nanos.SECOND;
@@ -248,6 +248,9 @@ final class DatabaseFile {
       execute(connection, "PRAGMA journal_mode = WAL");
     }
     execute(connection, "PRAGMA synchronous = FULL; PRAGMA journal_size_limit = " + WAL_BYTES_KEPT);
+    // Each new client touches two random pages. The defaults would read most again, and write
+    // twice.
+    execute(connection, "PRAGMA cache_size = -16000; PRAGMA wal_autocheckpoint = 3000");
     execute(connection, "BEGIN IMMEDIATE");
     try {
       for (int next = version + 1; next <= VERSION; next++) {

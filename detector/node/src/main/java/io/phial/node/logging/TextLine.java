@@ -21,7 +21,8 @@ final class TextLine implements LineFormat {
   public String of(ILoggingEvent event) {
     StringBuilder line = new StringBuilder(160);
     line.append(TIME.format(event.getInstant())).append(' ');
-    line.append("%-5s".formatted(event.getLevel())).append(' ');
+    String level = event.getLevel().toString();
+    line.append(level).append(level.length() < 5 ? "  " : " ");
     line.append(LineFormat.shortName(event.getLoggerName())).append(' ');
     escape(event.getFormattedMessage(), line);
     for (KeyValuePair pair : LineFormat.pairs(event)) {

@@ -19,6 +19,9 @@ final class DiskWriter {
   /** Rows that nobody waits for gather for this long, because each sync costs. */
   private static final long GATHER_MILLIS = 200;
 
+  /** In a flood, they gather for this long, because many rows share their pages. */
+  static final long GAP_MILLIS_MAX = 400;
+
   private static final long RETRY_MILLIS = 500;
 
   /** An access node waits 8 s for the answer to a report. */
@@ -114,7 +117,8 @@ final class DiskWriter {
     List<Waiter> done = take(waiter -> replica.isSaved(waiter.spans));
     if (!replica.unsaved().isEmpty() || !replica.isSaved(List.of())) {
       if (waiters.isEmpty() && replica.hasRoom()) {
-        plan(GATHER_MILLIS / 10);
+        long gapMillis = Math.min(GAP_MILLIS_MAX, written.state().rows().size() * 4L);
+        plan(Math.max(GATHER_MILLIS / 10, gapMillis - replica.unsavedMillis(loop.nowNanos())));
       } else {
         write();
       }

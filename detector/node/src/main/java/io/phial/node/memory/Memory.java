@@ -52,7 +52,7 @@ public final class Memory {
   private static final long SHORT_REMOVAL_MILLIS = TimeUnit.DAYS.toMillis(7);
 
   /** With the transaction that is under way, this keeps admission two seconds ahead of the disk. */
-  private static final long UNSAVED_MILLIS_MAX = 1_000;
+  private static final long BACKLOG_MILLIS_MAX = 900;
 
   /**
    * If this node's disk needs longer for a page of states, the other nodes are asked for theirs.
@@ -343,16 +343,19 @@ public final class Memory {
     return replica.unsavedMillis(loop.nowNanos());
   }
 
-  /** As {@link #unsavedMillis}, but 0 if the disk is broken. Waiting for that would not help. */
+  /**
+   * Returns the part of {@link #unsavedMillis} that is due to load. It is 0 if the disk is broken,
+   * because waiting for that would not help.
+   */
   public long backlogMillis() {
-    return writer.isBroken() ? 0 : unsavedMillis();
+    return writer.isBroken() ? 0 : Math.max(0, unsavedMillis() - DiskWriter.GAP_MILLIS_MAX);
   }
 
   /**
    * Returns whether new services must wait for a disk that works, or for the other nodes' copies.
    */
   public boolean isDiskBehind() {
-    return backlogMillis() > UNSAVED_MILLIS_MAX || unsentRows > UNSENT_ROWS_MAX / 2;
+    return backlogMillis() > BACKLOG_MILLIS_MAX || unsentRows > UNSENT_ROWS_MAX / 2;
   }
 
   /** Returns how many rows of its own history this process has dropped. */

@@ -5,6 +5,7 @@ import io.phial.membership.MemberState;
 import io.phial.membership.net.GossipLoop;
 import io.phial.membership.wire.FormatLevels;
 import io.phial.membership.wire.NodeInfo;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +30,10 @@ public final class SlotOwners {
 
   private record Held(View view, Source source) {}
 
+  private record Reach(GossipLoop.Snapshot snapshot, List<NodeInfo> nodes, boolean isAll) {}
+
   private final String selfId;
+  private volatile @Nullable Reach reach;
   private volatile @Nullable Held held;
   private volatile int life;
   private volatile boolean isStoreNew;
@@ -151,11 +155,22 @@ public final class SlotOwners {
    */
   public boolean isPartial(GossipLoop.Snapshot now, boolean isOutOfSight) {
     View current = view();
-    Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);
-    boolean isWhole =
-        current == null
-            || (isSettled()
-                && current.nodes().stream().map(NodeInfo::id).allMatch(reached::contains));
+    boolean isWhole = current == null || (isSettled() && reachesAll(now, current));
     return isOutOfSight || !now.majority() || now.shutOut() || !isWhole;
+  }
+
+  /** Each verdict asks this, so the last answer is kept. */
+  private boolean reachesAll(GossipLoop.Snapshot now, View current) {
+    Reach last = reach;
+    if (last == null || !last.snapshot.equals(now) || !last.nodes.equals(current.nodes())) {
+      Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);
+      last =
+          new Reach(
+              now,
+              current.nodes(),
+              current.nodes().stream().allMatch(it -> reached.contains(it.id())));
+      reach = last;
+    }
+    return last.isAll;
   }
 }

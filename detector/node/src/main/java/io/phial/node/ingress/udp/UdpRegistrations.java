@@ -1,5 +1,7 @@
 package io.phial.node.ingress.udp;
 
+import static io.phial.common.Nanos.MILLI;
+
 import io.netty.util.NetUtil;
 import io.phial.common.TokenBucket;
 import io.phial.core.placement.Slots;
@@ -37,6 +39,15 @@ final class UdpRegistrations {
 
   private static final int TOKEN_RETRY_MILLIS = 2_000;
 
+  /**
+   * A batch gathers for this long for each member of the last one. So batches grow from 100
+   * registrations a second on, and every packet, wake-up and transaction behind them is shared.
+   */
+  private static final long GATHER_NANOS_EACH = 10 * MILLI;
+
+  /** A client repeats its hello after a second. */
+  private static final long GATHER_NANOS_MAX = 200 * MILLI;
+
   /** A hello, and the secret of its client's key. */
   private record Request(Hello hello, InetSocketAddress sender, SessionMasterSecret secret) {}
 
@@ -51,12 +62,13 @@ final class UdpRegistrations {
   /** The registrations that wait for their owners. Admission bounds them. */
   private final Set<Long> pending = new HashSet<>();
 
-  /** Those that wait for the beats of the same batch. */
+  /** The next batch. It also waits for the beats that were read with it. */
   private final List<Request> proven = new ArrayList<>();
 
   private final Queue<Map.Entry<Request, RegistrationMessage>> decided =
       new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isReplyPlanned = new AtomicBoolean();
+  private long gatherUntilNanos;
 
   UdpRegistrations(
       Loop loop,
@@ -71,6 +83,7 @@ final class UdpRegistrations {
     this.sink = sink;
     this.counters = counters;
     this.answer = answer;
+    gatherUntilNanos = loop.nowNanos();
   }
 
   void onDatagram(DatagramPort from, byte[] data, int length) {
@@ -108,7 +121,7 @@ final class UdpRegistrations {
       pending.add(keyOf(hello));
       proven.add(new Request(hello, from.sender(), secret));
       if (proven.size() == 1) {
-        loop.afterPoll(0, this::register);
+        loop.afterPoll(Math.max(0, gatherUntilNanos - loop.nowNanos()), this::register);
       }
       return;
     }
@@ -156,6 +169,8 @@ final class UdpRegistrations {
   }
 
   private void register() {
+    gatherUntilNanos =
+        loop.nowNanos() + Math.min(GATHER_NANOS_MAX, proven.size() * GATHER_NANOS_EACH);
     for (Request request : proven) {
       try {
         issuer
