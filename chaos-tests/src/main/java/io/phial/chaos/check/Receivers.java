@@ -72,17 +72,17 @@ public final class Receivers {
       news = end.isAfter(Instant.parse(notes.path("closed").asText())) ? News.MISSED : News.CLOSED;
     }
     String reason = notes.path("reason").asText();
+    Kind kind = Objects.requireNonNull(KINDS.get(labels.path("alertname").asText()), "alertname");
+    String names = notes.path(kind == Kind.BLIND ? "members" : "examples").asText();
     return new Notice(
         Reader.PAGER,
         atMillis,
         news,
         labels.path("key").asText(),
-        Objects.requireNonNull(KINDS.get(labels.path("alertname").asText()), "alertname"),
+        kind,
         labels.path("id").asText(),
         count(reason),
-        Arrays.stream(notes.path("examples").asText().split(", "))
-            .filter(id -> !id.isEmpty())
-            .toList(),
+        Arrays.stream(names.split(", |: is overdue(; )?")).filter(id -> !id.isEmpty()).toList(),
         reason);
   }
 

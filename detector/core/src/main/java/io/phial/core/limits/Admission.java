@@ -12,7 +12,7 @@ import java.util.function.Function;
  * Thread-safe. Instants are on the monotonic clock.
  *
  * <p>The rate follows one signal, the age of the oldest work that waits at the node. It rises while
- * that age is below a target, and falls while the age grows beyond it, as in PIE (RFC 8033).
+ * that age is below a target, and falls while the age stays beyond it, as in PIE (RFC 8033).
  *
  * <p>A tenant may use all that others leave, except for a reserve. That is for the tenants that
  * have used little, so one tenant's fleet cannot lock out the others.
@@ -175,7 +175,7 @@ public final class Admission {
     }
     double earned = rate * (nowNanos - filledNanos) / SECOND;
     filledNanos = nowNanos;
-    permits = Math.min(STOCK, permits + earned);
+    permits = Math.min(waiting == 0 ? STOCK : Math.max(RESERVE, rate / 2), permits + earned);
     // Some more than the permits, so that none goes unused and the refusals go on.
     challenges = Math.min(STOCK, challenges + earned * 1.2);
     long present = Math.floorDiv(nowNanos, SECOND);
@@ -199,7 +199,9 @@ public final class Admission {
       double rise = 1 + RISE * Math.pow(1 - (double) ageNanos / AGE_NANOS_TARGET, 2);
       rate = Math.min(rise * rate, Math.max(rate, Math.max(RATE_AT_FIRST, 2 * used)));
     } else {
-      rate = Math.max(RATE_MIN, hasShed || ageNanos > lastAgeNanos ? FALL * rate : rate);
+      // At this pace, the queue is gone in a few seconds.
+      boolean isDraining = !hasShed && lastAgeNanos - ageNanos > ageNanos / 20;
+      rate = Math.max(RATE_MIN, isDraining ? rate : FALL * rate);
       permits = Math.min(permits, RESERVE);
     }
     bestRate = Math.max(rate, FORGET * bestRate);

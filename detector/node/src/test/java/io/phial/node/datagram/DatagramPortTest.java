@@ -286,7 +286,7 @@ class DatagramPortTest {
   }
 
   @Test
-  void shouldTellItsDescriptorWhileItIsOpen() throws Exception {
+  void shouldBeSafeToAskAndToCloseOnceItIsClosed() throws Exception {
     DatagramPort port = open(Way.KERNEL);
     assertThat(port.drops()).isZero();
     Await.completed(port.close());
