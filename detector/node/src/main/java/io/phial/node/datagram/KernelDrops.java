@@ -24,7 +24,7 @@ final class KernelDrops {
 
   /** Returns the drops since a socket was opened. Thread-safe. */
   static long of(int descriptor) {
-    ByteBuffer told = TOLD.get().putInt(DROPS_AT, 0);
+    ByteBuffer told = TOLD.get().clear().putInt(DROPS_AT, 0);
     try {
       new Socket(descriptor).getRawOpt(SOL_SOCKET, SO_MEMINFO, told);
     } catch (IOException e) {
