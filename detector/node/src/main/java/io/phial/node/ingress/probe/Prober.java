@@ -28,6 +28,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -226,6 +228,9 @@ public final class Prober {
 
     private long unansweredSinceNanos;
 
+    /** The last witness that got an answer. */
+    private String reacher = "";
+
     Turn(String id, ProbeTarget target) {
       this.id = id;
       this.target = target;
@@ -297,14 +302,18 @@ public final class Prober {
       return Future.succeededFuture(Map.of());
     }
 
-    /** Asks other nodes than last time, if there are enough. Completes when all have ended. */
+    /** Asks other nodes than last time, but always one that alone reaches the target. */
     private Future<Map<String, Future<CallResult>>> askWitnesses() {
       List<String> peers = port.peers();
       long timeoutMillis = target.timeout().toMillis() + WITNESS_MILLIS;
       long first = (long) id.hashCode() + (long) unanswered * WITNESSES;
       Map<String, Future<CallResult>> asked = new TreeMap<>();
-      IntStream.range(0, Math.min(WITNESSES, peers.size()))
-          .mapToObj(i -> peers.get(Math.floorMod(first + i, peers.size())))
+      Stream<String> inTurn =
+          IntStream.range(0, peers.size())
+              .mapToObj(i -> peers.get(Math.floorMod(first + i, peers.size())));
+      Stream.concat(peers.stream().filter(it -> lost.isCutOff() && it.equals(reacher)), inTurn)
+          .distinct()
+          .limit(WITNESSES)
           .forEach(node -> asked.put(node, port.ask(node, id, target, timeoutMillis)));
       return onLoop(Future.join(List.copyOf(asked.values())).otherwiseEmpty().map(asked));
     }
@@ -321,6 +330,12 @@ public final class Prober {
       List<CallResult> others =
           asked.values().stream().filter(Future::succeeded).map(Future::result).toList();
       CallResult result = own.with(others);
+      if (lost.isCutOff() && !result.outcome().isAnswer() && !hasCalled(asked.get(reacher))) {
+        return new CallResult(Outcome.NOT_MADE, reacher + ", the node that reaches it, is away");
+      }
+      asked.forEach(
+          (node, it) ->
+              reacher = it.succeeded() && it.result().outcome().isAnswer() ? node : reacher);
       lost.onNoAnswer(others);
       noteCutOffNodes(asked);
       if (lost.isTargetAtFault()
@@ -331,6 +346,12 @@ public final class Prober {
       boolean isAlone = asked.isEmpty() ? !port.hasMajority() : others.isEmpty();
       boolean hearsNothing = answeredNanos - unansweredSinceNanos <= 0;
       return isAlone && hearsNothing && result.outcome() == Outcome.NO_ANSWER ? ALONE : result;
+    }
+
+    private static boolean hasCalled(@Nullable Future<CallResult> witness) {
+      return witness != null
+          && witness.succeeded()
+          && witness.result().outcome() != Outcome.NOT_MADE;
     }
 
     private void noteCutOffNodes(Map<String, Future<CallResult>> asked) {

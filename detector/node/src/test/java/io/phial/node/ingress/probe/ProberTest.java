@@ -127,6 +127,22 @@ class ProberTest implements Loop, Prober.Port {
   }
 
   @Test
+  void shouldNotBlameATargetWhileTheOnlyNodeThatReachesItIsAway() {
+    witnesses.putAll(Map.of("n2", NO_ANSWER, "n3", PASSED));
+    follow(Map.of("web", NO_ANSWER));
+    pass(10_000);
+    witnesses.put("n3", null);
+    pass(10_000);
+    witnesses.remove("n3");
+    pass(10_000);
+    assertThat(outcomes("web")).containsOnly(PASSED, NOT_MADE).endsWith(NOT_MADE);
+
+    witnesses.put("n3", NO_ANSWER);
+    pass(5_000);
+    assertThat(outcomes("web")).endsWith(NO_ANSWER);
+  }
+
+  @Test
   void shouldNameTheNodesThatCannotReachATarget() {
     witnesses.putAll(Map.of("n2", NO_ANSWER, "n3", PASSED));
     follow(Map.of("web", NO_ANSWER));
