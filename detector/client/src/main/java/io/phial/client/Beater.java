@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import io.phial.client.Statement.Kind;
+import io.phial.protocol.CheckResults;
 import java.util.random.RandomGenerator;
 
 /**
@@ -13,6 +15,7 @@ abstract sealed class Beater permits UdpBeater, TcpBeater, HttpBeater {
   final Statements statements;
   final BeatSchedule schedule;
   final ResultsSchedule results = new ResultsSchedule();
+  private CheckResults failedResults = Health.UNCHECKED.results();
   String payload;
 
   Beater(BeaterOptions options, ConnectionStatusListener listener, RandomGenerator random) {
@@ -44,6 +47,7 @@ abstract sealed class Beater permits UdpBeater, TcpBeater, HttpBeater {
   /** Takes a result of the health check. The first one may come before {@link #start}. */
   void onHealth(Health health, long nowNanos) {
     results.onCheck(health.results());
+    failedResults = health.isFailed() ? health.results() : failedResults;
     statements.onHealth(health, nowNanos);
     sendResultsIfDue(nowNanos);
   }
@@ -54,6 +58,13 @@ abstract sealed class Beater permits UdpBeater, TcpBeater, HttpBeater {
   /** True if the results must precede the pending statement, because they say when it began. */
   final boolean isFailureOfChecks() {
     return statements.isFailure() && !statements.isFailedCheck() && results.hasFailure();
+  }
+
+  /** A pass must not overtake the failure before it, or that would begin a second outage. */
+  final CheckResults takeResults() {
+    return statements.is(Kind.UNHEALTHY) && results.isPast(failedResults)
+        ? failedResults
+        : results.take();
   }
 
   /** Sets the payload of later beats. Empty sends none, so the cluster keeps the last one. */

@@ -32,6 +32,17 @@ record Health(CheckResults results, int failuresMax, int startFailures, String w
     return new Health(next, failuresMax, 0, problem.isEmpty() ? "" : next.describe());
   }
 
+  /** Dates a failure from this many checks ago, if it makes the client DEAD. */
+  Health failingFor(long checks) {
+    long count = Math.min(Math.min(checks, results.count() - 1), Long.SIZE - 1);
+    if (!hasPassed() || !isFailed() || count <= results.failuresInARow()) {
+      return this;
+    }
+    long failed = results.failed() | ((1L << count) - 1);
+    var dated = new CheckResults(results.count(), failed, results.periodMillis(), results.cause());
+    return new Health(dated, failuresMax, 0, dated.describe());
+  }
+
   boolean hasPassed() {
     return results.count() > 0;
   }

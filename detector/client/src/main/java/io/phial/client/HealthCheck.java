@@ -61,37 +61,39 @@ final class HealthCheck {
     CompletableFuture.delayedExecutor(periodNanos, TimeUnit.NANOSECONDS, channel::submit)
         .execute(this::onPeriod);
     if (isRunning) {
-      onResult("health check did not return within " + DurationText.exact(periodNanos));
+      onResult("health check did not return within " + DurationText.exact(periodNanos), 0);
       return;
     }
     try {
       Workers.CHECKS.execute(this::runCheck);
       isRunning = true;
     } catch (OutOfMemoryError e) {
-      onResult("health check got no thread: " + describe(e));
+      onResult("health check got no thread: " + describe(e), 0);
     }
   }
 
   private void runCheck() {
     try {
-      finish(Boolean.TRUE.equals(check.call()) ? "" : "health check returned false");
+      finish(Boolean.TRUE.equals(check.call()) ? "" : "health check returned false", 0);
+    } catch (NoAnswerException e) {
+      finish(String.valueOf(e.getMessage()), e.waited().dividedBy(Duration.ofNanos(periodNanos)));
     } catch (Throwable e) {
-      finish("health check threw " + describe(e));
+      finish("health check threw " + describe(e), 0);
     }
   }
 
-  private void finish(String problem) {
+  private void finish(String problem, long waitedChecks) {
     channel.submit(
         () -> {
           isRunning = false;
-          onResult(problem);
+          onResult(problem, waitedChecks);
         });
   }
 
   /** An empty problem is a pass. */
-  private void onResult(String problem) {
+  private void onResult(String problem, long waitedChecks) {
     Health before = health;
-    health = before.after(problem);
+    health = before.after(problem).failingFor(waitedChecks);
     channel.beater().onHealth(health, System.nanoTime());
     if (health.isFailed() && !before.isFailed()) {
       log.accept(id + " reports a failure: " + health.why());

@@ -167,7 +167,7 @@ final class HttpBeater extends Beater {
   private void sendResults() {
     isWaiting = true;
     isWaitingForResults = true;
-    CheckResults latest = results.take();
+    CheckResults latest = takeResults();
     String target =
         String.format(
             Locale.ROOT,

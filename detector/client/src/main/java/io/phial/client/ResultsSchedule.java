@@ -26,6 +26,10 @@ final class ResultsSchedule {
     isDue |= hasFailure();
   }
 
+  boolean isPast(CheckResults earlier) {
+    return latest.count() > earlier.count();
+  }
+
   boolean hasFailure() {
     return latest.failed() != 0;
   }

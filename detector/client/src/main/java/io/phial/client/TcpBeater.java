@@ -279,7 +279,7 @@ final class TcpBeater extends Beater {
 
   private void sendResults(long nowNanos) {
     writtenNanos = nowNanos;
-    out.write(ClientLines.of(ChecksLine.encode(results.take())));
+    out.write(ClientLines.of(ChecksLine.encode(takeResults())));
   }
 
   void onBytes(byte[] data, int length, long nowNanos) {

@@ -111,7 +111,7 @@ final class UdpBeater extends Beater {
   }
 
   private void sendResults(int node) {
-    tickets.sendAside(node, BeatCodec.checks(key, session, counter, results.take()));
+    tickets.sendAside(node, BeatCodec.checks(key, session, counter, takeResults()));
   }
 
   /** Returns the index of the current node. */

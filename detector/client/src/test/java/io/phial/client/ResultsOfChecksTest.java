@@ -186,6 +186,35 @@ class ResultsOfChecksTest {
     assertThat(counters).isEqualTo(IntStream.rangeClosed(1, counters.size()).boxed().toList());
   }
 
+  /** The node would end the outage at the pass, and begin another at the repeated failure. */
+  @Test
+  void shouldTellOfNoPassBeforeTheFailureIsConfirmed() {
+    start(Protocol.UDP);
+    checks("xxx");
+    isLosing = true;
+    checks("x.");
+    drain();
+    isLosing = false;
+    checks("..");
+
+    assertThat(got).startsWith("results f", FAILURE).containsSubsequence("beat", "results 78");
+  }
+
+  @Test
+  void shouldDateAFailureFromWhenItsCheckBeganToWait() {
+    start(Protocol.TCP);
+    checks(".".repeat(10));
+    drain();
+    for (int waited = 10; waited < 14; waited++) {
+      assertThat(health.isFailed()).isFalse();
+      health = health.after("503").failingFor(waited);
+      beater.onHealth(health, now);
+      pass(SECOND);
+    }
+
+    assertThat(got).endsWith("results 1fff", "failure failed its last 13 checks: 503");
+  }
+
   @ParameterizedTest
   @EnumSource
   void shouldReportTheFourthFailureAfterItsResultsAndRecover(Protocol protocol) {

@@ -2,6 +2,7 @@ package io.phial.spring;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.phial.client.NoAnswerException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -9,6 +10,7 @@ import java.net.Proxy;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -80,7 +82,9 @@ final class LivenessCheck implements Callable<Boolean> {
               .exceptionally(e -> false);
     }
     if (busySeconds >= busySecondsMax) {
-      throw new TimeoutException("web server did not answer within " + busySecondsMax + "s");
+      throw new NoAnswerException(
+          "web server did not answer within " + busySecondsMax + "s",
+          Duration.ofSeconds(busySeconds));
     }
     return true;
   }
