@@ -158,7 +158,9 @@ class ClientIdsOverSocketsTest {
     until(
         "a conflict over TCP",
         () -> {
+          // On a busy node, either may hold the id.
           older.getOutputStream().write('.');
+          newer.getOutputStream().write('.');
           return !logged("duplicate id \"two-tcp").isEmpty();
         });
     assertThat(logged("duplicate id \"two-tcp").get(0))

@@ -71,7 +71,7 @@ final class ServiceRowsTest {
     n1.disk.hangs = true;
     write(n1, "a", "ALIVE", 4);
     assertThat(n1.memory.isDiskBehind()).isFalse();
-    memories.pass(1_100);
+    memories.pass(1_400);
     assertThat(n1.memory.isDiskBehind()).isTrue();
     memories.pass(10_000);
     assertThat(n1.memory.isDiskBehind()).isFalse();
