@@ -167,10 +167,18 @@ class TwoNodesTest {
   void shouldKnowAProgramThatWasGoneAndCameBackToTheOtherNode() throws Exception {
     try (Socket before = say(first, "HEARTBEAT returning interval=1s\nGONE exit code 1\n")) {
       untilVerdict("returning", "DEAD");
-      try (Socket after = say(second, "HEARTBEAT returning interval=1s\n")) {
-        untilVerdict("returning", "ALIVE");
-        assertThat(before.isClosed() || after.isClosed()).isFalse();
-      }
+      // A node that has just stalled cannot date a connection, and asks its client to try again.
+      until(
+          "the return",
+          () -> {
+            try (Socket after = say(second, "HEARTBEAT returning interval=1s\n")) {
+              after.setSoTimeout(30_000);
+              return after.getInputStream().read() == 'A'
+                  && json(first, "/v1/clients/returning").at("/verdict").asText().equals("ALIVE")
+                  && json(second, "/v1/clients/returning").at("/verdict").asText().equals("ALIVE");
+            }
+          });
+      assertThat(before.isClosed()).isFalse();
     }
   }
 
