@@ -10,7 +10,7 @@ import java.util.Objects;
  * ALIVE. Use it only on the shard's thread.
  *
  * <p>A report may wait for its owner for up to a minute. {@code readNanos} is when its access node
- * read it, and decides the order of reports and the duration of a run. Deadlines count from the
+ * read it, and decides the order of reports and the duration of a run. An interval counts from the
  * report's arrival here, because the next report may be just as late.
  */
 public final class JobRuns {
@@ -96,7 +96,8 @@ public final class JobRuns {
     } else {
       count(row);
     }
-    clients.jobs().restart(row, nowNanos);
+    // A run that had ended before a time of a cron expression cannot be the run for that time.
+    clients.jobs().restart(row, job(row).cron == null ? nowNanos : readNanos);
     job(row).onReport(readNanos);
     return nanos < 0 ? "" : " after " + DurationText.rounded(nanos);
   }

@@ -201,6 +201,41 @@ class CronTest {
     return all.stream();
   }
 
+  @Test
+  void shouldNotCountAReportThatHasWaitedForALaterRun() {
+    List<Verdict> verdicts = new ArrayList<>();
+    Shard shard = shard((row, change) -> verdicts.add(change.to()), 20_000 * DAY_MILLIS);
+    Schedule schedule = new Schedule("* * * * *", "UTC", 0, 4 * SECOND, 0);
+    shard.declareJob(ClientSpec.of("job").withSchedule(schedule), 0);
+    for (long now = TICK; now < 70 * SECOND; now += TICK) {
+      shard.onTick(now);
+      if (now == 58 * SECOND) {
+        shard.runs().onSuccess(shard.rowOf("job"), 46 * SECOND, now);
+      }
+    }
+    assertThat(verdicts).endsWith(Verdict.DEAD);
+  }
+
+  private static Shard shard(VerdictSink sink, long from) {
+    var options =
+        new ShardOptions(
+            1_000,
+            TICK,
+            10 * TICK,
+            4,
+            8,
+            4,
+            TICK,
+            TICK,
+            TICK,
+            TICK,
+            List.of(),
+            2 * DAY_MILLIS * MILLI);
+    Shard shard = new Shard(options, sink, 0);
+    shard.timeOfDay(nanos -> from + nanos / MILLI);
+    return shard;
+  }
+
   /** Wakes each minute like the daemon in cron(8), and returns the times of its runs. */
   private static List<Long> vixie(String expression, ZoneId zone, long from, long to) {
     boolean isWild = expression.matches("(\\S+ )?\\*.*");
@@ -232,22 +267,7 @@ class CronTest {
             deaths.add(change.id() + " " + (from + change.atNanos() / MILLI) / MINUTE_MILLIS);
           }
         };
-    var options =
-        new ShardOptions(
-            1_000,
-            TICK,
-            10 * TICK,
-            4,
-            8,
-            4,
-            TICK,
-            TICK,
-            TICK,
-            TICK,
-            List.of(),
-            2 * DAY_MILLIS * MILLI);
-    Shard shard = new Shard(options, sink, 0);
-    shard.timeOfDay(nanos -> from + nanos / MILLI);
+    Shard shard = shard(sink, from);
     Schedule schedule = new Schedule(expression, zone.getId(), 0, GRACE_MILLIS * MILLI, 0);
     List<String> expected = new ArrayList<>();
     shard.declareJob(ClientSpec.of("never").withSchedule(schedule), 0);
