@@ -178,7 +178,13 @@ public record Availability(
           last = states.lastEntry();
         }
       }
-      boolean isRepeat = last != null && last.getValue() == state && state != State.UP;
+      // A new owner may list a connection whose last beat is old, and then date its DEAD from that.
+      boolean isProof = state == State.UP && !outcome.before().equals("UNKNOWN");
+      boolean isRepeat =
+          last != null
+              && last.getValue() == state
+              && !isProof
+              && (state != State.UP || step.knownUntilMillis() == 0);
       if (!isDatedLater && !isRepeat) {
         // No verdict reaches back beyond the one before, even if a wall clock is behind.
         long earliestMillis = last == null ? Long.MIN_VALUE : last.getKey();

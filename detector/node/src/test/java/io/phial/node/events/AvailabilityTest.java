@@ -100,6 +100,12 @@ class AvailabilityTest {
   }
 
   @Test
+  void shouldDateAnOutageFromBeforeANewOwnerListedTheClient() {
+    assertThat(of(NONE, "0 ALIVE", "30 SUSPECT", "31 UNKNOWN>ALIVE", "40 DEAD 0 20", "60 ALIVE"))
+        .isEqualTo(new Shares(60, 40, 0, 0, 1, 0.6));
+  }
+
+  @Test
   void shouldDoubtAVerdictThatItsOwnerHasCorrected() {
     assertThat(of(NONE, "0 ALIVE", "40 DEAD 0 30", "60 ALIVE 1 0"))
         .isEqualTo(new Shares(70, 0, 0, 30, 0, 1.0));
