@@ -27,6 +27,9 @@ public final class CheckTable {
   /** Bounds the work of one {@link #sweep}, and the states that it has saved. */
   private static final int SWEPT_MAX = 500;
 
+  /** Failures in a row continue across a takeover or a restart that takes no longer than this. */
+  private static final long ROW_GAP_NANOS = 30_000 * MILLI;
+
   private static final class Entry {
     final CheckWindow window;
 
@@ -34,6 +37,9 @@ public final class CheckTable {
     long count;
 
     long incarnation;
+
+    /** True if the service was found ALIVE during its present failures in a row. */
+    boolean wasInterrupted;
 
     /** When the last failure began that was counted, and how much of a further one has added up. */
     long countedMillis;
@@ -45,6 +51,15 @@ public final class CheckTable {
       this.window = window;
       this.count = window.results().count();
       this.incarnation = incarnation;
+    }
+
+    /**
+     * Whether passes may have followed the last failures in a row. A failing disk can lose those
+     * passes, and Phial may not have called for a long time.
+     */
+    boolean isStale(long atNanos) {
+      long periodNanos = window.results().periodMillis() * MILLI;
+      return atNanos - window.atNanos() > ROW_GAP_NANOS + 3 * periodNanos;
     }
   }
 
@@ -84,12 +99,20 @@ public final class CheckTable {
     if (entry != null || !problem.isEmpty()) {
       int periodMillis = (int) (clients.intervalNanos(row) / MILLI);
       CheckResults known = entry == null ? CheckResults.none(1) : entry.window.results();
-      var before = new CheckResults(known.count(), known.failed(), periodMillis, known.cause());
+      CheckResults before =
+          entry != null && !isOver(row) && entry.isStale(atNanos)
+              ? withoutLastFailures(known, periodMillis)
+              : new CheckResults(known.count(), known.failed(), periodMillis, known.cause());
       if (entry != null) {
         endLastFailure(clients.id(row), entry, atNanos);
       }
       update(row, before.after(cut(problem)), 1, atNanos);
     }
+  }
+
+  private static CheckResults withoutLastFailures(CheckResults results, int periodMillis) {
+    long failed = results.failed() & (results.failed() + 1);
+    return new CheckResults(results.count(), failed, periodMillis, results.cause());
   }
 
   /** A probe is called early after a change or a takeover. No failure outlasts that call. */
@@ -134,6 +157,7 @@ public final class CheckTable {
     boolean wasFailing = entry.window.isFailing();
     boolean keptFailing = entry.window.keepsFailing();
     entry.window.update(results, atNanos);
+    entry.wasInterrupted &= entry.window.isFailing();
     entry.count = results.count();
     entry.incarnation = clients.incarnation(row);
     if (wasFailing != entry.window.isFailing() || keptFailing != entry.window.keepsFailing()) {
@@ -175,13 +199,21 @@ public final class CheckTable {
     return RowFlags.verdict(clients.records().flags(row)).isOver();
   }
 
+  /** No outage reaches back beyond an ALIVE, so the failures before it must count by themselves. */
+  void onAlive(int row) {
+    Entry entry = entry(row);
+    if (entry != null) {
+      entry.wasInterrupted = entry.window.isFailing();
+    }
+  }
+
   /** Lists the failed checks of a service that is DEAD or LEFT from an instant on. */
   void onEnd(int row, long sinceNanos) {
     Entry entry = entry(row);
     if (entry != null) {
       long halfMillis = entry.window.results().periodMillis() / 2;
       long sinceMillis = clock.epochMillisAt(sinceNanos) - halfMillis;
-      entry.unlistedMillis.removeIf(millis -> millis > sinceMillis);
+      entry.unlistedMillis.removeIf(millis -> millis > sinceMillis && !entry.wasInterrupted);
       list(clients.id(row), entry);
     }
   }
@@ -253,10 +285,15 @@ public final class CheckTable {
   }
 
   /** Goes on from a saved state. Call it once the row has its last beat. */
-  void restore(int row, SavedChecks saved, long nowEpochMillis) {
+  void restore(int row, SavedChecks saved, boolean isOver, long nowEpochMillis) {
+    CheckResults results = saved.results();
+    if (saved.atMillis() - nowEpochMillis > ROW_GAP_NANOS / MILLI && !isOver) {
+      // A wrong clock has dated them, so they may be of any age.
+      results = withoutLastFailures(results, results.periodMillis());
+    }
     var window =
         new CheckWindow(
-            saved.results(),
+            results,
             clock.nowNanos() - ClientRecord.nanosSince(saved.atMillis(), nowEpochMillis),
             clock.nowNanos() - ClientRecord.nanosSince(saved.failingSinceMillis(), nowEpochMillis),
             saved.keepsFailing());

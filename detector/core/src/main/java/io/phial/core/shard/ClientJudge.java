@@ -577,6 +577,9 @@ final class ClientJudge {
     } else {
       arm(row);
     }
+    if (to == Verdict.ALIVE && before != Evidence.TAKEOVER) {
+      checks.onAlive(row);
+    }
     sink.onVerdict(
         row,
         new VerdictChange(
@@ -605,7 +608,8 @@ final class ClientJudge {
               : nowNanos - probe.gapNanos,
           nowNanos);
     } else if (to == Verdict.UNKNOWN && !isJob(row) && !verdict(row).isOver()) {
-      return new Onset(missedNanos, missedNanos);
+      long knownNanos = knownUntilNanos(row, missedNanos);
+      return new Onset(knownNanos, knownNanos);
     } else if (to != Verdict.DEAD || isJob(row) || isUnproven(row) || probes.neverAnswered(row)) {
       return new Onset(nowNanos, nowNanos);
     } else if (clients.is(row, RowFlags.CLOSED)) {
@@ -623,12 +627,15 @@ final class ClientJudge {
           Nanos.later(
               seenNanos, missedNanos + absence.period.causeEndNanos() - absence.period.fromNanos());
     }
+    return new Onset(knownUntilNanos(row, missedNanos), Nanos.earlier(nowNanos, seenNanos));
+  }
+
+  /** A service counts as up until its first missed beat, unless its last one may have waited. */
+  private long knownUntilNanos(int row, long missedNanos) {
     long sureNanos = sureUntilNanos(row);
-    return new Onset(
-        sureNanos == clients.lastArrivalNanos(row)
-            ? missedNanos
-            : Nanos.earlier(sureNanos, missedNanos),
-        Nanos.earlier(nowNanos, seenNanos));
+    return sureNanos == clients.lastArrivalNanos(row)
+        ? missedNanos
+        : Nanos.earlier(sureNanos, missedNanos);
   }
 
   /**

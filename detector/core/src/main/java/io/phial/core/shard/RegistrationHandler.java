@@ -286,7 +286,7 @@ final class RegistrationHandler {
       restoreSilence(row, record, returnNanos, nowEpochMillis);
     }
     if (record.checks() != null) {
-      judge.checks().restore(row, record.checks(), nowEpochMillis);
+      judge.checks().restore(row, record.checks(), record.isOver(), nowEpochMillis);
     }
     if (record.neverAnswered()) {
       judge.probes().put(row, ProbeFailures.RESTORED, true);

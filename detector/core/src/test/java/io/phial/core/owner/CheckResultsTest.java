@@ -114,6 +114,18 @@ class CheckResultsTest {
   }
 
   @Test
+  void shouldNotAddUpFailuresAcrossALongTimeWithoutResults() {
+    probe("...xxx");
+    f.pass(40_000);
+
+    probe("xxx");
+    assertThat(f.verdict()).isNotEqualTo(DEAD);
+    probe("x");
+
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldKeepFailingAcrossATakeoverAndLoseNoFailedCheck() throws Exception {
     probe("x.".repeat(70));
     f.pass(600);
