@@ -1017,7 +1017,9 @@ public final class Owner {
     if (slots[Slots.slotOf(id)] == SlotState.FOREIGN) {
       return;
     } else if (reports.runs.hasJobReports(id)) {
-      // The fence holds back a run that is later than anything that the facts have.
+      // The fence holds back a run that is later than anything that the facts have. What this
+      // node has concluded from silence before that run, the other one has judged by itself.
+      verdicts.removeIf(it -> it.id().equals(id) && it.evidence() == Evidence.SILENCE);
       jobsToLoad.add(id);
       return;
     }
