@@ -342,7 +342,10 @@ public final class Notifier {
     if (isSettled(alert)) {
       return null;
     } else if (before.news() == News.MISSED && (isMuted || alert.basis() == Basis.UNCONFIRMED)) {
-      if (!alert.isOpen()) {
+      if (!alert.isOpen() && isMirror && !isMuted) {
+        // A cut-off node may have sent it just before a crash. A mirror ignores an unknown end.
+        return News.CLOSED;
+      } else if (!alert.isOpen()) {
         remember(News.CLOSED, alert, nowMillis);
       }
       return null;
