@@ -12,10 +12,12 @@ import io.phial.chaos.check.Result.Rule;
 import io.phial.core.alert.Alert.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -264,10 +266,19 @@ final class AlertRules {
   /** Each new alert has a cause, and each that is open at the end still has one. */
   private void checkCauses() {
     Map<String, Notice> open = new LinkedHashMap<>();
+    Map<String, Long> openedMillis = new HashMap<>();
+    Set<String> toldAgain = new HashSet<>();
     for (Notice notice : notices) {
       Notice before = notice.isOpen() ? open.put(notice.key(), notice) : open.remove(notice.key());
+      if (before == null) {
+        openedMillis.put(notice.key(), notice.atMillis());
+      }
       boolean isNew = before == null || notice.key().isEmpty() || notice.count() > before.count();
-      if (isNew && notice.news() != News.CLOSED && reader != Reader.LIST) {
+      if (!notice.isOpen() && FinePrint.isLostWithFullDisk(history, notice)) {
+        toldAgain.add(notice.key());
+      }
+      boolean isRepeat = notice.isOpen() && toldAgain.remove(notice.key());
+      if (isNew && !isRepeat && notice.news() != News.CLOSED && reader != Reader.LIST) {
         lackOfCause(notice, sinceMillis(notice.atMillis(), reader.boundMillis), notice.atMillis())
             .ifPresent(why -> findFalse(Rule.FALSE_ALARMS, notice, why + ", but " + told(notice)));
       }
@@ -277,7 +288,10 @@ final class AlertRules {
     long fromMillis = sinceMillis(endMillis, history.closeAfterMillis() + reader.closeMillis());
     for (Notice notice : open.values()) {
       // The examples and the count are as old as the last message.
-      lackOfCause(notice.withoutNumbers(), fromMillis, endMillis)
+      lackOfCause(
+              notice.withoutNumbers().at(openedMillis.getOrDefault(notice.key(), endMillis)),
+              fromMillis,
+              endMillis)
           .ifPresent(
               why -> findFalse(Rule.RESOLUTION, notice, why + ", but still " + told(notice)));
     }

@@ -37,6 +37,11 @@ class SimCheckTest {
             + "--seeds 6 --faults kill,freeze,stop,join,cut,loss,store-away,empty-disk,old-disk,full-disk,shrink,wrong-clock,broker-away,broker-down,broker-flaps",
         ONE_AT_A_TIME + "--seeds 5 --faults pauses",
         "--seeds 10 --nodes 3 --overlap 1 --clients steady,jobs,operators --gap 4s --faults partition,kill-all,stop-all,one-by-one,clock",
+        "--seed 210", // a probe's old failures, after a wrong clock and a full disk
+        "--seed 366", // a late verdict about a job, at a node that was paused twice
+        "--seed 394", // an alert that a cut-off node sends just before it goes down
+        "--seed 397", // a beat that has waited, just before the broker goes away
+        "--seed 513", // failed checks, and reports that arrive late after them
         "--seed 333", // a count just after a node has returned
         "--seed 1075", // a node that is paused while it starts
         "--seed 1441", // an alert that was sent just before a crash
