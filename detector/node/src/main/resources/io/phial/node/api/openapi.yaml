@@ -580,7 +580,8 @@ paths:
       summary: Send the results of a service's last 64 checks
       description: >-
         This is no beat, and registers nobody. It may be lost, so repeat it after each beat while
-        any of these checks has failed.
+        any of these checks has failed. The answer does not wait for the client's owner, which drops
+        the results of a job, a probe or an unknown id. The answer to the beat tells of that.
       parameters:
         - {name: id, in: path, required: true, description: "The client's id, percent-encoded.", schema: *idText}
         - name: count
