@@ -248,6 +248,7 @@ class BrokerClientsTest {
 
   @Test
   void shouldDateTheUnknownTimeOfASilentDeviceFromItsMissedMessage() {
+    connected(30); // a message just after the first connection may have waited at the broker
     f.register(spec(1));
     long missedNanos = f.now + SECOND;
     connected(3);
