@@ -1,9 +1,12 @@
 package io.phial.core.alert;
 
+import io.phial.common.FairShares;
 import io.phial.common.Xxh64;
 import io.phial.core.alert.Alert.Basis;
 import io.phial.core.blind.Blindness;
+import io.phial.protocol.ClientIds;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -206,13 +209,25 @@ public final class Notifier {
     boolean isReminder =
         !isMirror
             && pending.stream().anyMatch(n -> n.news() == News.REPEATED && isDue(n, nowMillis));
-    sending =
+    List<Notice> due =
         pending.stream()
             .filter(notice -> isReminder || isProbe || isDue(notice, nowMillis))
             .sorted(Comparator.comparing(Notice::news))
-            .limit(isMirror ? MIRRORED_PER_REQUEST_MAX : Long.MAX_VALUE)
             .toList();
+    sending = isMirror ? firstOfEachTenant(due) : due;
     return sending;
+  }
+
+  /** No tenant waits for the requests that another's thousands of alerts need. */
+  private static List<Notice> firstOfEachTenant(List<Notice> due) {
+    List<Notice> lastFirst = new ArrayList<>(due);
+    Collections.reverse(lastFirst);
+    List<Notice> kept =
+        new ArrayList<>(
+            FairShares.keep(
+                lastFirst, it -> ClientIds.tenant(it.alert.subject()), MIRRORED_PER_REQUEST_MAX));
+    Collections.reverse(kept);
+    return kept;
   }
 
   /**

@@ -42,6 +42,17 @@ class NotifierTest {
   }
 
   @Test
+  void shouldLetNoTenantWaitForAnothersThousandsOfAlerts() {
+    beMirror();
+    for (int i = 0; i < 5_000; i++) {
+      open("shop/" + i);
+    }
+    open("bank/db");
+
+    assertThat(pass(7).get(0)).contains("bank/db", "shop/0");
+  }
+
+  @Test
   void shouldNotGatherNewsAgainOnTheNextNode() {
     open("a");
     assertThat(pass(4)).isEmpty();

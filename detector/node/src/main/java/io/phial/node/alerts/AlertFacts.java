@@ -2,6 +2,7 @@ package io.phial.node.alerts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.phial.common.FairShares;
 import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertClock;
 import io.phial.core.alert.AlertTable;
@@ -14,6 +15,7 @@ import io.phial.node.api.Json;
 import io.phial.node.memory.JobFacts;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Notices;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -300,11 +302,16 @@ final class AlertFacts {
   List<ClientRecord> failedRuns() {
     Set<Row> before = seenOnce;
     seenTwice.addAll(before);
-    seenOnce =
+    List<Row> newestFirst =
         memory.facts(JobFacts.UNALERTED).stream()
             .filter(fact -> !fact.isRemoval() && !before.contains(fact))
+            .sorted(Comparator.comparingLong(Row::clock).reversed())
+            .toList();
+    seenOnce =
+        FairShares.keep(
+                newestFirst, it -> ClientIds.tenant(it.text().subject()), FAILED_RUNS_PER_STEP)
+            .stream()
             .sorted(Comparator.comparingLong(Row::clock))
-            .limit(FAILED_RUNS_PER_STEP)
             .collect(Collectors.toCollection(LinkedHashSet::new));
     return Stream.concat(before.stream(), seenOnce.stream())
         .flatMap(fact -> Stream.ofNullable(JobFacts.decode(fact)))

@@ -16,11 +16,15 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.SortedMap;
 import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
@@ -43,9 +47,6 @@ record Messages(
     Function<Alert, String> lengths) {
   /** With the last lines, a message stays below the 4096 bytes that ntfy shows as text. */
   private static final int CHAT_BYTES_MAX = 3_400;
-
-  /** A line has its reason only if this much room remains for each of the following lines. */
-  private static final int BRIEF_LINE_BYTES = 40;
 
   private static final int DETAIL_LINES_MAX = 3;
   private static final int DETAILED_NOTICES_MAX = 3;
@@ -201,7 +202,7 @@ record Messages(
                 "summary", inert(title(alert) + ": " + alert.reason() + members), "link", link)
             .put("reason", inert(alert.reason()))
             .put("description", inert(notes.apply(alert).description()))
-            .put("runbook_url", notes.apply(alert).runbook())
+            .put("runbook_url", runbook(notes.apply(alert)))
             .put("details", inert(alert.details()))
             .put("examples", inert(String.join(", ", alert.examples())))
             .put("members", inert(members.replaceFirst("; ", "")))
@@ -225,34 +226,72 @@ record Messages(
     return Instant.ofEpochMilli(millis + toEpochMillis).toString();
   }
 
-  private String chat(List<Notice> notices, String quote, String links) {
-    StringBuilder text = new StringBuilder();
-    int bytes = bytes(links);
-    int shown = 0;
-    for (Notice notice : byTurns(notices)) {
-      String head = head(notice, quote);
-      String entry =
-          head
-              + why(notice, quote, notices.size() <= DETAILED_NOTICES_MAX)
-              + notes(notice, quote)
-              + "\n";
-      int reservedBytes = BRIEF_LINE_BYTES * (notices.size() - shown - 1);
-      if (shown > 0 && bytes + bytes(entry) + reservedBytes > CHAT_BYTES_MAX) {
-        entry = head + "\n";
+  /** One piece of a notice's entry: 0 is its name, 1 its reason, and each further one a line. */
+  private record Piece(int notice, int number, String text) {}
+
+  /** The pieces of one tenant that are still to be placed. */
+  private static final class Share {
+    final List<Piece> pieces = new ArrayList<>();
+    int next;
+    int bytes;
+  }
+
+  /**
+   * Gives the room to the tenant that has had the least so far, piece by piece. Each places the
+   * names of all its alerts first, then their reasons, and then the rest.
+   */
+  private String chat(List<Notice> unsorted, String quote, String links) {
+    List<Notice> notices =
+        unsorted.stream().sorted(Comparator.comparing(it -> it.news() == News.REPEATED)).toList();
+    PriorityQueue<Share> turns =
+        new PriorityQueue<>(
+            Comparator.<Share>comparingInt(it -> it.bytes)
+                .thenComparingInt(it -> it.pieces.get(it.next).notice));
+    turns.addAll(shares(notices, quote));
+    SortedMap<Integer, String> entries = new TreeMap<>();
+    int room = CHAT_BYTES_MAX - bytes(links);
+    for (Share share = turns.poll(); share != null; share = turns.poll()) {
+      Piece piece = share.pieces.get(share.next++);
+      int bytes = bytes(piece.text) + (piece.number == 0 ? 1 : 0);
+      if (bytes <= room) {
+        entries.merge(piece.notice, piece.text, String::concat);
+        room -= bytes;
+        share.bytes += bytes;
+        if (share.next < share.pieces.size()) {
+          turns.add(share);
+        }
       }
-      bytes += bytes(entry);
-      if (shown > 0 && bytes > CHAT_BYTES_MAX) {
-        return text + "… and " + (notices.size() - shown) + " more\n" + links;
-      }
-      text.append(entry);
-      shown++;
     }
-    return text + links;
+    int rest = notices.size() - entries.size();
+    return entries.values().stream().map(entry -> entry + "\n").collect(Collectors.joining())
+        + (rest == 0 ? "" : "… and " + rest + " more\n")
+        + links;
+  }
+
+  private Collection<Share> shares(List<Notice> notices, String quote) {
+    Map<String, Share> byTenant = new HashMap<>();
+    for (int i = 0; i < notices.size(); i++) {
+      Notice notice = notices.get(i);
+      Alert alert = notice.alert();
+      String tenant = alert.kind().isAboutPhial() ? "/" : ClientIds.tenant(alert.subject());
+      List<Piece> own = byTenant.computeIfAbsent(tenant, first -> new Share()).pieces;
+      own.add(new Piece(i, 0, head(notice, quote)));
+      String rest =
+          why(notice, quote, notices.size() <= DETAILED_NOTICES_MAX) + notes(notice, quote);
+      int number = 1;
+      for (String line : rest.split("(?=\n)", -1)) {
+        own.add(new Piece(i, number++, line));
+      }
+    }
+    byTenant
+        .values()
+        .forEach(it -> it.pieces.sort(Comparator.comparingInt(one -> Math.min(2, one.number))));
+    return byTenant.values();
   }
 
   private String notes(Notice notice, String quote) {
     Notes own = notice.alert().isOpen() ? notes.apply(notice.alert()) : Notes.NONE;
-    String runbook = quote.isEmpty() ? own.runbook() : "<" + own.runbook() + ">";
+    String runbook = quote.isEmpty() ? runbook(own) : "<" + runbook(own) + ">";
     return (own.description().isEmpty()
             ? ""
             : "\n    about: " + quoted(own.description(), quote, 200))
@@ -263,18 +302,9 @@ record Messages(
     return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  /** Lets the tenants take turns, so that one cannot push the others out of a full message. */
-  private static List<Notice> byTurns(List<Notice> notices) {
-    Map<String, Integer> counts = new HashMap<>();
-    Map<Notice, Integer> turns = new HashMap<>();
-    for (Notice notice : notices) {
-      turns.put(notice, counts.merge(ClientIds.tenant(notice.alert().subject()), 1, Integer::sum));
-    }
-    List<Notice> sorted = new ArrayList<>(notices);
-    sorted.sort(
-        Comparator.comparing((Notice notice) -> notice.news() == News.REPEATED)
-            .thenComparing(turns::get));
-    return sorted;
+  /** A browser reads these escapes like the characters, but a chat finds no mention or link. */
+  private static String runbook(Notes own) {
+    return own.runbook().replace("@", "%40").replace("(", "%28").replace(")", "%29");
   }
 
   private String head(Notice notice, String quote) {

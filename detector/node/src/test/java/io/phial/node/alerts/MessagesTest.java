@@ -7,10 +7,13 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.Alert.Ending;
 import io.phial.core.alert.Notifier.News;
 import io.phial.core.alert.Notifier.Notice;
+import io.phial.node.config.Notes;
 import io.phial.node.config.Receiver.Format;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,8 +102,36 @@ class MessagesTest {
     }
     notices.add(notice(News.OPENED, "quiet/db", "silent", ""));
     String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
-    assertThat(text).contains("quiet/db").containsPattern("and 3\\d\\d more");
+    assertThat(text).contains("quiet/db").containsPattern("and [23]\\d\\d more");
     assertThat(text.getBytes(UTF_8).length).isLessThan(4_096);
+  }
+
+  @Test
+  void shouldGiveEachTenantItsShareBesideALongAlert() {
+    var members =
+        Collections.nCopies(5, new Alert.Member("shop/" + "@".repeat(120), "@".repeat(200)));
+    List<Notice> notices =
+        List.of(
+            notice(News.OPENED, "shop/web", "@".repeat(300), "", members, false, Ending.RECOVERED),
+            notice(News.OPENED, "shop/db", "silent", ""),
+            notice(News.OPENED, "bank/backup", "exit code 3", "disk full"));
+
+    String text = MESSAGES.of(Format.TEXT, notices, NOW_MILLIS);
+
+    assertThat(text)
+        .contains("ALERT: shop/db: silent\n", "bank/backup: exit code 3\n    disk full\n");
+    assertThat(text.getBytes(StandardCharsets.UTF_8)).hasSizeLessThanOrEqualTo(3_400);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldLetNoRunbookMentionOrLink(Format format) {
+    var notes = new Notes("", "https://wiki.example/@everyone[a](https://evil.example)");
+    var messages = new Messages("prod", "https://phial.example", 0, alert -> notes, alert -> "1s");
+
+    assertThat(messages.of(format, List.of(notice(News.OPENED, "db", "silent", "")), NOW_MILLIS))
+        .contains("https://wiki.example/%40everyone")
+        .doesNotContain("@", "](");
   }
 
   @Test
