@@ -21,6 +21,7 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
   private long turnedNanos;
   private int tick;
   private int held;
+  private int heldAfterSweep;
 
   /** An item with a recurring deadline. */
   public interface Item {
@@ -58,7 +59,12 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
       movable.tick(next);
     }
     bucket(next).add(item);
-    held++;
+    if (++held > 2 * heldAfterSweep + BUCKETS) {
+      // Connections that close at once would otherwise pile up for a whole revolution.
+      buckets.forEach(bucket -> bucket.removeIf(Item::isOver));
+      held = buckets.stream().mapToInt(List::size).sum();
+      heldAfterSweep = held;
+    }
   }
 
   /** Reschedules a {@link Movable} item whose deadline has moved earlier. */
@@ -99,6 +105,7 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
       if (!due.isEmpty()) {
         buckets.set(tick & BUCKETS - 1, new ArrayList<>(0));
         held -= due.size();
+        heldAfterSweep = Math.min(heldAfterSweep, held + due.size());
         due.forEach(item -> look(item, nowNanos));
       }
     }
