@@ -11,6 +11,7 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.StartException;
 import io.phial.node.routing.ReportSink;
+import io.phial.node.sockets.AcceptQueue;
 import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.OpenFileBudget;
@@ -123,6 +124,11 @@ public abstract class ConnectionIngress<
   /** Takes over or closes a connection that was just accepted. */
   protected abstract void onConnection(Channel channel);
 
+  /** Returns what tells a client, before it has sent anything, to come back; or nothing. */
+  protected String comeBackAfter(int millis) {
+    return "";
+  }
+
   /** Opens the ports on a dedicated event loop. Call once. */
   public final Future<Void> start() {
     context = DedicatedEventLoop.of(vertx);
@@ -193,6 +199,16 @@ public abstract class ConnectionIngress<
       port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
       OpenFileBudget.of(vertx).addClientPort(port, counters.connectionsRefused);
       guard.limitPort(port, false);
+      if (guard.isOpen()) {
+        // Under access control, the guard paces new connections by their address.
+        var queue =
+            new AcceptQueue(
+                ContextInternal.current().nettyEventLoop(),
+                AdmissionBacklog.of(vertx),
+                this::comeBackAfter,
+                counters.connectionsRefused::increment);
+        OpenFileBudget.of(vertx).acceptThrough(port, queue);
+      }
       opened.complete();
     } else {
       opened.fail(bound.cause());

@@ -8,6 +8,7 @@ import io.phial.core.report.Report;
 import io.phial.core.routing.Router;
 import io.phial.node.memory.Memory;
 import io.phial.node.owner.Shards;
+import io.phial.node.sockets.AdmissionBacklog;
 import java.util.List;
 
 /**
@@ -25,6 +26,7 @@ final class NodeLoad {
   private final Shards shards;
   private final Memory memory;
   private final InputAge inputAge;
+  private final AdmissionBacklog connections;
   private long steppedNanos;
   private long droppedSteps;
   private int behindSteps;
@@ -32,7 +34,13 @@ final class NodeLoad {
   private boolean hasDropped;
   private volatile boolean isOwnerBehind;
 
-  NodeLoad(Shards shards, Memory memory, InputAge inputAge, long nowNanos) {
+  NodeLoad(
+      Shards shards,
+      Memory memory,
+      InputAge inputAge,
+      AdmissionBacklog connections,
+      long nowNanos) {
+    this.connections = connections;
     this.shards = shards;
     this.memory = memory;
     this.inputAge = inputAge;
@@ -58,6 +66,7 @@ final class NodeLoad {
         Math.max(ownNanos, Math.max(router.registrationNanos(), memory.backlogMillis() * MILLI));
     Admission admission = shards.admission();
     admission.onTick(ageNanos, hasDropped || isOwnerBehind, nowNanos);
+    connections.setNodeBehind(ageNanos > Admission.AGE_NANOS_TARGET);
     long waitNanos = admission.waitNanos(nowNanos);
     if (waitNanos > 0) {
       router.onShed(Report.Input.REGISTRATIONS, steppedNanos, nowNanos + waitNanos);

@@ -144,7 +144,7 @@ public final class Routing implements ReportSink {
     slowAdmissionNanos = flushedNanos - 2 * PATIENCE_NANOS;
     abandonedNanos = flushedNanos - PROBLEM_NANOS;
     inputAge = new InputAge(flushedNanos);
-    load = new NodeLoad(shards, store.memory(), inputAge, flushedNanos);
+    load = new NodeLoad(shards, store.memory(), inputAge, admissions, flushedNanos);
     int queueBytesMax = (int) Math.min(16 << 20, Math.max(4 << 20, shards.heapBytes() / 64));
     router =
         new Router(

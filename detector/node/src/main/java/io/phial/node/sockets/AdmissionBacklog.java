@@ -16,6 +16,7 @@ public final class AdmissionBacklog implements Shareable {
 
   private final Set<Object> occupied = Collections.newSetFromMap(new IdentityHashMap<>());
   private long sinceNanos;
+  private volatile boolean isNodeBehind;
   private @Nullable AdmissionBacklog ofRequests;
 
   /** Returns the backlog of a Vert.x instance. */
@@ -32,6 +33,15 @@ public final class AdmissionBacklog implements Shareable {
       ofRequests = new AdmissionBacklog();
     }
     return ofRequests;
+  }
+
+  /** Says whether the node's other work is late, so that new connections should wait. */
+  public void setNodeBehind(boolean isBehind) {
+    isNodeBehind = isBehind;
+  }
+
+  boolean isNodeBehind() {
+    return isNodeBehind;
   }
 
   /** Records how many items wait in a queue. Call at least when it fills and when it empties. */

@@ -44,6 +44,7 @@ public final class OpenFileBudget implements Shareable {
   private final ChannelFutureListener onClosed = closed -> open.decrementAndGet();
   private final Map<Integer, Counter> clientPorts = new ConcurrentHashMap<>();
   private final Map<Integer, Consumer<Channel>> hooks = new ConcurrentHashMap<>();
+  private final Map<Integer, AcceptQueue> queues = new ConcurrentHashMap<>();
   private volatile long files = Long.MAX_VALUE;
   private volatile long reserve;
   private volatile long warnedNanos = System.nanoTime() - WARNING_NANOS;
@@ -113,6 +114,12 @@ public final class OpenFileBudget implements Shareable {
         });
   }
 
+  /** Makes the connections of a port wait in a queue until its event loop has time for them. */
+  public void acceptThrough(int port, AcceptQueue queue) {
+    queue.onClosed(open::decrementAndGet);
+    queues.put(port, queue);
+  }
+
   /** Returns how many connections may be open before the client ports refuse more. */
   public long clientsMax() {
     return files - 2 * reserve;
@@ -162,7 +169,12 @@ public final class OpenFileBudget implements Shareable {
         warn("few open files are left for port " + port(server));
       }
       hooks.getOrDefault(port(server), none -> {}).accept(connection);
-      server.fireChannelRead(connection);
+      AcceptQueue queue = queues.get(port(server));
+      if (queue == null) {
+        server.fireChannelRead(connection);
+      } else {
+        queue.offer(server, connection);
+      }
     }
 
     @Override

@@ -82,6 +82,11 @@ public final class TcpIngress extends ConnectionIngress<TcpIngressOptions, TcpCo
     connection.takeOver(new AuthLineReader(guard(), connection));
   }
 
+  @Override
+  protected String comeBackAfter(int millis) {
+    return "ERR busy, retry after " + millis + " ms\n";
+  }
+
   private void refuse(Channel channel) {
     var unused =
         channel

@@ -112,6 +112,13 @@ public final class WebSocketIngress
   }
 
   @Override
+  protected String comeBackAfter(int millis) {
+    return "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\ncontent-length: 0\r\nretry-after: "
+        + (millis + 999) / 1_000
+        + "\r\n\r\n";
+  }
+
+  @Override
   protected void onConnection(Channel channel) {
     if (strangers() >= options().connectionsMax() + STRANGERS_SPARE) {
       counters().connectionsRefused.increment();
