@@ -1,0 +1,2 @@
+/** Shares the places for which callers wait. */
+package io.phial.node.limits;
