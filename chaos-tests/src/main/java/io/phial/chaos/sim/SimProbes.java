@@ -58,7 +58,7 @@ final class SimProbes implements Prober.Port {
   }
 
   @Override
-  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  public Future<CallResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
     SimCheck run = process.run;
     Site site = Objects.requireNonNull(run.history.site(target.url().uri().getPath().substring(1)));
     Outcome outcome = site.call(process.node.index, run.nowMillis(), run.history);
@@ -84,7 +84,8 @@ final class SimProbes implements Prober.Port {
 
   @Override
   public Future<CallResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
-    return process.bus.request(node, other -> other.probes.prober.witness(target), timeoutMillis);
+    return process.bus.request(
+        node, other -> other.probes.prober.witness(id, target), timeoutMillis);
   }
 
   @Override

@@ -45,14 +45,14 @@ record ProbePort(
           return (target == null || !target.address().equals(question.address)
                   ? Future.succeededFuture(
                       new CallResult(CallResult.Outcome.NOT_MADE, "the probe is not known here"))
-                  : prober.witness(target))
+                  : prober.witness(question.id, target))
               .map(result -> Buffer.buffer(Json.encode(result)));
         });
   }
 
   @Override
-  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
-    return calls.call(target, onCertificate);
+  public Future<CallResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
+    return calls.call(tenant, target, onCertificate);
   }
 
   @Override

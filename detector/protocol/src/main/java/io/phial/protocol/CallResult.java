@@ -1,9 +1,6 @@
 package io.phial.protocol;
 
-import java.util.Comparator;
-import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 /**
  * What became of one call of a probe. Immutable.
@@ -39,24 +36,6 @@ public record CallResult(Outcome outcome, String cause) {
   public CallResult {
     Objects.requireNonNull(outcome, "outcome");
     Objects.requireNonNull(cause, "cause");
-  }
-
-  /**
-   * Returns what counts once other nodes have repeated this call, which got no answer. A bad answer
-   * comes before a good one, any answer before none, and any call before one that was not made.
-   */
-  public CallResult with(List<CallResult> witnesses) {
-    return Stream.concat(Stream.of(this), witnesses.stream())
-        .min(
-            Comparator.comparingInt(
-                it ->
-                    switch (it.outcome) {
-                      case BAD_ANSWER -> 0;
-                      case PASSED -> 1;
-                      case NO_ANSWER, PORT_CLOSED, LOST -> 2;
-                      case NOT_MADE -> 3;
-                    }))
-        .orElse(this);
   }
 
   /** Returns a copy whose cause, if it has one, names the address. */

@@ -81,8 +81,8 @@ public final class Settings {
   public static final Setting<Integer> HISTORY_MEGABYTES_MAX =
       option("history.megabytes-max", ValueTypes.integer(8, 1_000_000), "512")
           .help(
-              "When the database reaches this size, the node deletes its oldest history, "
-                  + "verdicts first. A million verdicts need about 350 MB. Without a data "
+              "When the history reaches this size, the node deletes the oldest of the "
+                  + "largest tenant. A million verdicts need about 350 MB. Without a data "
                   + "directory, the limit is at most 16.");
   public static final Setting<String> NODE_RECORD =
       option("node.record", ValueTypes.path(), "")
@@ -303,6 +303,11 @@ public final class Settings {
           .help(
               "Let probes call link-local addresses and the metadata services of clouds. "
                   + "Anyone who may add a probe can then learn what these answer.");
+  public static final Setting<List<String>> PROBE_NETWORKS =
+      option("probe.networks", ValueTypes.networks(64), "")
+          .help(
+              "The only networks that probes may call, such as `10.1.0.0/16,2001:db8::/32`. "
+                  + "Empty: all. Anyone who may add a probe can learn what their hosts answer.");
   public static final Setting<List<Expectation>> EXPECT_IDS =
       option("expect.ids", ValueTypes.expectations(), "")
           .help(

@@ -342,6 +342,19 @@ final class ValueTypes {
   }
 
   /** Unique names of custom profiles. */
+  static ValueType<List<String>> networks(int max) {
+    return list(
+        max, "networks such as 10.1.0.0/16", all -> all.stream().allMatch(ValueTypes::isNetwork));
+  }
+
+  private static boolean isNetwork(String text) {
+    String[] parts = text.split("/", -1);
+    return parts.length == 2
+        && isNumeric(parts[0])
+        && parts[1].matches("[0-9]{1,3}")
+        && Integer.parseInt(parts[1]) <= (parts[0].contains(":") ? 128 : 32);
+  }
+
   static ValueType<List<String>> profiles(int max) {
     return list(
         max,

@@ -47,7 +47,10 @@ public final class Certificates {
 
   /** Notes the end of a target's certificate, in Unix milliseconds. */
   public void onSeen(String id, ProbeTarget target, long endMillis) {
-    if (!Objects.equals(endMillis(id), endMillis)) {
+    ProbeTarget present = targetOf(id);
+    if (present != null
+        && present.address().equals(target.address())
+        && !Objects.equals(endMillis(id), endMillis)) {
       String details = JsonObject.of("address", target.address(), "end", endMillis).encode();
       memory.declare(new Row.Text(KIND, id, "", details));
     }

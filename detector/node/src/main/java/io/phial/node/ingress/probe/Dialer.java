@@ -5,8 +5,8 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoop;
 import io.phial.membership.net.ConnectFailures;
 import io.phial.node.config.Url;
-import io.phial.node.outbound.LinkLocal;
 import io.phial.node.outbound.Outbound;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.protocol.CallResult;
 import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Future;
@@ -20,8 +20,11 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the connections of one call, one after the other. Confined to the call's event loop. */
@@ -36,50 +39,68 @@ final class Dialer {
 
   private final EventLoop loop;
   private final ChannelFactory<? extends Channel> sockets;
-  private final FreshNames names;
-  private final boolean allowsLinkLocal;
+  private final Function<String, CompletableFuture<List<InetAddress>>> names;
+  private final ProbeNetworks networks;
   private final Deque<Channel> open = new ArrayDeque<>();
   private boolean isLookingUp;
   private boolean isOver;
 
-  Dialer(ContextInternal context, FreshNames names, boolean allowsLinkLocal) {
+  Dialer(
+      ContextInternal context,
+      Function<String, CompletableFuture<List<InetAddress>>> names,
+      ProbeNetworks networks) {
     this.loop = context.nettyEventLoop();
     this.sockets = context.owner().transport().channelFactory(false);
     this.names = names;
-    this.allowsLinkLocal = allowsLinkLocal;
+    this.networks = networks;
   }
 
   /** Connects to a host. It checks the very addresses that it uses, so DNS cannot get past it. */
   Future<Channel> connect(Url url) {
     return lookUp(url)
-        .map(all -> all.stream().filter(one -> allowsLinkLocal || !LinkLocal.covers(one)).toList())
         .compose(
-            allowed ->
-                allowed.isEmpty()
-                    ? ProbeFailure.badAnswer(LinkLocal.REFUSAL)
-                    : new Race(allowed, url.usedPort()).start());
+            all -> {
+              List<InetAddress> allowed =
+                  all.stream().filter(one -> networks.refusal(one) == null).toList();
+              return allowed.isEmpty()
+                  ? ProbeFailure.badAnswer(firstRefusal(all))
+                  : new Race(allowed, url.usedPort()).start();
+            });
+  }
+
+  private String firstRefusal(List<InetAddress> all) {
+    return all.stream()
+        .flatMap(one -> Stream.ofNullable(networks.refusal(one)))
+        .findFirst()
+        .orElse("");
   }
 
   /** Connects to a proxy, unless the URL that it is to call is forbidden. */
   Future<Channel> connectToProxy(Url proxy, Url url, long timeoutMillis) {
-    return isForbidden(url, timeoutMillis / 3)
+    return refusal(url, timeoutMillis / 3)
         .compose(
-            isForbidden ->
-                isForbidden
-                    ? ProbeFailure.badAnswer(LinkLocal.REFUSAL)
+            refusal ->
+                !refusal.isEmpty()
+                    ? ProbeFailure.badAnswer(refusal)
                     : lookUp(proxy)
                         .compose(all -> new Race(all, proxy.usedPort()).start())
                         .recover(Dialer::blameProxy));
   }
 
-  /** The proxy resolves the name itself. Where this node can do so too, it checks the answer. */
-  private Future<Boolean> isForbidden(Url url, long waitMillis) {
-    if (allowsLinkLocal || LinkLocal.covers(url.bareHost())) {
-      return Future.succeededFuture(!allowsLinkLocal);
+  /**
+   * The proxy resolves the name itself. Where this node can do so too, it checks the answer. If the
+   * networks are listed, it must.
+   */
+  private Future<String> refusal(Url url, long waitMillis) {
+    String asWritten = networks.refusal(url.bareHost());
+    boolean isListed = !networks.networks().isEmpty();
+    if (asWritten != null || (networks.allowsLinkLocal() && !isListed)) {
+      return Future.succeededFuture(Objects.requireNonNullElse(asWritten, ""));
     }
-    return onLoop(names.resolve(url.bareHost()).copy().orTimeout(waitMillis, TimeUnit.MILLISECONDS))
-        .map(all -> all.stream().anyMatch(LinkLocal::covers))
-        .otherwise(false);
+    return onLoop(names.apply(url.bareHost()).copy().orTimeout(waitMillis, TimeUnit.MILLISECONDS))
+        .map(this::firstRefusal)
+        .otherwise(
+            isListed ? "this node cannot look the name up, so " + ProbeNetworks.OUTSIDE : "");
   }
 
   private static Future<Channel> blameProxy(Throwable failure) {
@@ -93,7 +114,7 @@ final class Dialer {
   private Future<List<InetAddress>> lookUp(Url url) {
     closeAll();
     isLookingUp = true;
-    return onLoop(names.resolve(url.bareHost())).andThen(done -> isLookingUp = false);
+    return onLoop(names.apply(url.bareHost())).andThen(done -> isLookingUp = false);
   }
 
   /** Continues on the call's event loop. */

@@ -4,7 +4,10 @@ import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.phial.common.LruMap;
 import io.phial.node.config.DerivedLimits;
+import io.phial.node.limits.FairQueue;
 import io.phial.protocol.CallResult.Outcome;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -16,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +33,7 @@ final class FreshNames {
 
   private static final String NO_SUCH_HOST = "no such host";
 
-  /** More than the API stores probes. */
+  /** A lookup outlasts the call that gave up on it, so there are more of them than calls. */
   private static final int THREADS_MAX = DerivedLimits.byHeap(1_200);
 
   private static final int NAMES_MAX = 16_384;
@@ -53,10 +55,11 @@ final class FreshNames {
 
   private final Resolver resolver;
   private final Map<String, Name> names = new LruMap<>(NAMES_MAX);
+  private final FairQueue lookups = new FairQueue("lookups of names", THREADS_MAX, 0);
   private final Executor threads =
       new ThreadPoolExecutor(
           0,
-          THREADS_MAX,
+          Integer.MAX_VALUE,
           10,
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
@@ -67,21 +70,34 @@ final class FreshNames {
   }
 
   /** Returns the addresses of a host, on any thread. Fails with {@link ProbeFailure}. */
-  synchronized CompletableFuture<List<InetAddress>> resolve(String host) {
+  synchronized CompletableFuture<List<InetAddress>> resolve(String host, String tenant) {
     InetAddress numeric = NetUtil.createInetAddressFromIpAddressString(host);
     if (numeric != null) {
       return CompletableFuture.completedFuture(List.of(numeric));
     }
     Name name = names.computeIfAbsent(host, first -> new Name());
     if (name.lookup == null || name.lookup.isDone()) {
-      try {
-        name.lookup = CompletableFuture.supplyAsync(() -> lookUp(host, name), threads);
-      } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-        return CompletableFuture.failedFuture(
-            new ProbeFailure(Outcome.NOT_MADE, "this node waits for too many names"));
-      }
+      var next = new CompletableFuture<List<InetAddress>>();
+      name.lookup = next;
+      lookups
+          .run(tenant, () -> onThread(host, name))
+          .onComplete(
+              next::complete,
+              cause ->
+                  next.completeExceptionally(
+                      cause instanceof ProbeFailure
+                          ? cause
+                          : new ProbeFailure(
+                              Outcome.NOT_MADE, "this node waits for too many names")));
     }
     return name.lookup;
+  }
+
+  private Future<List<InetAddress>> onThread(String host, Name name) {
+    Promise<List<InetAddress>> found = Promise.promise();
+    threads.execute(
+        () -> Future.succeededFuture().map(start -> lookUp(host, name)).onComplete(found));
+    return found.future();
   }
 
   private List<InetAddress> lookUp(String host, Name name) {

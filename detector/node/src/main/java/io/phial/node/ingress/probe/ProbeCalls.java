@@ -6,6 +6,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.phial.common.DurationText;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.outbound.Outbound;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.protocol.CallResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -25,17 +26,17 @@ public final class ProbeCalls {
   private static final long STAY_OPEN_MILLIS_MAX = 250;
 
   private final Vertx vertx;
-  private final boolean allowsLinkLocal;
+  private final ProbeNetworks networks;
   private final FreshNames names;
 
   /** Creates it without connecting. One instance serves any number of targets. */
-  public ProbeCalls(Vertx vertx, boolean allowsLinkLocal) {
-    this(vertx, allowsLinkLocal, InetAddress::getAllByName);
+  public ProbeCalls(Vertx vertx, ProbeNetworks networks) {
+    this(vertx, networks, InetAddress::getAllByName);
   }
 
-  ProbeCalls(Vertx vertx, boolean allowsLinkLocal, FreshNames.Resolver resolver) {
+  ProbeCalls(Vertx vertx, ProbeNetworks networks, FreshNames.Resolver resolver) {
     this.vertx = vertx;
-    this.allowsLinkLocal = allowsLinkLocal;
+    this.networks = networks;
     this.names = new FreshNames(resolver);
   }
 
@@ -43,15 +44,16 @@ public final class ProbeCalls {
    * Probes a target once. The future never fails, and completes within about the target's timeout.
    * The call's connections are closed by then.
    *
+   * @param tenant whose share of the name lookups it uses
    * @param onCertificate gets the earliest end in each verified chain, in Unix milliseconds
    */
-  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  public Future<CallResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
     var context = (ContextInternal) vertx.getOrCreateContext();
     Promise<CallResult> result = context.promise();
     try {
       context
           .nettyEventLoop()
-          .execute(() -> run(context, target, onCertificate).onComplete(result));
+          .execute(() -> run(context, tenant, target, onCertificate).onComplete(result));
     } catch (RejectedExecutionException e) {
       return Future.succeededFuture(
           new CallResult(CallResult.Outcome.NOT_MADE, "this node is stopping"));
@@ -60,8 +62,8 @@ public final class ProbeCalls {
   }
 
   private Future<CallResult> run(
-      ContextInternal context, ProbeTarget target, LongConsumer onCertificate) {
-    var dialer = new Dialer(context, names, allowsLinkLocal);
+      ContextInternal context, String tenant, ProbeTarget target, LongConsumer onCertificate) {
+    var dialer = new Dialer(context, host -> names.resolve(host, tenant), networks);
     var visit = new HttpVisit(target, dialer, Outbound.of(vertx), onCertificate);
     Supplier<Future<Void>> work =
         switch (target.kind()) {

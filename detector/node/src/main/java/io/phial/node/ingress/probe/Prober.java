@@ -6,30 +6,33 @@ import static io.phial.common.Nanos.SECOND;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.Transport;
+import io.phial.common.LruMap;
 import io.phial.common.Nanos;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.spec.ClientSpec;
+import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.limits.FairQueue;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.Loop;
 import io.phial.protocol.CallResult;
 import io.phial.protocol.CallResult.Outcome;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,9 +40,8 @@ import org.slf4j.LoggerFactory;
  * Probes the targets that this node owns, and reports each result. It reaches the world only
  * through its {@link Port}, so the simulator runs it too. Thread-safe; it works on its own loop.
  *
- * <p>A bad answer always counts. A call without an answer is repeated by up to two other nodes, the
- * <i>witnesses</i>, and counts only if none of them gets one, or if {@link LostCalls} shows that
- * the target loses the calls of all nodes.
+ * <p>A call without an answer is repeated by up to two other nodes, the <i>witnesses</i>. {@link
+ * Callers} decides what counts then.
  */
 public final class Prober {
   private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
@@ -50,7 +52,10 @@ public final class Prober {
   /** A later end counts once this many probes in a row have seen it. Replicas may differ. */
   private static final int RENEWED_PROBES = 5;
 
-  private static final int WITNESSES = 2;
+  private static final int CERTIFICATES_MAX = DerivedLimits.tableSize(16_384);
+
+  /** More than a node has targets. Replaced ones keep waiting until their turn. */
+  private static final int WAITING_MAX = 32_768;
 
   /** A witness may answer this much later than its call times out. */
   private static final long WITNESS_MILLIS = 1_500;
@@ -63,6 +68,12 @@ public final class Prober {
 
   private static final long LATE_SHOWN_NANOS = 60 * SECOND;
 
+  /** While calls run, the loop looks this often whether it has stood still. */
+  private static final long WATCH_MILLIS = 250;
+
+  private static final CallResult STOOD_STILL =
+      new CallResult(Outcome.NOT_MADE, "this node stood still during the call");
+  private static final CallResult NO_REPLY = new CallResult(Outcome.NOT_MADE, "no reply");
   private static final CallResult NO_ROOM =
       new CallResult(Outcome.NOT_MADE, "too many other targets are slow at once");
   private static final CallResult ALONE =
@@ -71,7 +82,7 @@ public final class Prober {
   /** The targets, the other nodes and the owner. No method may block. */
   public interface Port {
     /** Calls a target, and passes on the end of each certificate in Unix milliseconds. */
-    Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate);
+    Future<CallResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate);
 
     /** Returns the other nodes that are likely to answer. */
     List<String> peers();
@@ -105,14 +116,26 @@ public final class Prober {
   private final Map<String, List<String>> cutOffNodes = new ConcurrentHashMap<>();
 
   private volatile long lateUntilNanos;
+  private volatile String lateTenant = "";
   private volatile boolean isStopped;
 
   // The fields below are confined to the loop.
   private final Map<String, Turn> turns = new HashMap<>();
-  private final Set<Turn> waitingQuick = new LinkedHashSet<>();
-  private final Set<Turn> waitingSlow = new LinkedHashSet<>();
-  private int running;
+  private final FairQueue calls;
+  private final FairQueue witnessCalls;
+
+  /** Targets that hang must leave room for the healthy ones, so they pass this queue first. */
+  private final FairQueue slowCalls;
+
+  /** The last ends that this node has seen of the certificates of an id's target. */
+  private final Map<List<Object>, ArrayDeque<Long>> certificateEnds =
+      new LruMap<>(CERTIFICATES_MAX);
+
   private long answeredNanos;
+  private int running;
+  private boolean isWatching;
+  private long watchedNanos;
+  private long stalledNanos;
 
   /** Creates a prober without targets, which makes at most so many calls at once. */
   public Prober(String selfId, Loop loop, Port port, int concurrencyMax, MeterRegistry meters) {
@@ -120,6 +143,9 @@ public final class Prober {
     this.loop = loop;
     this.port = port;
     this.concurrencyMax = concurrencyMax;
+    calls = new FairQueue("probes", concurrencyMax, WAITING_MAX);
+    slowCalls = new FairQueue("slow probes", Math.max(1, concurrencyMax * 3 / 4), WAITING_MAX);
+    witnessCalls = new FairQueue("repeated probes", concurrencyMax / 2, 0);
     this.succeeded = meters.counter("phial_probes", "outcome", "succeeded");
     this.failed = meters.counter("phial_probes", "outcome", "failed");
     this.postponed = meters.counter("phial_probes", "outcome", "postponed");
@@ -132,8 +158,6 @@ public final class Prober {
     return loop.call(
         () -> {
           turns.values().removeIf(turn -> !turn.target.equals(targets.get(turn.id)));
-          waitingQuick.removeIf(Turn::isOver);
-          waitingSlow.removeIf(Turn::isOver);
           jobs.retainAll(turns.keySet());
           cutOffNodes.keySet().retainAll(turns.keySet());
           long dueNanos = loop.nowNanos();
@@ -149,13 +173,10 @@ public final class Prober {
         });
   }
 
-  /** Repeats the call of another node. That may take only half of the room. */
-  public Future<CallResult> witness(ProbeTarget target) {
+  /** Repeats the call of another node, if the tenant of the id has room for that now. */
+  public Future<CallResult> witness(String id, ProbeTarget target) {
     return loop.call(
-        () ->
-            running >= concurrencyMax / 2
-                ? Future.succeededFuture(NO_ROOM)
-                : call(target, end -> {}));
+        () -> witnessCalls.run(ClientIds.tenant(id), () -> call(id, target)).otherwise(NO_ROOM));
   }
 
   /** Stops probing. Running probes report nothing. */
@@ -163,14 +184,16 @@ public final class Prober {
     isStopped = true;
   }
 
-  /** Returns what is wrong, one sentence each. Anybody can read them, so they name no id. */
+  /** Returns what is wrong, one sentence each. Anybody can read them, so they name only tenants. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
     if (loop.nowNanos() - lateUntilNanos < 0) {
       problems.add(
-          "probes run late, because "
+          "probes of "
+              + Account.nameOf(lateTenant)
+              + " run late, because its share of "
               + concurrencyMax
-              + " targets are slow at once; shorten their timeouts or add nodes");
+              + " calls at once is in use; shorten their timeouts or add nodes");
     }
     if (!jobs.isEmpty()) {
       problems.add(
@@ -187,30 +210,60 @@ public final class Prober {
     return problems;
   }
 
-  /** Takes a place for a call. The result comes on the loop, and never fails. */
-  private Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  /** The result comes on the loop, and never fails. */
+  private Future<CallResult> call(String id, ProbeTarget target) {
+    List<Long> ends = Collections.synchronizedList(new ArrayList<>());
     running++;
-    return onLoop(Future.succeededFuture().compose(start -> port.call(target, onCertificate)))
+    long beforeNanos = noteStalls();
+    return onLoop(
+            Future.succeededFuture()
+                .compose(start -> port.call(ClientIds.tenant(id), target, ends::add)))
         .otherwise(defect -> new CallResult(Outcome.NOT_MADE, "internal error: " + defect))
-        .andThen(
-            done -> {
+        .map(
+            result -> {
+              boolean hasStalled = noteStalls() - beforeNanos > target.timeout().toNanos() / 4;
               running--;
-              loop.later(0, this::startWaiting);
+              onCertificates(id, target, ends);
+              return hasStalled && result.outcome() == Outcome.NO_ANSWER ? STOOD_STILL : result;
             });
+  }
+
+  /** Returns for how long the loop has stood still during all calls so far. */
+  private long noteStalls() {
+    long nowNanos = loop.nowNanos();
+    long lateNanos = nowNanos - watchedNanos - WATCH_MILLIS * MILLI;
+    stalledNanos += isWatching && lateNanos > WATCH_MILLIS * MILLI ? lateNanos : 0;
+    watchedNanos = nowNanos;
+    if (!isWatching) {
+      isWatching = true;
+      loop.later(WATCH_MILLIS, this::watch);
+    }
+    return stalledNanos;
+  }
+
+  private void watch() {
+    noteStalls();
+    isWatching = running > 0;
+    if (isWatching) {
+      loop.later(WATCH_MILLIS, this::watch);
+    }
+  }
+
+  private void onCertificates(String id, ProbeTarget target, List<Long> endsMillis) {
+    if (!endsMillis.isEmpty() && !isStopped) {
+      ArrayDeque<Long> last =
+          certificateEnds.computeIfAbsent(
+              List.of(id, target.address()), first -> new ArrayDeque<>(RENEWED_PROBES + 1));
+      last.add(Collections.min(endsMillis));
+      if (last.size() > RENEWED_PROBES) {
+        last.remove();
+      }
+      port.onCertificate(id, target, Collections.min(last));
+    }
   }
 
   private <T> Future<T> onLoop(Future<T> work) {
     return work.transform(done -> loop.call(() -> Future.future(result -> result.handle(done))));
-  }
-
-  /** Targets that hang must leave room for the healthy ones. */
-  private void startWaiting() {
-    while (!waitingQuick.isEmpty() && running < concurrencyMax) {
-      waitingQuick.iterator().next().probe();
-    }
-    while (!waitingSlow.isEmpty() && running < Math.max(1, concurrencyMax * 3 / 4)) {
-      waitingSlow.iterator().next().probe();
-    }
   }
 
   /** One target's calls, one at a time. */
@@ -218,23 +271,19 @@ public final class Prober {
     final String id;
     final ProbeTarget target;
     private final long intervalNanos;
-    private final ArrayDeque<Long> certificateEnds = new ArrayDeque<>();
-    private final LostCalls lost = new LostCalls();
+    private final Callers callers;
     private long dueNanos;
     private long alarms;
+    private boolean isWaiting;
 
-    /** How many of this node's calls in a row have got no answer, and when the first began. */
-    private int unanswered;
-
+    /** When the first of this node's present calls without an answer ended. */
     private long unansweredSinceNanos;
-
-    /** The last witness that got an answer. */
-    private String reacher = "";
 
     Turn(String id, ProbeTarget target) {
       this.id = id;
       this.target = target;
       this.intervalNanos = target.interval().toNanos();
+      this.callers = new Callers(selfId, id);
     }
 
     boolean isOver() {
@@ -259,20 +308,36 @@ public final class Prober {
     }
 
     private void onDue() {
-      Set<Turn> queue = unanswered == 0 ? waitingQuick : waitingSlow;
-      if (!queue.add(this)) {
-        lateUntilNanos = loop.nowNanos() + LATE_SHOWN_NANOS;
-        report(NO_ROOM, loop.nowNanos());
+      long alarm = alarms;
+      if (isWaiting) {
+        onNoRoom();
+      } else {
+        isWaiting = true;
+        String tenant = ClientIds.tenant(id);
+        (!callers.isUnanswered()
+                ? calls.run(tenant, this::probe)
+                : slowCalls.run(tenant, () -> calls.run(tenant + "/slow", this::probe)))
+            .onFailure(
+                full -> {
+                  isWaiting = false;
+                  onNoRoom();
+                });
       }
-      startWaiting();
-      if (queue.contains(this)) {
+      if (alarms == alarm) {
+        // Its call has not begun.
         sleepUntil(loop.nowNanos() + intervalNanos);
       }
     }
 
-    void probe() {
-      waitingQuick.remove(this);
-      waitingSlow.remove(this);
+    private void onNoRoom() {
+      lateUntilNanos = loop.nowNanos() + LATE_SHOWN_NANOS;
+      lateTenant = ClientIds.tenant(id);
+      report(NO_ROOM, loop.nowNanos());
+    }
+
+    /** Completes when this node's own call has ended. */
+    private Future<CallResult> probe() {
+      isWaiting = false;
       alarms++;
       long beganNanos = loop.nowNanos();
       // Keep the rhythm, but do not catch up after a pause or a wait for room.
@@ -281,106 +346,60 @@ public final class Prober {
           (lateNanos >= 0 && lateNanos < intervalNanos / 2 ? dueNanos : beganNanos) + intervalNanos;
       if (isOver() || !port.isOwner(id)) {
         sleepUntil(Nanos.earlier(nextNanos, beganNanos + SECOND));
-        return;
+        return Future.succeededFuture(NO_ROOM);
       }
-      List<Long> ends = Collections.synchronizedList(new ArrayList<>());
-      Future<CallResult> own = call(target, ends::add);
-      // Witnesses that always waited for this node's timeout would double the time to a DEAD.
-      var asked = unanswered > 0 ? askWitnesses() : null;
-      own.compose(it -> it.outcome().isAnswer() ? nobody() : asked == null ? askWitnesses() : asked)
-          .compose(others -> own.map(it -> weigh(it, others)))
+      List<String> nodes = callers.next(port.peers());
+      boolean isAlone = !callers.isInDoubt();
+      Map<String, Future<CallResult>> round = new LinkedHashMap<>();
+      nodes.forEach(node -> round.put(node, callFrom(node)));
+      Future<CallResult> reference = Objects.requireNonNull(round.get(nodes.get(0)));
+      Future<CallResult> weighed =
+          reference
+              .compose(
+                  first -> {
+                    if (isAlone && !first.outcome().isAnswer()) {
+                      callers.witnesses(port.peers()).forEach(it -> round.put(it, callFrom(it)));
+                    }
+                    return Future.all(List.copyOf(round.values()));
+                  })
+              .map(all -> weigh(round));
+      reference
+          .compose(first -> first.outcome().isAnswer() ? reference : weighed)
           .onSuccess(
               result -> {
-                onCertificates(ends);
                 report(result, beganNanos);
                 boolean isMade = result.outcome() != Outcome.NOT_MADE;
                 sleepUntil(isMade ? nextNanos : Nanos.earlier(nextNanos, beganNanos + RETRY_NANOS));
               });
+      return round.getOrDefault(selfId, Future.succeededFuture(NO_REPLY));
     }
 
-    private Future<Map<String, Future<CallResult>>> nobody() {
-      return Future.succeededFuture(Map.of());
-    }
-
-    /** Asks other nodes than last time, but always one that alone reaches the target. */
-    private Future<Map<String, Future<CallResult>>> askWitnesses() {
-      List<String> peers = port.peers();
+    private Future<CallResult> callFrom(String node) {
       long timeoutMillis = target.timeout().toMillis() + WITNESS_MILLIS;
-      long first = (long) id.hashCode() + (long) unanswered * WITNESSES;
-      Map<String, Future<CallResult>> asked = new TreeMap<>();
-      Stream<String> inTurn =
-          IntStream.range(0, peers.size())
-              .mapToObj(i -> peers.get(Math.floorMod(first + i, peers.size())));
-      Stream.concat(peers.stream().filter(it -> lost.isCutOff() && it.equals(reacher)), inTurn)
-          .distinct()
-          .limit(WITNESSES)
-          .forEach(node -> asked.put(node, port.ask(node, id, target, timeoutMillis)));
-      return onLoop(Future.join(List.copyOf(asked.values())).otherwiseEmpty().map(asked));
+      return node.equals(selfId)
+          ? call(id, target)
+          : onLoop(port.ask(node, id, target, timeoutMillis).otherwise(NO_REPLY));
     }
 
-    private CallResult weigh(CallResult own, Map<String, Future<CallResult>> asked) {
-      if (own.outcome().isAnswer()) {
-        unanswered = 0;
-        lost.onAnswer();
-        answeredNanos = loop.nowNanos();
+    private CallResult weigh(Map<String, Future<CallResult>> round) {
+      Map<String, CallResult> results = new LinkedHashMap<>();
+      round.forEach((node, call) -> results.put(node, call.result()));
+      unansweredSinceNanos = callers.isUnanswered() ? unansweredSinceNanos : loop.nowNanos();
+      CallResult result = callers.weigh(results);
+      answeredNanos = callers.isUnanswered() ? answeredNanos : loop.nowNanos();
+      List<String> cutOff = isOver() ? List.of() : callers.cutOffNodes();
+      if (cutOff.isEmpty()) {
         cutOffNodes.remove(id);
-        return own;
+      } else if (cutOffNodes.put(id, cutOff) == null) {
+        LOG.warn("{} answers other nodes, but not {}", id, cutOff);
       }
-      unansweredSinceNanos = unanswered++ == 0 ? loop.nowNanos() : unansweredSinceNanos;
-      List<CallResult> others =
-          asked.values().stream().filter(Future::succeeded).map(Future::result).toList();
-      CallResult result = own.with(others);
-      if (lost.isCutOff() && !result.outcome().isAnswer() && !hasCalled(asked.get(reacher))) {
-        return new CallResult(Outcome.NOT_MADE, reacher + ", the node that reaches it, is away");
-      }
-      asked.forEach(
-          (node, it) ->
-              reacher = it.succeeded() && it.result().outcome().isAnswer() ? node : reacher);
-      lost.onNoAnswer(others);
-      noteCutOffNodes(asked);
-      if (lost.isTargetAtFault()
-          && result.outcome() == Outcome.PASSED
-          && own.outcome() != Outcome.NOT_MADE) {
-        return new CallResult(Outcome.LOST, own.cause());
-      }
-      boolean isAlone = asked.isEmpty() ? !port.hasMajority() : others.isEmpty();
+      results.remove(selfId);
+      boolean isAlone =
+          results.isEmpty()
+              ? !port.hasMajority()
+              : results.values().stream().allMatch(NO_REPLY::equals);
       boolean hearsNothing = answeredNanos - unansweredSinceNanos <= 0;
       return isAlone && hearsNothing && result.outcome() == Outcome.NO_ANSWER ? ALONE : result;
-    }
-
-    private static boolean hasCalled(@Nullable Future<CallResult> witness) {
-      return witness != null
-          && witness.succeeded()
-          && witness.result().outcome() != Outcome.NOT_MADE;
-    }
-
-    private void noteCutOffNodes(Map<String, Future<CallResult>> asked) {
-      if (!lost.isCutOff() || isOver()) {
-        cutOffNodes.remove(id);
-      } else {
-        List<String> nodes = new ArrayList<>(List.of(selfId));
-        asked.forEach(
-            (node, it) -> {
-              if (it.succeeded()
-                  && !it.result().outcome().isAnswer()
-                  && !it.result().equals(NO_ROOM)) {
-                nodes.add(node);
-              }
-            });
-        if (cutOffNodes.put(id, nodes) == null) {
-          LOG.warn("{} answers other nodes, but not {}", id, nodes);
-        }
-      }
-    }
-
-    private void onCertificates(List<Long> endsMillis) {
-      if (!endsMillis.isEmpty() && !isOver()) {
-        certificateEnds.add(Collections.min(endsMillis));
-        if (certificateEnds.size() > RENEWED_PROBES) {
-          certificateEnds.remove();
-        }
-        port.onCertificate(id, target, Collections.min(certificateEnds));
-      }
     }
 
     private void report(CallResult result, long beganNanos) {

@@ -6,12 +6,14 @@ import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.phial.node.config.Expectation;
 import io.phial.node.ingress.Await;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.protocol.CallResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +27,7 @@ class HealthClientTest {
       HealthCheckResponse.newBuilder().setStatus(ServingStatus.SERVING).build();
 
   private final Vertx vertx = Vertx.vertx();
-  private final ProbeCalls calls = new ProbeCalls(vertx, true);
+  private final ProbeCalls calls = new ProbeCalls(vertx, new ProbeNetworks(true, List.of()));
   private final Set<HttpConnection> gone = ConcurrentHashMap.newKeySet();
 
   @AfterEach
@@ -35,7 +37,7 @@ class HealthClientTest {
 
   private CallResult check(int port, String timeout) throws Exception {
     var options = Map.of("url", "grpc://127.0.0.1:" + port, "interval", "1m", "timeout", timeout);
-    return Await.completed(calls.call(Expectation.of("app", options).probe(), end -> {}));
+    return Await.completed(calls.call("", Expectation.of("app", options).probe(), end -> {}));
   }
 
   // Simulates power loss after one response: the connection stays open but silent.
@@ -57,6 +59,15 @@ class HealthClientTest {
     for (int i = 0; i < 3; i++) {
       assertThat(check(port, "15s")).isEqualTo(CallResult.PASSED);
     }
+  }
+
+  @Test
+  void shouldQuoteNothingOfAnotherProtocol() throws Exception {
+    var server =
+        vertx.createNetServer().connectHandler(socket -> socket.write("SECRET-0123456789"));
+    int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+
+    assertThat(check(port, "15s").cause()).isNotEmpty().doesNotContain("SECRE", "5345");
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.node.Program;
 import io.phial.node.config.Expectation;
+import io.phial.node.outbound.ProbeNetworks;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.IOException;
@@ -53,7 +54,7 @@ class NotMadeTest {
   public static void main(String[] arguments) throws Exception {
     boolean isNative = Boolean.parseBoolean(arguments[0]);
     Vertx vertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(isNative));
-    var calls = new ProbeCalls(vertx, false, NotMadeTest::lookUp);
+    var calls = new ProbeCalls(vertx, new ProbeNetworks(false, List.of()), NotMadeTest::lookUp);
     try {
       ip("link set lo up");
       call(calls, "no route", "10.9.0.1");
@@ -92,7 +93,7 @@ class NotMadeTest {
 
   private static void call(ProbeCalls calls, String what, String host) {
     var options = Map.of("url", "http://" + host + ":1", "interval", "1m", "timeout", "1m");
-    var result = calls.call(Expectation.of("site", options).probe(), end -> {}).await();
+    var result = calls.call("", Expectation.of("site", options).probe(), end -> {}).await();
     System.out.println(what + ": " + result.outcome());
   }
 

@@ -7,6 +7,7 @@ import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.Expectation;
 import io.phial.node.ingress.Await;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.protocol.CallResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -94,7 +95,9 @@ class PortProbesTest {
   }
 
   private CallResult call(Expectation target) throws Exception {
-    return Await.completed(new ProbeCalls(vertx, false).call(target.probe(), end -> {}));
+    return Await.completed(
+        new ProbeCalls(vertx, new ProbeNetworks(false, List.of()))
+            .call("", target.probe(), end -> {}));
   }
 
   private Expectation target(String idAndScheme, Consumer<NetSocket> server) throws Exception {

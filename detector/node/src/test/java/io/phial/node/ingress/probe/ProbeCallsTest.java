@@ -6,6 +6,8 @@ import static io.phial.node.ingress.probe.RawServers.status;
 import static io.phial.protocol.CallResult.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.handler.ipfilter.IpFilterRuleType;
+import io.netty.handler.ipfilter.IpSubnetFilterRule;
 import io.phial.node.Program;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.OutboundSettings;
@@ -13,6 +15,7 @@ import io.phial.node.config.Url;
 import io.phial.node.ingress.Await;
 import io.phial.node.outbound.LinkLocal;
 import io.phial.node.outbound.Outbound;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.protocol.CallResult;
 import io.phial.protocol.CallResult.Outcome;
 import io.vertx.core.Future;
@@ -37,7 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ProbeCallsTest {
   private final Vertx vertx = Vertx.vertx();
   private final RawServers servers = new RawServers();
-  private final ProbeCalls calls = new ProbeCalls(vertx, false, this::lookUp);
+  private ProbeCalls calls =
+      new ProbeCalls(vertx, new ProbeNetworks(false, List.of()), this::lookUp);
   private final CompletableFuture<Void> over = new CompletableFuture<>();
   private final List<Long> certificateEnds = new CopyOnWriteArrayList<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
@@ -66,7 +70,7 @@ class ProbeCallsTest {
     for (int i = 0; i < options.length; i += 2) {
       all.put(options[i], options[i + 1]);
     }
-    return calls.call(Expectation.of("site", all).probe(), certificateEnds::add);
+    return calls.call("", Expectation.of("site", all).probe(), certificateEnds::add);
   }
 
   private CallResult call(String url, String... options) {
@@ -166,6 +170,24 @@ class ProbeCallsTest {
           .as(change)
           .isEqualTo(change.equals("path"));
     }
+  }
+
+  @Test
+  void shouldCallOnlyTheListedNetworks() throws Exception {
+    Url proxy = Url.parse("http://127.0.0.1:" + servers.tunnelling(requests::add));
+    Outbound.of(vertx).configure(new OutboundSettings(proxy, proxy, List.of("shop.test"), ""));
+    var only = List.of(new IpSubnetFilterRule("127.0.0.1/32", IpFilterRuleType.ACCEPT));
+    calls = new ProbeCalls(vertx, new ProbeNetworks(true, only), this::lookUp);
+
+    assertThat(call(site(status(200, "Server: x")))).isEqualTo(CallResult.PASSED);
+    for (String host : List.of("moved.test", "127.0.0.2", "[::1]")) {
+      String url = site(status(302, "Location: http://" + host + "/"));
+      assertThat(call(url).cause()).startsWith(ProbeNetworks.OUTSIDE);
+      assertThat(call(url, "proxy", "true").cause()).startsWith(ProbeNetworks.OUTSIDE);
+    }
+    isNameServerBroken = true;
+    assertThat(call("http://inner.test/", "proxy", "true").cause()).contains(ProbeNetworks.OUTSIDE);
+    assertThat(requests).isEmpty();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.phial.protocol.CallResult.Outcome.BAD_ANSWER;
 import static io.phial.protocol.CallResult.Outcome.NOT_MADE;
 import static io.phial.protocol.CallResult.Outcome.NO_ANSWER;
 import static io.phial.protocol.CallResult.Outcome.PASSED;
+import static io.phial.protocol.CallResult.Outcome.PORT_CLOSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.offset;
 
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,7 +46,11 @@ class ProberTest implements Loop, Prober.Port {
   private final Random random = new Random(1);
   private double ownLoss;
   private double witnessLoss;
-  private int ownLost;
+  private final List<Long> certificateEnds = new ArrayList<>();
+
+  /** If it is set, this decides what the call of a node gets. */
+  private Function<String, Outcome> target;
+
   private int asked;
   private long nowMillis;
 
@@ -83,7 +89,7 @@ class ProberTest implements Loop, Prober.Port {
     "BAD_ANSWER, PASSED, PASSED, BAD_ANSWER",
     "NO_ANSWER, NO_ANSWER, PASSED, PASSED",
     "PORT_CLOSED, PASSED, , PASSED",
-    "NO_ANSWER, PASSED, BAD_ANSWER, BAD_ANSWER",
+    "NO_ANSWER, BAD_ANSWER, BAD_ANSWER, BAD_ANSWER",
     "NO_ANSWER, NO_ANSWER, , NO_ANSWER",
     "NO_ANSWER, NOT_MADE, NOT_MADE, NO_ANSWER",
     "NOT_MADE, NO_ANSWER, NOT_MADE, NO_ANSWER",
@@ -169,9 +175,88 @@ class ProberTest implements Loop, Prober.Port {
       assertThat(prober.problems()).isEmpty();
     }
 
+    assertThat(failedShare()).isCloseTo(share, offset(0.015));
+  }
+
+  private double failedShare() {
     List<Outcome> all = outcomes("web");
-    assertThat((double) all.stream().filter(it -> it != PASSED).count() / all.size())
-        .isCloseTo((double) ownLost / all.size(), offset(0.01));
+    return (double) all.stream().filter(it -> it != PASSED).count() / all.size();
+  }
+
+  /** A result that came late would leave a check out, and that would count as up. */
+  @Test
+  void shouldKeepTheIntervalWhileATargetLosesCalls() {
+    witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
+    ownLoss = 0.5;
+    witnessLoss = 0.5;
+    follow(Map.of("web", PASSED));
+    pass(1_000_000);
+
+    assertThat(outcomes("web")).hasSizeGreaterThan(995);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4, 5, 10})
+  void shouldCountADeadServerBehindABalancer(int servers) {
+    witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
+    int[] calls = {0};
+    target = node -> calls[0]++ % servers == 0 ? PORT_CLOSED : PASSED;
+    follow(Map.of("web", PASSED));
+    pass(2_000_000);
+
+    assertThat(failedShare()).isCloseTo(1.0 / servers, offset(0.03));
+  }
+
+  @Test
+  void shouldCountATargetThatStallsForAMoment() {
+    witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
+    target = node -> nowMillis % 5_000 < 900 ? NO_ANSWER : PASSED;
+    follow(Map.of("web", PASSED));
+    pass(1_000_000);
+
+    assertThat(failedShare()).isCloseTo(0.2, offset(0.01));
+  }
+
+  @Test
+  void shouldNotBlameATargetForALossyWayThatTwoNodesShare() {
+    witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
+    target = node -> !node.equals("n3") && random.nextDouble() < 0.4 ? NO_ANSWER : PASSED;
+    follow(Map.of("web", PASSED));
+    pass(1_000_000);
+
+    assertThat(outcomes("web")).containsOnly(PASSED);
+  }
+
+  @Test
+  void shouldNotDoubleTheErrorsOfATargetThatOnlyWitnessesReach() {
+    witnesses.putAll(Map.of("n2", PASSED, "n3", PASSED));
+    target = node -> node.equals("n1") ? NO_ANSWER : random.nextBoolean() ? BAD_ANSWER : PASSED;
+    follow(Map.of("web", PASSED));
+    pass(5_000_000);
+
+    assertThat(failedShare()).isCloseTo(0.5, offset(0.02));
+  }
+
+  @Test
+  void shouldSeeCertificatesAsAWitness() {
+    byHost.put("web", PASSED);
+    prober.witness("web", Expectation.of("web", Map.of("url", "https://web")).probe());
+    pass(1_000);
+
+    assertThat(certificateEnds).containsExactly(7L);
+  }
+
+  @Test
+  void shouldNotBlameATargetForItsOwnPause() {
+    follow(Map.of("web", NO_ANSWER));
+    pass(100);
+    List<Runnable> overdue = tasks.values().stream().flatMap(Queue::stream).toList();
+    tasks.clear();
+    nowMillis += 2_000;
+    overdue.forEach(Runnable::run);
+    pass(100);
+
+    assertThat(outcomes("web")).containsExactly(NOT_MADE);
   }
 
   @Test
@@ -209,7 +294,7 @@ class ProberTest implements Loop, Prober.Port {
     assertThat(outcomes("well")).containsOnly(PASSED).hasSizeBetween(29, 31);
     assertThat(byHost.keySet())
         .allMatch(id -> id.equals("well") || outcomes(id).contains(NO_ANSWER));
-    assertThat(prober.problems()).singleElement().asString().startsWith("probes run late");
+    assertThat(prober.problems()).singleElement().asString().contains("run late");
   }
 
   @Test
@@ -239,9 +324,12 @@ class ProberTest implements Loop, Prober.Port {
   }
 
   @Override
-  public Future<CallResult> call(ProbeTarget target, LongConsumer onCertificate) {
+  public Future<CallResult> call(String tenant, ProbeTarget target, LongConsumer onCertificate) {
     boolean isLost = random.nextDouble() < ownLoss;
-    ownLost += isLost ? 1 : 0;
+    onCertificate.accept(7);
+    if (this.target != null) {
+      return after(this.target.apply("n1"));
+    }
     return after(isLost ? NO_ANSWER : byHost.get(target.url().host()));
   }
 
@@ -258,6 +346,9 @@ class ProberTest implements Loop, Prober.Port {
   @Override
   public Future<CallResult> ask(String node, String id, ProbeTarget target, long timeoutMillis) {
     asked++;
+    if (this.target != null) {
+      return after(this.target.apply(node));
+    }
     return witnesses.get(node) == null
         ? timer(timeoutMillis).compose(over -> Future.failedFuture("no reply"))
         : after(random.nextDouble() < witnessLoss ? NO_ANSWER : witnesses.get(node));
@@ -275,5 +366,7 @@ class ProberTest implements Loop, Prober.Port {
   }
 
   @Override
-  public void onCertificate(String id, ProbeTarget target, long endMillis) {}
+  public void onCertificate(String id, ProbeTarget target, long endMillis) {
+    certificateEnds.add(endMillis);
+  }
 }

@@ -9,6 +9,7 @@ import io.phial.node.config.OutboundSettings;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.probe.Zoo.Animal;
 import io.phial.node.outbound.Outbound;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.protocol.CallResult;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -55,7 +56,7 @@ class ZooTest {
     List<Animal> animals = new Zoo(vertx, servers, authority).animals;
     String trusted = authority.trust().toString();
     Outbound.of(vertx).configure(new OutboundSettings(null, null, List.of(), trusted));
-    var calls = new ProbeCalls(vertx, false, this::lookUp);
+    var calls = new ProbeCalls(vertx, new ProbeNetworks(false, List.of()), this::lookUp);
     Map<String, String> differences = new TreeMap<>();
     var causes = new SoftAssertions();
 
@@ -87,7 +88,7 @@ class ZooTest {
   private static String probe(ProbeCalls calls, Animal animal) throws Exception {
     Map<String, String> options =
         Map.of("url", animal.url(), "interval", "1m", "timeout", animal.hangs() ? "2s" : "30s");
-    CallResult result = calls.call(Expectation.of("zoo", options).probe(), end -> {}).await();
+    CallResult result = calls.call("", Expectation.of("zoo", options).probe(), end -> {}).await();
     return result.equals(CallResult.PASSED) ? "" : result.outcome() + " " + result.cause();
   }
 
