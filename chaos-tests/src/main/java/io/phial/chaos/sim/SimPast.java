@@ -81,7 +81,7 @@ final class SimPast implements Past {
   }
 
   @Override
-  public long keptSinceMillis() {
+  public long keptSinceMillis(Subjects ids) {
     return 0;
   }
 }

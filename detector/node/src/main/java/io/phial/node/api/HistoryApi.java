@@ -11,8 +11,10 @@ import io.phial.node.disk.Subjects;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.expect.AvailabilityQuery;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.limits.FairQueue;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Notices;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -24,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -37,7 +38,6 @@ public final class HistoryApi {
   private static final List<String> KINDS_OF_NODES = List.of("node", UptimeRecorder.KIND);
 
   private static final int LAST_VERDICTS = 5;
-  private static final int LOOK_UPS_MAX = 64;
 
   /** No answer waits longer for the newest rows to be written, nor a client's for its verdicts. */
   private static final long DISK_MILLIS_MAX = 250;
@@ -46,7 +46,7 @@ public final class HistoryApi {
   private final Memory memory;
   private final SavedHistory saved;
   private final AvailabilityQuery availability;
-  private final Semaphore lookUps = new Semaphore(LOOK_UPS_MAX);
+  private final FairQueue lookUps = new FairQueue("look-ups", 64, 0);
 
   /** Creates the endpoints. */
   public HistoryApi(
@@ -88,11 +88,13 @@ public final class HistoryApi {
             parameters.getOrDefault("state", ""));
     return () ->
         isPartial()
-            .compose(isPartial -> saved.search(search).compose(page -> encode(page, isPartial)));
+            .compose(
+                isPartial ->
+                    saved.search(search).compose(page -> encode(page, readable, isPartial)));
   }
 
-  private Future<Buffer> encode(Page page, boolean isPartial) {
-    return encode(() -> HistoryAnswers.history(page, saved.keptSinceMillis(), isPartial));
+  private Future<Buffer> encode(Page page, Subjects ids, boolean isPartial) {
+    return encode(() -> HistoryAnswers.history(page, saved.keptSinceMillis(ids), isPartial));
   }
 
   private Future<Buffer> encode(Callable<Object> answer) {
@@ -141,13 +143,13 @@ public final class HistoryApi {
 
   /** Adds a client's earlier verdicts if the disk answers at once. Never fails. */
   Future<ClientRow> withLastVerdicts(ClientRow client) {
-    if (!lookUps.tryAcquire()) {
-      return Future.succeededFuture(client);
-    }
-    return memory
-        .whenSaved()
-        .transform(done -> saved.latest("client", client.id(), LAST_VERDICTS))
-        .andThen(read -> lookUps.release())
+    return lookUps
+        .run(
+            ClientIds.tenant(client.id()),
+            () ->
+                memory
+                    .whenSaved()
+                    .transform(done -> saved.latest("client", client.id(), LAST_VERDICTS)))
         .timeout(DISK_MILLIS_MAX, TimeUnit.MILLISECONDS)
         .map(rows -> client.withHistory(lastVerdicts(rows, client)))
         .otherwise(client);

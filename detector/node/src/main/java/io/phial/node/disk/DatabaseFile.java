@@ -48,6 +48,7 @@ final class DatabaseFile {
           "clients",
           "timings",
           "pruned",
+          "pruned_tenants",
           "history");
 
   /** To check a larger history would hold up the start. Its damage shows when it is used. */
@@ -396,7 +397,7 @@ final class DatabaseFile {
     }
   }
 
-  private static void execute(Connection connection, String statements) throws SQLException {
+  static void execute(Connection connection, String statements) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.executeUpdate(statements);
     }

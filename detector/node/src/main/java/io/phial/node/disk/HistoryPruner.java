@@ -1,14 +1,21 @@
 package io.phial.node.disk;
 
+import io.phial.common.Quota;
+import io.phial.node.memory.Account;
 import io.phial.protocol.ClientIds;
+import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,14 +23,28 @@ import org.jspecify.annotations.Nullable;
  * time, so no step of a wall clock deletes anything. {@link #problems} is thread-safe; the rest
  * runs on the database's thread.
  *
- * <p>An eighth of the size is set aside for verdicts. They may also use what the other rows leave,
- * and give that back first, so a flood of them displaces nothing else.
+ * <p>When the size is reached, the largest tenant loses its oldest rows, in the order of {@link
+ * Part}. An eighth of the size is set aside for verdicts. They may also use what the other rows
+ * leave, and give that back first, so a flood of them displaces nothing else.
  */
 public final class HistoryPruner {
-  private static final int ROWS_PER_CUT = 2_000;
+  /** The plan of a step that has only read. */
+  static final Database.Work<KeptSince> GO_ON = HistoryPruner::keptSince;
 
-  /** What a verdict needs in the table and its indexes. */
-  private static final long VERDICT_BYTES = 350;
+  private static final int ROWS_PER_CUT = 2_000;
+  private static final int ROWS_PER_READ = 20_000;
+
+  /**
+   * Phial's own rows, and those of further tenants, are counted under this name. It is no tenant.
+   */
+  private static final String OTHERS = "others/";
+
+  private static final int TENANTS_MAX = 4_096;
+
+  /** A row's owner, and about what it needs in the table and its indexes. */
+  private static final String COLUMNS =
+      "rowid, born_ms, happened_at, is_verdict, kind, subject,"
+          + " 150 + 3 * octet_length(subject) + octet_length(details) + octet_length(author)";
 
   /** About what the services need, with their index and timings. They displace no history. */
   private static final String SERVICE_BYTES =
@@ -37,41 +58,93 @@ public final class HistoryPruner {
    */
   private static final String IS_CURRENT =
       """
-      (h.state = 'ALIVE' AND h.subject NOT GLOB '%s*'
+      SELECT (h.state = 'ALIVE' AND h.subject NOT GLOB '%s*'
         OR h.kind = 'run' AND EXISTS (SELECT 1 FROM facts
           WHERE kind = 'job' AND subject = h.subject AND state <> 'removed'))
       AND NOT EXISTS (SELECT 1 FROM history
         WHERE subject = h.subject AND kind = h.kind AND happened_at >= h.happened_at
-        AND clock > h.clock)\
+        AND clock > h.clock)
+      FROM history h WHERE rowid = ?\
       """
           .formatted(ClientIds.ANONYMOUS_PREFIX);
 
-  /** A place in the order of age. */
-  private record Place(long bornMillis, long rowid) {
-    static final Place START = new Place(Long.MIN_VALUE, 0);
+  /** An ALIVE that was kept goes with the verdict that ended it, or it would look current again. */
+  private static final String DELETION =
+      """
+      DELETE FROM history WHERE rowid IN (
+        SELECT value FROM json_each(?1)
+        UNION SELECT kept.rowid FROM (
+          SELECT kind, subject, max(happened_at) AS happened_at, max(clock) AS clock
+          FROM history WHERE rowid IN (SELECT value FROM json_each(?1)) GROUP BY kind, subject) cut
+        CROSS JOIN history kept ON kept.kind = cut.kind AND kept.subject = cut.subject
+          AND kept.happened_at <= cut.happened_at AND kept.clock < cut.clock
+          AND kept.state = 'ALIVE')
+      RETURNING\s\
+      """
+          + COLUMNS;
+
+  /** What a tenant loses, in this order. A job's fact has its last result too. */
+  private enum Part {
+    SURPLUS_VERDICTS(true, true),
+    RUNS_AND_ALERTS(false, true),
+    VERDICTS(true, true),
+    CURRENT_VERDICTS(true, false),
+    CURRENT_RUNS(false, false),
+    CHANGES(false, false);
+
+    final boolean isVerdict;
+    final boolean keepsCurrent;
+
+    Part(boolean isVerdict, boolean keepsCurrent) {
+      this.isVerdict = isVerdict;
+      this.keepsCurrent = keepsCurrent;
+    }
   }
 
-  /** The verdicts, or the other rows. */
-  private static final class Part {
-    final int isVerdict;
+  /** The rows of one tenant that may go, or without a tenant those that are too old. */
+  private record Selection(@Nullable String tenant, boolean isVerdict, Part part) {}
 
-    /** The rows up to here were current when they were last looked at. */
-    Place done = Place.START;
+  /** A row, and its place in the order of age. */
+  private record Entry(
+      long rowid,
+      long bornMillis,
+      long atMillis,
+      boolean isVerdict,
+      String kind,
+      String subject,
+      long bytes) {
+    static final Entry START = new Entry(0, Long.MIN_VALUE, 0, false, "", "", 0);
 
-    Part(int isVerdict) {
-      this.isVerdict = isVerdict;
+    static Entry of(ResultSet row) throws SQLException {
+      return new Entry(
+          row.getLong(1),
+          row.getLong(2),
+          row.getLong(3),
+          row.getBoolean(4),
+          row.getString(5),
+          row.getString(6),
+          row.getLong(7));
     }
   }
 
   private final long retentionMillis;
   private final long bytesMax;
-  private final Part verdicts = new Part(1);
-  private final Part others = new Part(0);
+
+  /** Each selection has looked at the rows up to here. */
+  private final Map<Selection, Entry> done = new HashMap<>();
+
+  // The bytes of each tenant's rows up to a rowid, and those of its verdicts among them.
+  private Quota all = new Quota();
+  private Quota verdicts = new Quota();
+  private long countedRowid;
+
   private long rewoundMillis;
   private long serviceBytes;
   private long countedAtBytes;
-  private @Nullable Long fullMillis;
-  private volatile boolean isLimitedBySize;
+  private long fullMillis;
+  private long shrunkMillis = -DAY_MILLIS;
+  private volatile @Nullable String cutTenant;
+  private volatile @Nullable String shrinkFailure;
 
   /** Takes the age at which a row goes, and the size of the database at which the oldest go. */
   public HistoryPruner(Duration retention, long bytesMax) {
@@ -79,143 +152,249 @@ public final class HistoryPruner {
     this.bytesMax = bytesMax;
   }
 
-  /** Says so for a day after the size has cut the history short. */
+  /** Says so for a day after the size has cut the history short, or shrinking has failed. */
   public List<String> problems() {
-    return isLimitedBySize
-        ? List.of(
-            "this node drops its oldest history early; raise history.megabytes-max, or lower"
-                + " history.retention")
-        : List.of();
+    String tenant = cutTenant;
+    List<String> problems = new ArrayList<>(Stream.ofNullable(shrinkFailure).toList());
+    if (tenant != null) {
+      problems.add(
+          "this node drops the oldest history of "
+              + (tenant.equals(OTHERS) ? "all tenants" : Account.nameOf(tenant))
+              + " early; raise history.megabytes-max, or lower history.retention");
+    }
+    return problems;
   }
 
-  /** Returns the next deletion, which gives {@link #keptSinceMillis}, or null if none is due. */
-  Database.@Nullable Work<Long> plan(Connection connection, long runningMillis)
+  /** Returns the next deletion, or {@link #GO_ON}, or null if nothing is due. */
+  Database.@Nullable Work<KeptSince> plan(Connection connection, long runningMillis)
       throws SQLException {
-    isLimitedBySize = fullMillis != null && runningMillis - fullMillis < DAY_MILLIS;
+    cutTenant = runningMillis - fullMillis < DAY_MILLIS ? cutTenant : null;
     if (runningMillis - rewoundMillis >= DAY_MILLIS) {
       rewoundMillis = runningMillis;
-      verdicts.done = Place.START;
-      others.done = Place.START;
+      rewind();
     }
-    for (Part part : List.of(verdicts, others)) {
-      Database.Work<Long> cut = oldest(connection, part, runningMillis - retentionMillis, true);
+    try (Statements sql = new Statements(connection)) {
+      for (Part part : List.of(Part.VERDICTS, Part.RUNS_AND_ALERTS)) {
+        var tooOld = new Selection(null, part.isVerdict, part);
+        Database.Work<KeptSince> cut = oldest(connection, tooOld, runningMillis - retentionMillis);
+        if (cut != null) {
+          return cut;
+        }
+      }
+      long bytes = historyBytes(sql);
+      if (bytes <= bytesMax - bytesMax / 8) {
+        return null;
+      } else if (countMore(sql)) {
+        return GO_ON;
+      }
+      long unusedReserve = Math.max(0, bytesMax / 8 - verdicts.total());
+      return bytes + unusedReserve <= bytesMax || all.total() <= 0
+          ? null
+          : cutLargest(connection, unusedReserve == 0, runningMillis);
+    }
+  }
+
+  private void rewind() {
+    done.clear();
+    all = new Quota();
+    verdicts = new Quota();
+    countedRowid = 0;
+  }
+
+  private long historyBytes(Statements sql) throws SQLException {
+    long bytes = pageBytes(sql, "page_count") - pageBytes(sql, "freelist_count");
+    // Counting reads the whole table, so it waits until the file has changed by much.
+    if (bytes > bytesMax - bytesMax / 8 && Math.abs(bytes - countedAtBytes) > bytesMax / 16) {
+      countedAtBytes = bytes;
+      serviceBytes = number(sql, SERVICE_BYTES) + number(sql, SavedMemory.FACT_BYTES);
+    }
+    return bytes - serviceBytes;
+  }
+
+  /** Counts some of the rows that are new, and returns whether there may be more. */
+  private boolean countMore(Statements sql) throws SQLException {
+    String query = "SELECT " + COLUMNS + " FROM history WHERE rowid > ? ORDER BY rowid LIMIT ?";
+    List<Entry> rows = sql.list(Entry::of, query, countedRowid, ROWS_PER_READ);
+    for (Entry row : rows) {
+      countedRowid = row.rowid;
+      count(row, 1);
+    }
+    return rows.size() == ROWS_PER_READ;
+  }
+
+  private void count(Entry row, int sign) {
+    String tenant = tenantOf(row);
+    all.add(tenant, sign * row.bytes);
+    verdicts.add(tenant, row.isVerdict ? sign * row.bytes : 0);
+  }
+
+  private String tenantOf(Entry row) {
+    String tenant = ClientIds.tenant(row.subject);
+    boolean isOwn = row.kind.equals("node") || row.kind.equals(Past.UPTIME);
+    return isOwn || (all.of(tenant) == 0 && all.holders() >= TENANTS_MAX) ? OTHERS : tenant;
+  }
+
+  private Database.Work<KeptSince> cutLargest(
+      Connection connection, boolean hasSurplus, long runningMillis) throws SQLException {
+    String tenant = all.largest();
+    fullMillis = runningMillis;
+    cutTenant = tenant;
+    List<Part> parts = new ArrayList<>(List.of(Part.values()));
+    // Verdicts within their eighth make no room for other rows.
+    parts.sort(Comparator.comparing(part -> part.isVerdict && !hasSurplus));
+    for (Part part : parts) {
+      boolean isSkipped =
+          part == Part.SURPLUS_VERDICTS
+              && !(hasSurplus && verdicts.of(tenant) > all.of(tenant) / 16);
+      Database.Work<KeptSince> cut =
+          isSkipped
+              ? null
+              : oldest(connection, new Selection(tenant, part.isVerdict, part), Long.MAX_VALUE);
       if (cut != null) {
         return cut;
       }
     }
-    Part part = tooLarge(connection);
-    if (part == null) {
-      return null;
-    }
-    fullMillis = runningMillis;
-    isLimitedBySize = true;
-    Database.Work<Long> cut = oldest(connection, part, Long.MAX_VALUE, true);
-    if (cut != null) {
-      return cut;
-    }
-    // Only current rows are left. The limit holds for them too; a job's fact has its last result.
-    part.done = Place.START;
-    return oldest(connection, part, Long.MAX_VALUE, false);
+    // Its count was wrong, as after a deletion that the disk has refused.
+    rewind();
+    return GO_ON;
   }
 
-  private @Nullable Part tooLarge(Connection connection) throws SQLException {
-    long pages =
-        number(connection, "PRAGMA page_count") - number(connection, "PRAGMA freelist_count");
-    long bytes = pages * number(connection, "PRAGMA page_size");
-    // Counting reads the whole table, so it waits until the file has changed by much.
-    if (bytes > bytesMax - bytesMax / 8 && Math.abs(bytes - countedAtBytes) > bytesMax / 16) {
-      countedAtBytes = bytes;
-      serviceBytes = number(connection, SERVICE_BYTES);
-    }
-    bytes -= serviceBytes;
-    if (bytes <= bytesMax - bytesMax / 8) {
-      return null;
-    }
-    long reserved = bytesMax / 8 / VERDICT_BYTES;
-    String some = "SELECT 1 FROM history WHERE is_verdict = 1 LIMIT " + reserved;
-    long unused = reserved - number(connection, "SELECT count(*) FROM (" + some + ")");
-    if (bytes + unused * VERDICT_BYTES <= bytesMax) {
-      return null;
-    }
-    return unused == 0 ? verdicts : others;
-  }
-
-  private static Database.@Nullable Work<Long> oldest(
-      Connection connection, Part part, long bornBeforeMillis, boolean keepsCurrent)
-      throws SQLException {
+  /** Returns the deletion of a selection's next rows, or null if it has seen all. */
+  private Database.@Nullable Work<KeptSince> oldest(
+      Connection connection, Selection wanted, long bornBeforeMillis) throws SQLException {
+    Entry first = done.getOrDefault(wanted, Entry.START);
+    Entry last = first;
+    List<Long> rowids = new ArrayList<>();
     String query =
         """
-        SELECT rowid, born_ms, happened_at, %s FROM history h
+        SELECT %s FROM history INDEXED BY history_by_age
         WHERE is_verdict = %s AND (born_ms, rowid) > (%s, %s) AND born_ms < %s
         ORDER BY born_ms, rowid LIMIT %s\
         """
             .formatted(
-                IS_CURRENT,
-                part.isVerdict,
-                part.done.bornMillis,
-                part.done.rowid,
+                COLUMNS,
+                wanted.isVerdict,
+                first.bornMillis,
+                first.rowid,
                 bornBeforeMillis,
-                ROWS_PER_CUT);
-    List<String> rowids = new ArrayList<>();
-    long untilMillis = 0;
-    Place last = part.done;
-    try (Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(query)) {
-      while (rows.next()) {
-        last = new Place(rows.getLong(2), rows.getLong(1));
-        if (!keepsCurrent || !rows.getBoolean(4)) {
-          rowids.add(Long.toString(last.rowid));
-          untilMillis = Math.max(untilMillis, rows.getLong(3));
+                ROWS_PER_READ);
+    int read = 0;
+    try (PreparedStatement statement = connection.prepareStatement(query);
+        ResultSet rows = statement.executeQuery();
+        Statements sql = new Statements(connection)) {
+      for (long bytes = 0;
+          rowids.size() < ROWS_PER_CUT && bytes < bytesMax / 32 && rows.next();
+          read++) {
+        last = Entry.of(rows);
+        if (isSelected(last, wanted)
+            && !(wanted.part.keepsCurrent && number(sql, IS_CURRENT, last.rowid) != 0)) {
+          rowids.add(last.rowid);
+          bytes += last.bytes;
         }
       }
     }
-    // An ALIVE that was kept goes with the verdict that ended it, or it would look current again.
+    Entry end = last;
+    if (rowids.isEmpty()) {
+      done.put(wanted, end);
+      return read < ROWS_PER_READ ? null : GO_ON;
+    }
+    return writable -> {
+      delete(writable, rowids, wanted.tenant);
+      done.put(wanted, end);
+      return keptSince(writable);
+    };
+  }
+
+  private boolean isSelected(Entry row, Selection wanted) {
+    return wanted.tenant == null
+        || (wanted.tenant.equals(tenantOf(row))
+            && row.kind.equals(Past.CHANGE) == (wanted.part == Part.CHANGES));
+  }
+
+  private void delete(Connection connection, List<Long> rowids, @Nullable String tenant)
+      throws SQLException {
+    long untilMillis = 0;
+    try (Statements sql = new Statements(connection)) {
+      for (Entry row : sql.list(Entry::of, DELETION, rowids.toString())) {
+        count(row, row.rowid <= countedRowid ? -1 : 0);
+        untilMillis = Math.max(untilMillis, row.atMillis);
+      }
+      // SQLite gives the highest rowids away again.
+      countedRowid = Math.min(countedRowid, number(sql, "SELECT max(rowid) FROM history"));
+    }
     // A row from a node whose clock was far ahead must not make the future look pruned.
-    String deletion =
-        """
-        DELETE FROM history WHERE rowid IN (
-          SELECT kept.rowid FROM (
-            SELECT kind, subject, max(happened_at) AS happened_at, max(clock) AS clock
-            FROM history WHERE rowid IN (%1$s) GROUP BY kind, subject) cut
-          CROSS JOIN history kept ON kept.kind = cut.kind AND kept.subject = cut.subject
-            AND kept.happened_at <= cut.happened_at AND kept.clock < cut.clock
-            AND kept.state = 'ALIVE');
-        DELETE FROM history WHERE rowid IN (%1$s);
-        INSERT INTO pruned VALUES (%2$s, %3$s)
-          ON CONFLICT DO UPDATE SET until_at = max(until_at, excluded.until_at);
-        """
-            .formatted(
-                String.join(",", rowids),
-                part.isVerdict,
-                Math.min(untilMillis, System.currentTimeMillis()));
-    Place end = last;
-    return end.equals(part.done)
-        ? null
-        : writable -> {
-          try (Statement statement = writable.createStatement()) {
-            statement.executeUpdate(deletion);
-          }
-          part.done = end;
-          return keptSinceMillis(writable);
-        };
+    long millis = Math.min(untilMillis, System.currentTimeMillis());
+    advance(
+        connection,
+        tenant == null || tenant.equals(OTHERS)
+            ? new KeptSince(millis, Map.of())
+            : new KeptSince(0, Map.of(tenant, millis)));
   }
 
-  /** Returns the Unix time before which rows may have been pruned, or 0. */
-  static long keptSinceMillis(Connection connection) throws SQLException {
-    return number(connection, "SELECT max(until_at) FROM pruned");
+  /** Notes that more has been pruned. */
+  static boolean advance(Connection connection, KeptSince later) throws SQLException {
+    String orLater = " ON CONFLICT DO UPDATE SET until_at = max(until_at, excluded.until_at)";
+    try (Statements sql = new Statements(connection)) {
+      sql.update("INSERT INTO pruned VALUES (1, ?)" + orLater, later.allMillis());
+      for (var own : later.byTenant().entrySet()) {
+        sql.update(
+            "INSERT INTO pruned_tenants VALUES (?, ?)" + orLater, own.getKey(), own.getValue());
+      }
+      sql.update("DELETE FROM pruned_tenants WHERE until_at <= ?", later.allMillis());
+    }
+    return true;
   }
 
-  /** Gives a restored database the {@link #keptSinceMillis} of its backup. */
-  static long setKeptSince(Connection connection, long millis) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      return statement.executeUpdate("REPLACE INTO pruned VALUES (1, " + millis + ")");
+  static KeptSince keptSince(Connection connection) throws SQLException {
+    Map<String, Long> byTenant = new HashMap<>();
+    try (Statements sql = new Statements(connection)) {
+      sql.list(
+              row -> Map.entry(row.getString(1), row.getLong(2)),
+              "SELECT tenant, until_at FROM pruned_tenants")
+          .forEach(it -> byTenant.put(it.getKey(), it.getValue()));
+      return new KeptSince(number(sql, "SELECT max(until_at) FROM pruned"), byTenant);
     }
   }
 
-  private static long number(Connection connection, String query) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(query)) {
-      return rows.next() ? rows.getLong(1) : 0;
+  /**
+   * Gives the file's free pages back if they exceed the limit by far, as after that was lowered.
+   * This copies all that is left, so it happens once a day at most. Call it while no deletion is
+   * due.
+   */
+  boolean shrink(Connection connection, long runningMillis) throws SQLException {
+    try (Statements sql = new Statements(connection)) {
+      long fileBytes = pageBytes(sql, "page_count");
+      if (fileBytes < bytesMax + bytesMax / 2
+          || pageBytes(sql, "freelist_count") < fileBytes / 4
+          || runningMillis - shrunkMillis < DAY_MILLIS) {
+        return false;
+      }
     }
+    shrunkMillis = runningMillis;
+    // The rows may get other rowids.
+    rewind();
+    try (Statements sql = new Statements(connection)) {
+      // The copy would go to the temporary directory, which is small in a container.
+      String file = sql.list(row -> row.getString("file"), "PRAGMA database_list").get(0);
+      String directory = file.isEmpty() ? "" : String.valueOf(Path.of(file).getParent());
+      DatabaseFile.execute(
+          connection,
+          "PRAGMA temp_store_directory = '%s'; VACUUM; PRAGMA wal_checkpoint(TRUNCATE)"
+              .formatted(directory.replace("'", "''")));
+      shrinkFailure = null;
+    } catch (SQLException e) {
+      shrinkFailure = "this node cannot shrink its database: " + e.getMessage();
+    } finally {
+      DatabaseFile.execute(connection, "PRAGMA temp_store_directory = ''");
+    }
+    return true;
+  }
+
+  private static long pageBytes(Statements sql, String pragma) throws SQLException {
+    return number(sql, "PRAGMA " + pragma) * number(sql, "PRAGMA page_size");
+  }
+
+  static long number(Statements sql, String query, Object... values) throws SQLException {
+    return sql.list(row -> row.getLong(1), query, values).stream().findFirst().orElse(0L);
   }
 }

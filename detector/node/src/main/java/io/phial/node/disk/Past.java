@@ -12,6 +12,12 @@ public interface Past {
   /** The kind of the rows with failed checks. The time of each is that of its last one. */
   String CHECKS = "checks";
 
+  /** The kind of the rows about operators' changes. */
+  String CHANGE = "change";
+
+  /** The kind of the rows that say when Phial itself was running, or blind. */
+  String UPTIME = "phial";
+
   /**
    * A client got a verdict. The clock gives the order.
    *
@@ -45,6 +51,6 @@ public interface Past {
   /** Returns a subject's last rows of a kind, newest first. */
   Future<List<Row>> latest(String kind, String subject, int count);
 
-  /** Returns the time before which rows may have been pruned, or 0. */
-  long keptSinceMillis();
+  /** Returns the time before which rows about some ids may have been pruned, or 0. */
+  long keptSinceMillis(Subjects ids);
 }

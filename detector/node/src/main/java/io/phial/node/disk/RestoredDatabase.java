@@ -33,10 +33,10 @@ public final class RestoredDatabase {
    * What a backup says about the node that made it.
    *
    * @param takenAtMillis in Unix time. From then on, Phial counts as down.
-   * @param keptSinceMillis see {@link SavedMemory#keptSinceMillis}
+   * @param keptSince how far its history had been pruned
    * @param state its clocks and the names of its rows
    */
-  public record Origin(String node, long takenAtMillis, long keptSinceMillis, DiskState state) {}
+  public record Origin(String node, long takenAtMillis, KeptSince keptSince, DiskState state) {}
 
   private RestoredDatabase() {}
 
@@ -114,6 +114,6 @@ public final class RestoredDatabase {
         new DiskState(
             state.clock(), state.runningMillis(), List.of(), page, held.spans(), state.expired());
     file.write(connection -> SavedMemory.write(connection, rest, source));
-    file.write(connection -> HistoryPruner.setKeptSince(connection, origin.keptSinceMillis));
+    file.write(connection -> HistoryPruner.advance(connection, origin.keptSince));
   }
 }

@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +37,6 @@ public final class SavedHistory implements Past {
       "SELECT * FROM history INDEXED BY history_by_subject WHERE kind = '"
           + CHECKS
           + "' AND subject = ? AND ";
-
-  private static final int WAITING_MAX = 32;
 
   private static final String VERDICTS =
       "SELECT happened_at, clock, state, iif(json_valid(details), details ->> 'knownUntil', 0),"
@@ -98,21 +94,20 @@ public final class SavedHistory implements Past {
   }
 
   private final Database database;
-  private final LongSupplier keptSinceMillis;
+  private final Supplier<KeptSince> keptSince;
 
-  // This object's lock guards these two.
+  /** This object's lock guards it. The callers bound how many questions wait. */
   private Future<?> lastQuestion = Future.succeededFuture();
-  private int waiting;
 
-  /** Creates a reader of a database, given what returns the {@link #keptSinceMillis}. */
-  public SavedHistory(Database database, LongSupplier keptSinceMillis) {
+  /** Creates a reader of a database, given what says how far that has been pruned. */
+  public SavedHistory(Database database, Supplier<KeptSince> keptSince) {
     this.database = database;
-    this.keptSinceMillis = keptSinceMillis;
+    this.keptSince = keptSince;
   }
 
   @Override
-  public long keptSinceMillis() {
-    return keptSinceMillis.getAsLong();
+  public long keptSinceMillis(Subjects ids) {
+    return keptSince.get().millisOf(ids);
   }
 
   /** Returns one page of rows. */
@@ -166,9 +161,10 @@ public final class SavedHistory implements Past {
     String after = VERDICTS + "happened_at >= ? ORDER BY happened_at LIMIT " + VERDICTS_AFTER;
     Map<String, Timeline> all = new TreeMap<>();
     int room = VERDICTS_MAX;
+    boolean isPruned = keptSinceMillis(clients) > 0;
     for (String id : ids) {
       List<Step> steps = new ArrayList<>(asked.list(step, lastBefore, id, fromMillis));
-      if (steps.isEmpty() && keptSinceMillis() > 0) {
+      if (steps.isEmpty() && isPruned) {
         steps.addAll(pruned(asked, id));
       }
       steps.addAll(asked.list(step, within, id, fromMillis, toMillis, room + 1));
@@ -214,18 +210,10 @@ public final class SavedHistory implements Past {
     Promise<T> answer = Promise.promise();
     Future<?> previous;
     synchronized (this) {
-      if (waiting == WAITING_MAX) {
-        return Future.failedFuture(new RejectedExecutionException("too many questions wait"));
-      }
-      waiting++;
       previous = lastQuestion;
       lastQuestion = answer.future();
     }
-    previous.transform(done -> question.get()).andThen(done -> leave()).onComplete(answer);
+    previous.transform(done -> question.get()).onComplete(answer);
     return answer.future();
-  }
-
-  private synchronized void leave() {
-    waiting--;
   }
 }

@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * {@code process}. Thread-safe; no method blocks. Results complete on the caller's context.
  */
 public final class SavedMemory implements Disk, TimingStore {
+  /** About what the facts need, on the disk and in the heap. */
+  static final String FACT_BYTES =
+      "SELECT total(350 + length(subject) + length(details) + length(author)) FROM facts";
+
   /** The process that used the disk before this one. Times are Unix milliseconds. */
   public record LastProcess(String node, long startedAtMillis, long seenAtMillis) {
     /** Whether it stands for a restored backup, which has only the moment at which it was taken. */
@@ -41,7 +45,7 @@ public final class SavedMemory implements Disk, TimingStore {
   private final String node;
   private final long startNanos = System.nanoTime();
   private volatile @Nullable LastProcess previous;
-  private volatile long keptSinceMillis;
+  private volatile KeptSince keptSince = KeptSince.ALWAYS;
 
   /** Takes the id of this node. */
   public SavedMemory(Database database, String node) {
@@ -54,9 +58,9 @@ public final class SavedMemory implements Disk, TimingStore {
     return previous;
   }
 
-  /** Returns the Unix time before which rows may have been pruned, or 0. */
-  public long keptSinceMillis() {
-    return keptSinceMillis;
+  /** Returns how far the history has been pruned. */
+  public KeptSince keptSince() {
+    return keptSince;
   }
 
   /** Deletes some of the history that is too old or too much. Returns whether more may be due. */
@@ -65,12 +69,40 @@ public final class SavedMemory implements Disk, TimingStore {
     return database
         .read(connection -> pruner.plan(connection, runningMillis), null)
         .compose(
-            cut ->
-                cut == null
-                    ? Future.succeededFuture(false)
-                    : database
-                        .write("history", connection -> keptSinceMillis = cut.run(connection))
-                        .map(true));
+            cut -> {
+              if (cut == null) {
+                return database.read(connection -> pruner.shrink(connection, runningMillis), false);
+              }
+              return HistoryPruner.GO_ON.equals(cut)
+                  ? Future.succeededFuture(true)
+                  : database
+                      .write("history", connection -> keptSince = cut.run(connection))
+                      .map(true);
+            });
+  }
+
+  /**
+   * Drops all removals if the facts need more than this, so that the node can load them. That costs
+   * a node that has missed one only a comparison of all facts. Call it before {@link #load}. Never
+   * fails.
+   */
+  public Future<?> dropRemovalsBeyond(long bytesMax) {
+    String expiry =
+        """
+        REPLACE INTO spans SELECT 1, stream, first, min(last, number) FROM spans JOIN (
+          SELECT stream, max(number) AS number FROM facts WHERE state = 'removed' GROUP BY stream)
+        USING (stream) WHERE is_expired = 0 AND first <= number\
+        """;
+    Statements.Question<Integer> drop =
+        sql -> sql.update(expiry) + sql.update("DELETE FROM facts WHERE state = 'removed'");
+    return database
+        .read(Statements.of(sql -> HistoryPruner.number(sql, FACT_BYTES) > bytesMax), false)
+        .compose(
+            isTooMuch ->
+                isTooMuch
+                    ? database.write("facts and history", Statements.of(drop))
+                    : Future.succeededFuture())
+        .otherwiseEmpty();
   }
 
   @Override
@@ -80,7 +112,7 @@ public final class SavedMemory implements Disk, TimingStore {
 
   private DiskState load(Connection connection) throws SQLException {
     List<Row> facts = rows(connection, "SELECT * FROM facts");
-    keptSinceMillis = HistoryPruner.keptSinceMillis(connection);
+    keptSince = HistoryPruner.keptSince(connection);
     long clock = facts.stream().mapToLong(Row::clock).max().orElse(0);
     long runningMillis = facts.stream().mapToLong(Row::bornMillis).max().orElse(0);
     try (Statement query = connection.createStatement();

@@ -7,6 +7,7 @@ import io.phial.core.blind.BlindPeriods;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
 import io.phial.core.shard.Shard;
+import io.phial.node.disk.Past;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.vertx.core.json.JsonObject;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UptimeRecorder {
   /** The kind of these rows. Their subject is the id of a node. */
-  public static final String KIND = "phial";
+  public static final String KIND = Past.UPTIME;
 
   /** The longest time between two proofs of a running node. */
   public static final long PROOF_MILLIS = TimeUnit.DAYS.toMillis(1);

@@ -11,6 +11,7 @@ import io.phial.node.events.Availability;
 import io.phial.node.events.Availability.Downtime;
 import io.phial.node.events.UnknownTimes;
 import io.phial.node.events.UptimeRecorder;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +74,7 @@ public final class AvailabilityQuery {
    */
   public Future<Answer> of(
       Subjects clients, String group, int minimum, long fromMillis, long toMillis, int parts) {
-    long keptMillis = past.keptSinceMillis();
+    long keptMillis = past.keptSinceMillis(clients);
     List<Row> unwritten = uptime.unwritten();
     // The proof that a node was running comes afterwards.
     long lastMillis = toMillis + 2 * UptimeRecorder.PROOF_MILLIS;
@@ -90,7 +91,10 @@ public final class AvailabilityQuery {
           Map<String, Timeline> members = new TreeMap<>(timelines.result());
           if (minimums.result().values().stream().anyMatch(needed -> needed > 0)) {
             // A job does not count for a minimum, so it is no member here either.
-            members.keySet().removeIf(isJob);
+            members
+                .keySet()
+                .removeIf(
+                    isJob.or(id -> id.equals(group) && !ClientIds.isGroupEnd(id, id.length())));
           }
           return new Answer(
               Availability.of(members, unknown, fromMillis, toMillis, minimums.result(), parts),

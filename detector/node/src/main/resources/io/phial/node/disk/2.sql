@@ -23,3 +23,9 @@ CREATE TABLE timings (
   slot    INTEGER PRIMARY KEY,
   timings BLOB NOT NULL          -- as the class Timing writes them
 ) STRICT;
+
+-- How far the history of single tenants has been pruned, beyond what `pruned` says of all.
+CREATE TABLE pruned_tenants (
+  tenant   TEXT PRIMARY KEY,
+  until_at INTEGER NOT NULL
+) STRICT;

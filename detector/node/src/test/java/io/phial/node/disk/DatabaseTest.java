@@ -372,7 +372,7 @@ class DatabaseTest {
     Row late = state("a", "AAAA", 4);
     RestoredDatabase.create(
         directory,
-        new RestoredDatabase.Origin("n1", 1, 0, DiskState.EMPTY),
+        new RestoredDatabase.Origin("n1", 1, KeptSince.ALWAYS, DiskState.EMPTY),
         new ArrayDeque<>(List.of(late))::poll);
     open();
 

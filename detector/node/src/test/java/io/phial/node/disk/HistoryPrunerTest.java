@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.memory.DiskState;
 import io.phial.core.memory.Lane;
 import io.phial.core.memory.Row;
+import io.phial.core.memory.Span;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,13 +89,13 @@ class HistoryPrunerTest {
     add(Lane.VERDICTS, "client", "down", "DEAD");
     long lastOld = now;
     prune();
-    assertThat(disk.keptSinceMillis()).isZero();
+    assertThat(disk.keptSince().millisOf(Subjects.ALL)).isZero();
 
     now += RETENTION.toMillis();
     add(Lane.VERDICTS, "client", "new", "DEAD");
     prune();
     assertThat(rows()).isEqualTo("daily succeeded, up ALIVE, new DEAD");
-    assertThat(disk.keptSinceMillis()).isEqualTo(lastOld);
+    assertThat(disk.keptSince().millisOf(Subjects.ALL)).isEqualTo(lastOld);
     assertThat(pruner.problems()).isEmpty();
 
     add(Lane.HISTORY, "run", "daily", "failed");
@@ -139,6 +140,68 @@ class HistoryPrunerTest {
     assertThat(number("SELECT max(born_ms) FROM history")).isEqualTo(now);
     assertThat(bytes()).isLessThanOrEqualTo(BYTES_MAX);
     assertThat(pruner.problems()).singleElement().asString().contains("history.megabytes-max");
+  }
+
+  @Test
+  void shouldTakeFromTheLargestTenantAndItsChangesLast() throws Exception {
+    add(Lane.HISTORY, "change", "shop/job", "");
+    for (int i = 0; i < 6_000; i++) {
+      add(Lane.VERDICTS, "client", "bank/" + i, "DEAD");
+    }
+    for (Lane lane : List.of(Lane.HISTORY, Lane.VERDICTS)) {
+      for (int i = 0; i < 40_000; i++) {
+        add(lane, lane == Lane.HISTORY ? "run" : "client", "shop/job", "DEAD");
+      }
+      prune();
+    }
+
+    assertThat(bytes()).isBetween(BYTES_MAX * 3 / 4, BYTES_MAX);
+    assertThat(number("SELECT count(*) FROM history WHERE subject LIKE 'bank/%'")).isEqualTo(6_000);
+    assertThat(number("SELECT count(*) FROM history WHERE kind = 'change'")).isOne();
+    assertThat(disk.keptSince().millisOf(Subjects.ofPrefixes(List.of("bank/")))).isZero();
+    for (String prefix : List.of("shop/job", "shop", "sh*", "")) {
+      assertThat(disk.keptSince().millisOf(Subjects.ofPrefixes(List.of(prefix)))).isPositive();
+    }
+    assertThat(pruner.problems()).singleElement().asString().contains("the tenant shop");
+  }
+
+  @Test
+  void shouldLetAFloodOfChangesDisplaceNoVerdictWithinTheirShare() throws Exception {
+    addMany(Lane.VERDICTS, "client", "DEAD", 20);
+    addMany(Lane.HISTORY, "change", "", 40_000);
+    prune();
+
+    assertThat(bytes()).isLessThanOrEqualTo(BYTES_MAX);
+    assertThat(number("SELECT count(*) FROM history WHERE kind = 'client'")).isEqualTo(20);
+  }
+
+  @Test
+  void shouldShrinkTheFileAfterItsLimitWasLowered() throws Exception {
+    addMany(Lane.HISTORY, "run", "failed", 100_000);
+    write();
+    assertThat(number("PRAGMA page_count") * 4_096).isGreaterThan(3 * BYTES_MAX);
+
+    prune();
+
+    assertThat(number("PRAGMA page_count") * 4_096).isLessThan(BYTES_MAX);
+    assertThat(number("SELECT max(born_ms) FROM history")).isEqualTo(now);
+  }
+
+  @Test
+  void shouldLoadFactsThatRemovalsHaveMadeTooLarge() throws Exception {
+    addMany(Lane.FACTS, "secret", Row.REMOVED, 1_000);
+    add(Lane.FACTS, "job", "daily", "ALIVE");
+    var all = new Span(Lane.FACTS.stream(1), 1, now);
+    await(disk.write(new DiskState(now, now, List.of(), unwritten, List.of(all), List.of())));
+
+    await(disk.dropRemovalsBeyond(1_000_000));
+    assertThat(await(disk.load()).rows()).hasSize(1_001);
+    await(disk.dropRemovalsBeyond(100_000));
+
+    DiskState loaded = await(disk.load());
+    assertThat(loaded.rows()).hasSize(1);
+    assertThat(loaded.held()).containsExactly(all);
+    assertThat(loaded.expired()).containsExactly(all.until(1_000));
   }
 
   @Test

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -30,7 +29,7 @@ class SavedHistoryTest {
 
   private final Vertx vertx = Vertx.vertx();
   private final Database database = new Database(vertx, "", new SimpleMeterRegistry());
-  private final SavedHistory history = new SavedHistory(database, () -> 1);
+  private final SavedHistory history = new SavedHistory(database, () -> new KeptSince(1, Map.of()));
 
   @BeforeEach
   void open() throws Exception {
@@ -162,7 +161,7 @@ class SavedHistoryTest {
   }
 
   @Test
-  void shouldLetAWritePassTheQuestionsThatWaitAndRefuseTooMany() throws Exception {
+  void shouldLetAWritePassTheQuestionsThatWait() throws Exception {
     CountDownLatch end = Disks.hang(database);
     List<Future<?>> asked = new ArrayList<>();
     for (int i = 0; i < 33; i++) {
@@ -172,7 +171,6 @@ class SavedHistoryTest {
     end.countDown();
 
     assertThat(await(hasWaited)).isFalse();
-    assertThat(asked.get(32).cause()).isInstanceOf(RejectedExecutionException.class);
-    await(asked.get(31));
+    await(asked.get(32));
   }
 }
