@@ -2,6 +2,7 @@ package io.phial.node.api;
 
 import io.phial.core.memory.DiskState;
 import io.phial.node.auth.Rights;
+import io.phial.node.disk.KeptSince;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Snapshot;
 import io.vertx.core.Context;
@@ -14,7 +15,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,15 +38,15 @@ public final class BackupApi {
   private final Vertx vertx;
   private final String node;
   private final Memory memory;
-  private final LongSupplier keptSinceMillis;
+  private final Supplier<KeptSince> keptSince;
   private int running;
 
   /** Creates the endpoint. The last argument says how far the verdicts have been pruned. */
-  public BackupApi(Vertx vertx, String node, Memory memory, LongSupplier keptSinceMillis) {
+  public BackupApi(Vertx vertx, String node, Memory memory, Supplier<KeptSince> keptSince) {
     this.vertx = vertx;
     this.node = node;
     this.memory = memory;
-    this.keptSinceMillis = keptSinceMillis;
+    this.keptSince = keptSince;
   }
 
   void addTo(HttpRoutes routes, HttpResponses answers) {
@@ -96,7 +97,8 @@ public final class BackupApi {
             BackupFile.VERSION,
             node,
             memory.epochMillis(),
-            keptSinceMillis.getAsLong(),
+            keptSince.get().allMillis(),
+            keptSince.get().byTenant(),
             snapshot.isPartial(),
             state.clock(),
             state.runningMillis(),

@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -37,6 +38,7 @@ public final class BackupFile {
    *
    * @param takenAt in Unix milliseconds
    * @param keptSince the Unix time before which verdicts may have been pruned, or 0
+   * @param keptSinceByTenant later such times of single tenants
    * @param partial whether other nodes may have had rows that this one lacked
    * @param runningMillis of that node, which gives the ages of the rows
    * @param held the rows that it has had, including those that were replaced or pruned
@@ -47,6 +49,7 @@ public final class BackupFile {
       String node,
       long takenAt,
       long keptSince,
+      Map<String, Long> keptSinceByTenant,
       boolean partial,
       long clock,
       long runningMillis,
@@ -55,6 +58,8 @@ public final class BackupFile {
     /** Rejects missing values. */
     public Header {
       Objects.requireNonNull(node, "node");
+      // The backups of 0.2.0 have none.
+      keptSinceByTenant = Map.copyOf(Objects.requireNonNullElse(keptSinceByTenant, Map.of()));
       held = List.copyOf(held);
       expired = List.copyOf(expired);
     }

@@ -1,6 +1,11 @@
 package io.phial.node.cli;
 
+import io.phial.core.memory.Row;
 import io.phial.node.api.BackupFile;
+import io.phial.node.config.ProbeSecrets;
+import io.phial.node.memory.Account;
+import io.phial.node.memory.JobFacts;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -9,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -18,6 +25,14 @@ import picocli.CommandLine.Parameters;
     description =
         "Save the jobs, expectations, mutes, alerts and history in one file. Needs the admin right.")
 final class BackupCommand extends QueryCommand {
+
+  private static final String SECRETS =
+      """
+      Keep it private. It holds, readable:
+        %s probes with secret headers or a query in their URL
+        %s logs of runs, with whatever the jobs printed
+      It also holds %s ping URLs and %s sign-ins. Nobody can read those, but a restore makes them valid again.
+      """;
 
   @Parameters(
       paramLabel = "FILE",
@@ -40,7 +55,12 @@ final class BackupCommand extends QueryCommand {
           result,
           terminal ->
               "saved %s rows of node %s in %s\n"
-                  .formatted(result.text("rows"), Terminal.escape(result.text("node")), file));
+                      .formatted(result.text("rows"), Terminal.escape(result.text("node")), file)
+                  + SECRETS.formatted(
+                      result.text("probesWithSecrets"),
+                      result.text("logs"),
+                      result.text("pingUrls"),
+                      result.text("signIns")));
       return Main.OK;
     } finally {
       Files.deleteIfExists(next);
@@ -62,15 +82,34 @@ final class BackupCommand extends QueryCommand {
   /** Reads the whole file as a restore would, because a proxy may end a broken answer properly. */
   private Fields check(Path saved) throws IOException {
     try (BackupFile.Reader backup = BackupFile.Reader.open(saved)) {
-      while (backup.next() != null) {
-        // The reader counts and checks the rows.
+      Map<String, Long> secrets = new HashMap<>();
+      for (Row row = backup.next(); row != null; row = backup.next()) {
+        secrets.merge(row.isRemoval() ? "" : secretOf(row.text()), 1L, Long::sum);
       }
       RestoreCommand.warnIfPartial(backup.header(), spec);
       return Fields.empty()
           .with("node", backup.header().node())
           .with("takenAt", backup.header().takenAt())
           .with("partial", backup.header().partial())
-          .with("rows", backup.rows());
+          .with("rows", backup.rows())
+          .with("probesWithSecrets", secrets.getOrDefault("probe", 0L))
+          .with("logs", secrets.getOrDefault("log", 0L))
+          .with("pingUrls", secrets.getOrDefault("ping", 0L))
+          .with("signIns", secrets.getOrDefault(Account.SESSION, 0L));
     }
+  }
+
+  /** Names what a row may reveal. */
+  private static String secretOf(Row.Text row) {
+    if (row.kind().equals(Account.EXPECTATION)) {
+      JsonObject options = new JsonObject(row.details());
+      boolean hasAny =
+          options.containsKey(ProbeSecrets.OPTION) || options.getString("url", "").contains("?");
+      return hasAny ? "probe" : "";
+    } else if (row.kind().equals(JobFacts.RUN)) {
+      return new JsonObject(row.details()).containsKey("log") ? "log" : "";
+    }
+    // Version 0.2.0 had another kind for ping URLs.
+    return row.kind().equals("secret") ? "ping" : row.kind();
   }
 }

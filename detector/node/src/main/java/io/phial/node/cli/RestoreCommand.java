@@ -2,6 +2,7 @@ package io.phial.node.cli;
 
 import io.phial.core.memory.DiskState;
 import io.phial.node.api.BackupFile;
+import io.phial.node.disk.KeptSince;
 import io.phial.node.disk.RestoredDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +48,11 @@ final class RestoreCommand implements Callable<Integer> {
               from.held(),
               from.expired());
       var origin =
-          new RestoredDatabase.Origin(from.node(), from.takenAt(), from.keptSince(), state);
+          new RestoredDatabase.Origin(
+              from.node(),
+              from.takenAt(),
+              new KeptSince(from.keptSince(), from.keptSinceByTenant()),
+              state);
       RestoredDatabase.create(directory, origin, backup::next);
       warnIfPartial(from, spec);
       Instant takenAt = Instant.ofEpochSecond(TimeUnit.MILLISECONDS.toSeconds(from.takenAt()));
