@@ -65,9 +65,7 @@ final class SimApi implements Api {
       case PING ->
           table.jobOf(call.secret()) != null
               ? ping(process, call, true)
-              : table
-                  .whenSureAbout(call.secret())
-                  .transform(sure -> ping(process, call, sure.succeeded()));
+              : table.whenSure().transform(sure -> ping(process, call, sure.succeeded()));
       case MUTE -> {
         long untilMillis = process.epochMillis() + TimeUnit.DAYS.toMillis(MUTE_DAYS);
         Mute mute = new Mute(call.id(), untilMillis, "" + call.value(), "");

@@ -34,7 +34,7 @@ final class SimExpectations {
 
   record Counts(List<Survey.Group> groups, boolean isPartial) {}
 
-  static final Changes.Author OPERATOR = new Changes.Author("operator", List.of("*"));
+  static final Changes.Author OPERATOR = new Changes.Author("operator", "*");
 
   final Expectations table;
 

@@ -28,6 +28,7 @@ import io.phial.node.events.UptimeRecorder;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.expect.AvailabilityQuery;
 import io.phial.node.expect.Certificates;
+import io.phial.node.expect.Clearing;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.ExpectedClients;
 import io.phial.node.expect.GoneNodes;
@@ -41,6 +42,7 @@ import io.phial.node.logging.Logging;
 import io.phial.node.memory.ContextLoop;
 import io.phial.node.memory.Loop;
 import io.phial.node.memory.Memory;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.ClientStore;
 import io.phial.node.owner.ShardLoop;
@@ -97,6 +99,7 @@ final class ClientMonitor {
   private final ClusterQueries queries;
   private final Delivery delivery;
   private final Mutes mutes;
+  private final Clearing clearing;
   private final Expectations expectations;
   private final ExpectationCounts expectationCounts;
   private final Certificates certificates;
@@ -188,10 +191,15 @@ final class ClientMonitor {
             this::saved,
             this::problemTexts);
     mutes = new Mutes(memory);
+    clearing =
+        new Clearing(
+            memory,
+            expectations,
+            task -> shards.command((own, now) -> task.accept(own.owner(), now)));
     certificates = new Certificates(memory, expectations);
     var probePort =
         new ProbePort(
-            new ProbeCalls(vertx, config.get(Settings.PROBE_LINK_LOCAL)),
+            new ProbeCalls(vertx, ProbeNetworks.of(config)),
             bus,
             queries,
             memory,
@@ -281,6 +289,10 @@ final class ClientMonitor {
     return machines;
   }
 
+  Clearing clearing() {
+    return clearing;
+  }
+
   Mutes mutes() {
     return mutes;
   }
@@ -330,6 +342,7 @@ final class ClientMonitor {
               "these changed settings need a restart: " + String.join(", ", awaitingRestart)));
     }
     problems.addAll(memory.problems());
+    problems.addAll(Cause.MEMORY.of(shards.problems()));
     problems.addAll(Cause.MEMORY.of(expectations.problems()));
     if (!database.isOnDisk() && expectations.hasStored()) {
       problems.add(

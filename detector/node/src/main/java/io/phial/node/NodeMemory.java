@@ -15,6 +15,7 @@ import io.phial.node.disk.SavedHistory;
 import io.phial.node.disk.SavedMemory;
 import io.phial.node.events.UptimeRecorder;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.ContextLoop;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Peers;
@@ -39,6 +40,7 @@ final class NodeMemory implements Peers {
   private static final String FETCH = "rows-fetch";
   private static final String STATES = "rows-states";
   private static final long PRUNE_MILLIS = 2_000;
+  private static final long FACT_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
   private static final int MEGABYTES_IN_MEMORY_MAX = 16;
 
   /** Enough to find a node's last proof that it ran among the blind times after it. */
@@ -75,15 +77,15 @@ final class NodeMemory implements Peers {
             config.get(Settings.HISTORY_RETENTION),
             1_000_000L
                 * (database.isOnDisk() ? megabytes : Math.min(megabytes, MEGABYTES_IN_MEMORY_MAX)));
-    history = new SavedHistory(database, disk::keptSinceMillis);
+    history = new SavedHistory(database, disk::keptSince);
     var options =
         new Memory.Options(
             selfId,
             config.cluster().view() != ViewStoreKind.EMBEDDED,
-            Runtime.getRuntime().maxMemory() / 4,
+            FACT_BYTES_MAX,
             new SecureRandom().nextLong());
     memory = new Memory(options, new ContextLoop(context), disk, this);
-    Gauge.builder("phial.facts.memory.used", memory, Memory::shareUsed).register(meters);
+    Gauge.builder("phial.facts.memory.used", memory.account(), Account::shareUsed).register(meters);
     Gauge.builder("phial.disk.behind", memory, it -> it.unsavedMillis() / 1e3)
         .baseUnit("seconds")
         .register(meters);
@@ -92,7 +94,11 @@ final class NodeMemory implements Peers {
 
   /** Opens the database, reads it and answers other nodes. Call it before the store starts. */
   Future<Void> load() {
-    return database.open().compose(opened -> onCaller(memory.load())).andThen(loaded -> serve());
+    return database
+        .open()
+        .compose(opened -> disk.dropRemovalsBeyond(Account.withReserve(FACT_BYTES_MAX)))
+        .compose(small -> onCaller(memory.load()))
+        .andThen(loaded -> serve());
   }
 
   /** Has the end of the previous process written, before this one replaces it. Never fails. */

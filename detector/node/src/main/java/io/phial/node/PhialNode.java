@@ -146,10 +146,10 @@ public final class PhialNode implements NodeHandle {
             Changes.record(
                 memory.memory, "", action + " (at node " + config.node().id() + ")", author));
     api.admin(admin);
-    api.backups(
-        new BackupApi(vertx, config.node().id(), memory.memory, memory.disk::keptSinceMillis));
+    api.backups(new BackupApi(vertx, config.node().id(), memory.memory, memory.disk::keptSince));
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
+    api.clearing(clients.clearing());
     if (authenticator instanceof AccessControl access) {
       api.signIn(new SignIn(vertx, config, access, memory.memory));
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** A probe that is listed, although no node probes it, would become DEAD. */
 class OwnExpectationsTest {
-  private static final Author ADA = new Author("ada", List.of("*"));
+  private static final Author ADA = new Author("ada", "*");
 
   private final MemoriesFixture cluster = new MemoriesFixture();
 

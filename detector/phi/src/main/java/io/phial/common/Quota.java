@@ -29,6 +29,11 @@ public final class Quota {
     return total;
   }
 
+  /** Returns how many holders have any. */
+  public int holders() {
+    return held.size();
+  }
+
   /** Returns the holder of the most, in linear time. There must be one. */
   public String largest() {
     return Collections.max(held.entrySet(), Map.Entry.comparingByValue()).getKey();

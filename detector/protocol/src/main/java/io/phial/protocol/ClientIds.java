@@ -88,8 +88,15 @@ public final class ClientIds {
     return id.startsWith(prefix) && isPrefixEnd(id, end);
   }
 
-  /** True if the first {@code end} characters of an id, taken as a prefix, select that id. */
-  public static boolean isPrefixEnd(String id, int end) {
+  /**
+   * True if the first {@code end} characters of an id name one of its groups. A name that does not
+   * end in a separator stands for the prefix with a slash, so no client is its own group.
+   */
+  public static boolean isGroupEnd(String id, int end) {
+    return end < id.length() ? isPrefixEnd(id, end) : isPrefixEnd(id + "x", end);
+  }
+
+  private static boolean isPrefixEnd(String id, int end) {
     return end == 0
         || end == id.length()
         || id.charAt(end) == '/'

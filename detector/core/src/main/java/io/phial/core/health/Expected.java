@@ -29,7 +29,7 @@ public record Expected(
   public List<String> groupsOf(String id) {
     List<String> found = new ArrayList<>();
     for (int end = 1; end <= id.length() && !groups.isEmpty(); end++) {
-      if (ClientIds.isPrefixEnd(id, end) && groups.contains(id.substring(0, end))) {
+      if (ClientIds.isGroupEnd(id, end) && groups.contains(id.substring(0, end))) {
         found.add(id.substring(0, end));
       }
     }

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +70,7 @@ public final class Replica {
   private long clockAtStart;
   private long lastStamp;
   private long runningMillisAtStart;
-  private long factBytes;
+  private ObjIntConsumer<Row> onFact = (fact, sign) -> {};
   private long unsavedBytes;
 
   /**
@@ -131,9 +132,9 @@ public final class Replica {
     return List.copyOf(facts.getOrDefault(kind, Map.of()).values());
   }
 
-  /** Returns about how much memory the facts need. */
-  public synchronized long factBytes() {
-    return factBytes;
+  /** Sets what hears of each fact that comes, with 1, and goes, with -1. Call it first. */
+  public synchronized void onFact(ObjIntConsumer<Row> listener) {
+    onFact = listener;
   }
 
   /** Writes a row of this node. If it is history and finds no room, {@link #isHeld} says so. */
@@ -196,11 +197,11 @@ public final class Replica {
       return false;
     } else if (before != null) {
       rows.remove(Name.of(before));
-      factBytes -= before.bytes();
+      onFact.accept(before, -1);
     }
     ofKind.put(row.text().subject(), row);
     rows.put(Name.of(row), row);
-    factBytes += row.bytes();
+    onFact.accept(row, 1);
     return true;
   }
 
@@ -492,7 +493,7 @@ public final class Replica {
   private void delete(Row fact) {
     Objects.requireNonNull(facts.get(fact.text().kind())).remove(fact.text().subject());
     rows.remove(Name.of(fact));
-    factBytes -= fact.bytes();
+    onFact.accept(fact, -1);
     deleted.add(fact);
   }
 }

@@ -82,6 +82,15 @@ public record Row(
       return new Text(kind, subject, state, details, author, value);
     }
 
+    /** Returns about how much memory its row needs. */
+    public long bytes() {
+      return OVERHEAD_BYTES
+          + subject.length()
+          + details.length()
+          + author.length()
+          + record.length();
+    }
+
     /** UTF-8 cannot hold half a surrogate pair, so the disk would have another text. */
     private static String wellFormed(String text) {
       for (int i = 0; i < text.length(); i++) {
@@ -149,11 +158,7 @@ public record Row(
 
   /** Returns about how much memory it needs. */
   public long bytes() {
-    return OVERHEAD_BYTES
-        + text.subject.length()
-        + text.details.length()
-        + text.author.length()
-        + text.record.length();
+    return text.bytes();
   }
 
   /** Returns a copy for a node whose running time is this much longer. */

@@ -45,6 +45,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -661,6 +662,29 @@ public final class Owner {
       Runnable list = () -> shard.declareJob(ClientSpec.of(id), nowNanos);
       actions.withinQuotas(ClientSpec.of(id), Caller.UNKNOWN, false, list, nowNanos);
     }
+  }
+
+  /** Makes the chosen clients LEFT, because an operator frees the room of their prefix. */
+  public void retireAll(String prefix, Predicate<String> isChosen, long nowNanos) {
+    shard.forEachRow(
+        row -> {
+          if (shard.verdict(row) != Verdict.LEFT && isChosen.test(shard.id(row))) {
+            shard.onGoodbye(row, "an operator has forgotten all of " + prefix, nowNanos);
+          }
+        });
+    saveChanges(nowNanos);
+  }
+
+  /** Forgets the chosen clients that are LEFT, before their retention has ended. */
+  public void dropRetired(Predicate<String> isChosen, long nowNanos) {
+    shard.forEachRow(
+        row -> {
+          if (shard.verdict(row) == Verdict.LEFT && isChosen.test(shard.id(row))) {
+            removeState(row);
+            drop(row);
+          }
+        });
+    saveChanges(nowNanos);
   }
 
   /** Answers the statement that was saved with this number. */

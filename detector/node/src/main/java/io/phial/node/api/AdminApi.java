@@ -141,7 +141,7 @@ public final class AdminApi {
   static Author author(HttpServerRequest request, Rights rights) {
     String from = String.valueOf(request.connection().remoteAddress());
     return new Author(
-        rights.subject().isEmpty() ? from : rights.caller() + " at " + from, rights.expect());
+        rights.subject().isEmpty() ? from : rights.caller() + " at " + from, rights.tenant());
   }
 
   /** Logs a change to this node or the cluster, and adds it to the history. */

@@ -8,7 +8,6 @@ import io.phial.node.config.Management;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ProbeSecrets;
 import io.phial.node.config.ProbeTarget;
-import io.phial.node.config.Settings;
 import io.phial.node.expect.Changes;
 import io.phial.node.expect.Expectations;
 import io.phial.node.expect.GoneNodes;
@@ -16,8 +15,10 @@ import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.probe.ProbeCalls;
+import io.phial.node.limits.FairQueue;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.NotKeptException;
-import io.phial.node.outbound.LinkLocal;
+import io.phial.node.outbound.ProbeNetworks;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -40,8 +41,6 @@ public final class ExpectationsApi {
   /** A little more than the usual timeout of a probe, and less than that of a command. */
   private static final long FIRST_CALL_SECONDS_MAX = 6;
 
-  private static final int FIRST_CALLS_MAX = 32;
-
   /** A response that is not ready when the request's handler returns. */
   record Outcome(int status, Object body) {}
 
@@ -52,10 +51,10 @@ public final class ExpectationsApi {
   private final Supplier<Future<ExpectationsAnswer>> counts;
   private final ReportSink reports;
   private final String publicUrl;
-  private final boolean allowsLinkLocal;
+  private final ProbeNetworks networks;
   private final BiFunction<String, Rights, Future<Boolean>> retireAlerts;
   private final ProbeCalls calls;
-  private int firstCalls;
+  private final FairQueue firstCalls = new FairQueue("first calls", 32, 0);
 
   /** Creates the endpoints. The counts must not fail. */
   public ExpectationsApi(
@@ -72,18 +71,19 @@ public final class ExpectationsApi {
     this.counts = counts;
     this.reports = reports;
     this.publicUrl = config.publicUrl();
-    this.allowsLinkLocal = config.get(Settings.PROBE_LINK_LOCAL);
-    this.calls = new ProbeCalls(vertx, allowsLinkLocal);
+    this.networks = ProbeNetworks.of(config);
+    this.calls = new ProbeCalls(vertx, networks);
   }
 
-  void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings) {
-    routes.others(new PingEndpoint(table, pings, routes)::take);
+  void addTo(HttpRoutes routes, HttpResponses answers, HttpIngress pings, FairQueue lists) {
+    var unknownPings = new FairQueue("unknown ping URLs", 32, 256);
+    routes.others(new PingEndpoint(table, pings, routes, unknownPings)::take);
     routes.add(
         "listExpectations",
         (request, parameters, rights) ->
             answers.later(
                 request,
-                readableBy(rights),
+                answers.inTurn(lists, request, rights.tenant(), () -> readableBy(rights)),
                 found ->
                     answers.json(
                         request,
@@ -149,7 +149,7 @@ public final class ExpectationsApi {
               return;
             }
             boolean isAsked = Boolean.parseBoolean(parameters.get("first-call"));
-            callFirst(isAsked ? confirmed.probe() : null, confirmed.fields())
+            callFirst(rights, isAsked ? confirmed.probe() : null, confirmed.fields())
                 .onComplete(called -> answers.json(request, 200, confirmed.fields()));
           });
     } catch (Unreadable e) {
@@ -158,14 +158,13 @@ public final class ExpectationsApi {
   }
 
   /** Adds the result of one call, if that comes soon. It counts for no verdict. */
-  private Future<?> callFirst(@Nullable ProbeTarget probe, Map<String, Object> fields) {
-    if (probe == null || firstCalls == FIRST_CALLS_MAX) {
+  private Future<?> callFirst(
+      Rights rights, @Nullable ProbeTarget probe, Map<String, Object> fields) {
+    if (probe == null) {
       return Future.succeededFuture();
     }
-    firstCalls++;
-    return calls
-        .call(probe, certificateEnd -> {})
-        .andThen(ended -> firstCalls--)
+    return firstCalls
+        .run(rights.tenant(), () -> calls.call(rights.tenant(), probe, certificateEnd -> {}))
         .timeout(FIRST_CALL_SECONDS_MAX, TimeUnit.SECONDS)
         .map(
             result ->
@@ -207,10 +206,11 @@ public final class ExpectationsApi {
       return Future.succeededFuture(
           new Outcome(
               403, "this request needs the probe right, because it makes a node call an address"));
-    } else if (wanted.probe() != null
-        && !allowsLinkLocal
-        && LinkLocal.covers(wanted.probe().url().bareHost())) {
-      throw new Unreadable(LinkLocal.REFUSAL);
+    }
+    String refusal =
+        wanted.probe() == null ? null : networks.refusal(wanted.probe().url().bareHost());
+    if (refusal != null) {
+      throw new Unreadable(refusal);
     }
     return table
         .put(
@@ -312,7 +312,7 @@ public final class ExpectationsApi {
   }
 
   private static Future<Outcome> explain(Throwable cause) {
-    if (cause instanceof Changes.RefusedException) {
+    if (cause instanceof Changes.RefusedException || cause instanceof Account.FullException) {
       return Future.succeededFuture(new Outcome(409, String.valueOf(cause.getMessage())));
     } else if (cause instanceof Expectations.ForbiddenException) {
       return forbidden(String.valueOf(cause.getMessage()));

@@ -1,7 +1,6 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
-import io.phial.common.FairShares;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -10,10 +9,13 @@ import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.events.EventJournal;
+import io.phial.node.expect.Clearing;
 import io.phial.node.expect.Mutes;
 import io.phial.node.expect.Revocations;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.ingress.udp.UdpIngress;
+import io.phial.node.limits.FairQueue;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
@@ -50,9 +52,6 @@ public final class HttpApi {
   /** Larger results are encoded on a worker thread, to keep the event loop free. */
   private static final int ROWS_ON_LOOP_MAX = 128;
 
-  /** Each list scans the shards, so one subject may ask for only this many at a time. */
-  private static final int LISTS_PER_SUBJECT_MAX = 16;
-
   private final Vertx vertx;
   private final String bind;
   private final NodeConfig.Http http;
@@ -62,7 +61,13 @@ public final class HttpApi {
   private final HttpRoutes routes;
   private final boolean isOpen;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
-  private final FairShares<HttpServerRequest> lists = new FairShares<>();
+
+  /** Each list scans the shards. */
+  private final FairQueue lists = new FairQueue("lists", 16, 512);
+
+  /** The database answers one question at a time, so more would only wait there, unfairly. */
+  private final FairQueue questions = new FairQueue("questions about the past", 2, 512);
+
   private Function<Rights, Future<ExpectationsAnswer>> expected =
       rights -> Future.succeededFuture(new ExpectationsAnswer(false, List.of()));
   private Function<ClientRow, Future<ClientRow>> withPast = Future::succeededFuture;
@@ -164,6 +169,25 @@ public final class HttpApi {
     new MutesApi(mutes).addTo(routes, answers);
   }
 
+  /** Lets an administrator free the room of a prefix too. Call before starting. */
+  public void clearing(Clearing clearing) {
+    routes.add(
+        "forgetAll",
+        (request, parameters, rights) -> {
+          String prefix = Objects.requireNonNull(parameters.get("id"));
+          if (prefix.equals("*")) {
+            throw new Unreadable("give a prefix such as shop/, not *");
+          }
+          ExpectationsApi.answer(
+              answers,
+              request,
+              clearing
+                  .clear(prefix, AdminApi.author(request, rights))
+                  .onSuccess(done -> AdminApi.audit(request, rights, "forgets all of " + prefix))
+                  .map(count -> new ExpectationsApi.Outcome(200, Map.of("removed", count))));
+        });
+  }
+
   /** Serves revocations too. Call before starting. */
   public void revocations(Revocations table) {
     routes.add(
@@ -187,7 +211,7 @@ public final class HttpApi {
 
   /** Serves expectations and their ping URLs too. Call before starting. */
   public void expectations(ExpectationsApi api, HttpIngress pings) {
-    api.addTo(routes, answers, pings);
+    api.addTo(routes, answers, pings, lists);
     expected = api::readableBy;
   }
 
@@ -201,11 +225,12 @@ public final class HttpApi {
   public void history(HistoryApi past) {
     routes.add(
         "listHistory",
-        (request, parameters, rights) -> list(request, rights, past.list(parameters, rights)));
+        (request, parameters, rights) ->
+            json(questions, request, rights, past.list(parameters, rights)));
     routes.add(
         "getAvailability",
         (request, parameters, rights) ->
-            list(request, rights, past.availability(parameters, rights)));
+            json(questions, request, rights, past.availability(parameters, rights)));
     withPast = past::withLastVerdicts;
   }
 
@@ -294,29 +319,25 @@ public final class HttpApi {
                 parameters.getOrDefault("prefix", ""))
             .withSearch(parameters.getOrDefault("search", ""))
             .within(rights);
-    list(request, rights, () -> queries.clients(query).compose(this::clientsJson));
+    json(lists, request, rights, () -> queries.clients(query).compose(this::clientsJson));
   }
 
   private void groups(HttpServerRequest request, Map<String, String> parameters, Rights rights) {
     String prefix = parameters.getOrDefault("prefix", "");
     int limit = Integer.parseInt(parameters.get("limit"));
-    list(
+    json(
+        lists,
         request,
         rights,
         () -> queries.groups(prefix, limit, rights).map(Json::encode).map(Buffer::buffer));
   }
 
-  private void list(HttpServerRequest request, Rights rights, Supplier<Future<Buffer>> scan) {
-    if (!rights.holder().isEmpty() && lists.placesOf(rights.holder()) >= LISTS_PER_SUBJECT_MAX) {
-      request.response().putHeader("retry-after", "1");
-      answers.error(request, 503, "too many lists are running for this subject, try again");
-      return;
-    }
-    Context own = vertx.getOrCreateContext();
-    Future<Buffer> found = scan.get();
-    lists.add(request, rights.holder());
-    found.onComplete(done -> own.runOnContext(nothing -> lists.remove(request)));
-    answers.later(request, found, json -> answers.send(request, 200, HttpResponses.JSON, json));
+  private void json(
+      FairQueue queue, HttpServerRequest request, Rights rights, Supplier<Future<Buffer>> work) {
+    answers.later(
+        request,
+        answers.inTurn(queue, request, rights.tenant(), work),
+        json -> answers.send(request, 200, HttpResponses.JSON, json));
   }
 
   private Future<Buffer> clientsJson(ClientsAnswer answer) {
@@ -346,10 +367,16 @@ public final class HttpApi {
   }
 
   private void summary(HttpServerRequest request, Rights rights) {
-    Future<ExpectationsAnswer> expectations = expected.apply(rights);
     answers.later(
         request,
-        queries.summary(rights).compose(summary -> expectations.map(summary::with)),
+        answers.inTurn(
+            lists,
+            request,
+            rights.tenant(),
+            () -> {
+              Future<ExpectationsAnswer> expectations = expected.apply(rights);
+              return queries.summary(rights).compose(summary -> expectations.map(summary::with));
+            }),
         found ->
             answers.json(
                 request, 200, request.isSSL() ? found.withUrls(queries::secureUrl) : found));

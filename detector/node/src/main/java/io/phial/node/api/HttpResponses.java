@@ -3,6 +3,7 @@ package io.phial.node.api;
 import io.phial.common.DurationText;
 import io.phial.node.disk.SavedHistory;
 import io.phial.node.ingress.Problem;
+import io.phial.node.limits.FairQueue;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -51,6 +52,17 @@ final class HttpResponses {
                 failed(request, e);
               }
             });
+  }
+
+  /** Runs work for a request when its turn has come, unless it has been answered or closed. */
+  <T> Future<T> inTurn(
+      FairQueue queue, HttpServerRequest request, String holder, Supplier<Future<T>> work) {
+    Context own = vertx.getOrCreateContext();
+    // The next work begins where this one ends, so that must be on this loop.
+    return queue.run(
+        holder,
+        () -> !request.response().closed() && !request.response().ended(),
+        () -> Future.fromCompletionStage(work.get().toCompletionStage(), own));
   }
 
   /** Responds to a health request. A check that times out counts as failed. */
@@ -103,6 +115,9 @@ final class HttpResponses {
       error(request, 400, String.valueOf(cause.getMessage()));
       return;
     }
+    if (cause instanceof FairQueue.FullException && !request.response().ended()) {
+      request.response().putHeader("retry-after", "1");
+    }
     LOG.debug("request failed path={}", request.path(), cause);
     error(request, 503, sentence(cause));
   }
@@ -136,6 +151,8 @@ final class HttpResponses {
   private String sentence(Throwable cause) {
     if (cause instanceof NodeQueries.UndecidedException) {
       return String.valueOf(cause.getMessage());
+    } else if (cause instanceof FairQueue.FullException) {
+      return cause.getMessage() + "; try again";
     }
     return cause instanceof TimeoutException
         ? "no answer within " + DurationText.exact(timeout) + ", try again"

@@ -10,6 +10,7 @@ import io.phial.node.auth.Rights;
 import io.phial.node.auth.SignIn;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.ingress.ConnectionGuard;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.NotKeptException;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionCloser;
@@ -175,8 +176,10 @@ final class HttpRoutes {
                           onLoop -> {
                             if (done.succeeded()) {
                               answers.json(request, 200, Map.of("signedIn", isIn));
-                            } else if (done.cause() instanceof NotKeptException refusal) {
-                              answers.error(request, 503, String.valueOf(refusal.getMessage()));
+                            } else if (done.cause() instanceof NotKeptException
+                                || done.cause() instanceof Account.FullException) {
+                              answers.error(
+                                  request, 503, String.valueOf(done.cause().getMessage()));
                             } else {
                               guard.unverified(request, done.cause());
                             }

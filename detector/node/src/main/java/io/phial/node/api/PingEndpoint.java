@@ -3,9 +3,11 @@ package io.phial.node.api;
 import io.phial.common.Xxh64;
 import io.phial.core.report.Report.Run.Step;
 import io.phial.core.spec.ClientSpec;
+import io.phial.membership.net.SourceAddress;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Expectations;
 import io.phial.node.ingress.http.HttpIngress;
+import io.phial.node.limits.FairQueue;
 import io.phial.protocol.ClientIds;
 import io.phial.protocol.LineParser;
 import io.vertx.core.Context;
@@ -25,7 +27,7 @@ import java.util.stream.Stream;
  * operations of {@code openapi.yaml}, they ignore credentials and unknown parameters. No answer or
  * log line may quote the path.
  */
-record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) {
+record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes, FairQueue unknown) {
   private static final int EXIT_CODE_MAX = 255;
   private static final Pattern STEP = Pattern.compile("(?:^|&)(?:exit|run)=([^&]+)?");
   private static final Pattern STATUS = Pattern.compile("(?:^|&)status=([^&]*)");
@@ -53,8 +55,8 @@ record PingEndpoint(Expectations table, HttpIngress ingress, HttpRoutes routes) 
       // Another node may have created the URL a moment ago, or while this one was away.
       Context own = Vertx.currentContext();
       request.pause();
-      table
-          .whenSureAbout(parts[0])
+      unknown
+          .run(SourceAddress.of(request.remoteAddress().hostAddress()), table::whenSure)
           .onComplete(
               sure ->
                   own.runOnContext(

@@ -1,9 +1,12 @@
 package io.phial.node.auth;
 
 import io.phial.common.Secret;
+import io.phial.membership.net.SourceAddress;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Settings;
 import io.phial.node.config.Url;
+import io.phial.node.limits.FairQueue;
+import io.phial.node.memory.Account;
 import io.phial.node.outbound.Outbound;
 import io.phial.node.outbound.OutboundHttp;
 import io.vertx.core.Future;
@@ -27,6 +30,7 @@ import io.vertx.ext.web.handler.OAuth2AuthHandler;
 import io.vertx.ext.web.impl.RoutingContextInternal;
 import io.vertx.ext.web.sstore.impl.SharedDataSessionImpl;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +67,14 @@ final class OpenIdProvider {
   private final Vertx vertx;
   private final NodeConfig config;
   private final BiFunction<String, String, Future<Cookie>> openSession;
+
+  // Anybody can invent a code, so the renewals of signed-in people wait apart.
+  private final FairQueue exchanges = new FairQueue("sign-ins", 4, 64);
+  private final FairQueue renewals = new FairQueue("renewals", 4, 256);
+
+  /** The request that the router is handling. */
+  private @Nullable HttpServerRequest current;
+
   private @Nullable OutboundHttp http;
   private @Nullable Future<Client> client;
 
@@ -90,7 +102,9 @@ final class OpenIdProvider {
         .onComplete(
             found -> {
               if (found.succeeded()) {
+                current = request;
                 found.result().router.handle(request);
+                current = null;
               } else {
                 fail(request, 503, found.cause());
               }
@@ -103,10 +117,17 @@ final class OpenIdProvider {
    * Fails with an {@link AuthenticationException}, which allows a retry unless the provider has
    * refused.
    */
-  Future<Tokens> refresh(String refreshToken) {
+  Future<Tokens> refresh(String refreshToken, String host) {
+    User user = User.create(JsonObject.of("refresh_token", refreshToken));
+    // A renewal that nobody awaits would use up a refresh token that the provider rotates.
+    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS / 2);
     return client()
         .compose(
-            found -> found.oauth.refresh(User.create(JsonObject.of("refresh_token", refreshToken))))
+            found ->
+                renewals.run(
+                    SourceAddress.of(host),
+                    () -> endNanos - System.nanoTime() > 0,
+                    () -> found.oauth.refresh(user)))
         .timeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .map(Tokens::of)
         .recover(
@@ -152,7 +173,12 @@ final class OpenIdProvider {
           /** The handler redirects as soon as this completes, so the session must exist by then. */
           @Override
           public Future<User> authenticate(Credentials code) {
-            return super.authenticate(code)
+            HttpServerRequest request = Objects.requireNonNull(current);
+            return exchanges
+                .run(
+                    SourceAddress.of(request.remoteAddress().hostAddress()),
+                    () -> !request.response().closed(),
+                    () -> super.authenticate(code))
                 .compose(
                     user -> {
                       Tokens tokens = Tokens.of(user);
@@ -218,11 +244,13 @@ final class OpenIdProvider {
         cause == null
             ? "the request is invalid"
             : cause instanceof AuthenticationException
+                    || cause instanceof FairQueue.FullException
+                    || cause instanceof Account.FullException
                 ? String.valueOf(cause.getMessage())
                 : Outbound.describe(cause);
     request
         .response()
-        .setStatusCode(status)
+        .setStatusCode(cause instanceof FairQueue.FullException ? 503 : status)
         .putHeader("content-type", "text/plain; charset=utf-8")
         .putHeader("x-content-type-options", "nosniff")
         .end(

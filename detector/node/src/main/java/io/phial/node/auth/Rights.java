@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,6 +191,15 @@ public record Rights(
   public String holder() {
     List<String> prefixes = !beat.isEmpty() ? beat : read.isEmpty() ? expect : read;
     return subject.isEmpty() || prefixes.isEmpty() ? subject : subject + "\n" + prefixes.get(0);
+  }
+
+  /**
+   * Names the caller in queues. That is the tenant of its first prefix, because a tenant may have
+   * any number of subjects. A caller with rights for all ids counts by itself.
+   */
+  public String tenant() {
+    String prefix = Stream.of(expect, read, beat).flatMap(List::stream).findFirst().orElse("*");
+    return prefix.equals("*") ? "*" + subject : ClientIds.tenant(prefix + "/") + "/";
   }
 
   /** True if no answer needs to be filtered for this caller. */

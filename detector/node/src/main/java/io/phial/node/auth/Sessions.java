@@ -2,9 +2,9 @@ package io.phial.node.auth;
 
 import io.phial.common.Secret;
 import io.phial.core.memory.Row;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
-import io.phial.node.memory.NotKeptException;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -31,12 +31,11 @@ import org.jspecify.annotations.Nullable;
 final class Sessions {
   static final long LIFE_MILLIS_MAX = TimeUnit.DAYS.toMillis(30);
 
-  private static final String KIND = "session";
+  private static final String KIND = Account.SESSION;
 
   /** A further sign-in replaces the user's oldest, so that nobody can fill the memory. */
   private static final int PER_USER_MAX = 32;
 
-  private static final int COUNT_MAX = 5_000;
   private static final int KEY_BYTES = 16;
   private static final int NONCE_BYTES = 12;
   private static final Pattern COOKIE =
@@ -63,27 +62,27 @@ final class Sessions {
     this.memory = memory;
   }
 
-  /** Stores a session, and returns the value of its cookie. */
-  synchronized Future<String> open(String user, Session session) {
+  /** Stores a session, and returns the value of its cookie. Its fact's author is the tenant. */
+  synchronized Future<String> open(Rights rights, Session session) {
+    String user = rights.holder();
     long nowMillis = memory.epochMillis();
-    List<Row> all = memory.facts(KIND).stream().filter(fact -> !fact.isRemoval()).toList();
-    all.stream()
-        .filter(fact -> Long.parseLong(fact.text().state()) < nowMillis)
-        .forEach(ended -> memory.remove(KIND, ended.text().subject(), ""));
+    memory.facts(KIND).stream()
+        .filter(fact -> !fact.isRemoval() && Long.parseLong(fact.text().state()) < nowMillis)
+        .forEach(this::remove);
     String name =
         IntStream.range(0, PER_USER_MAX)
             .mapToObj(slot -> HexFormat.of().formatHex(Secret.of(user).digest(), 0, 8) + "-" + slot)
             .min(Comparator.comparingLong(this::usedAt))
             .orElseThrow();
-    if (all.size() >= COUNT_MAX && memory.present(KIND, name) == null) {
-      return Future.failedFuture(
-          new NotKeptException("the cluster keeps at most " + COUNT_MAX + " sign-ins"));
-    }
     byte[] key = randomBytes(KEY_BYTES);
-    Row fact = memory.declare(seal(name, key, session));
+    Row fact = memory.declare(memory.admitted(seal(name, key, session, rights.tenant())));
     return memory
         .keep(List.of(fact), Memory.Quorum.TWO_OR_ONE)
         .map(name + "." + HexFormat.of().formatHex(key));
+  }
+
+  private List<Row> remove(Row fact) {
+    return memory.remove(KIND, fact.text().subject(), fact.text().author());
   }
 
   private long usedAt(String name) {
@@ -117,18 +116,19 @@ final class Sessions {
   /** Replaces the tokens of a session. That loses to a sign-out, on any node. */
   synchronized void renew(String cookie, Session session) {
     Matcher parts = COOKIE.matcher(cookie);
-    if (parts.matches() && find(cookie) != null) {
-      memory.put(seal(parts.group(1), HexFormat.of().parseHex(parts.group(2)), session));
+    Row fact = parts.matches() ? memory.present(KIND, parts.group(1)) : null;
+    if (fact != null && find(cookie) != null) {
+      byte[] key = HexFormat.of().parseHex(parts.group(2));
+      memory.put(seal(parts.group(1), key, session, fact.text().author()));
     }
   }
 
   /** Ends the session of a cookie, if it has one. */
   synchronized Future<Void> close(String cookie) {
-    return find(cookie) == null
+    Row fact = find(cookie) == null ? null : memory.present(KIND, cookie.split("\\.", 2)[0]);
+    return fact == null
         ? Future.succeededFuture()
-        : memory.keep(
-            memory.remove(KIND, cookie.substring(0, cookie.indexOf('.')), ""),
-            Memory.Quorum.TWO_OR_ONE);
+        : memory.keep(remove(fact), Memory.Quorum.TWO_OR_ONE);
   }
 
   /** Returns whether other nodes may have sessions that this one lacks. */
@@ -136,7 +136,7 @@ final class Sessions {
     return memory.isCatchingUp();
   }
 
-  private Row.Text seal(String name, byte[] key, Session session) {
+  private Row.Text seal(String name, byte[] key, Session session, String tenant) {
     byte[] nonce = randomBytes(NONCE_BYTES);
     Buffer plain =
         JsonArray.of(session.token, session.refreshToken, session.firstId, session.endMillis)
@@ -147,7 +147,8 @@ final class Sessions {
           KIND,
           name,
           Long.toString(session.endMillis),
-          JsonObject.of("nonce", nonce, "sealed", sealed).encode());
+          JsonObject.of("nonce", nonce, "sealed", sealed).encode(),
+          tenant);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every JDK has AES-GCM", e);
     }

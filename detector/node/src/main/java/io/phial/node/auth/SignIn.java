@@ -98,7 +98,7 @@ public final class SignIn {
                       refreshToken.isEmpty() ? rights.expiresAtMillis() : Long.MAX_VALUE);
               Future<String> value =
                   sessions.open(
-                      rights.holder(),
+                      rights,
                       new Session(token, refreshToken, rights.credential().id(), endMillis));
               return Future.fromCompletionStage(value.toCompletionStage(), own)
                   .map(text -> cookie(text).setMaxAge((endMillis - nowMillis) / 1_000));
@@ -167,7 +167,7 @@ public final class SignIn {
     }
     Future<Rights> renewed =
         issuer
-            .refresh(session.refreshToken())
+            .refresh(session.refreshToken(), host)
             .compose(
                 tokens -> {
                   sessions.renew(

@@ -2,6 +2,7 @@ package io.phial.node.cli;
 
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Removes an expectation, retires a job or a DEAD service, or declares a node gone. */
@@ -16,8 +17,24 @@ final class ForgetCommand extends QueryCommand {
   @Parameters(paramLabel = "ID", description = "A client's id, a group's prefix or a node's id.")
   private String id = "";
 
+  @Option(
+      names = "--all",
+      description =
+          "Take ID as a prefix, such as shop/, and free all its room: remove its expectations, jobs,"
+              + " mutes and sign-ins, and retire its services. Needs the admin right.")
+  private boolean isAll;
+
   @Override
   public Integer call() throws IOException {
+    if (isAll) {
+      Fields freed = api.call("DELETE", "/v1/admin/prefixes/" + ApiOptions.encoded(id));
+      output.print(
+          freed,
+          terminal ->
+              "removed %s expectations, jobs, mutes and sign-ins of %s; its services are LEFT until they beat again\n"
+                  .formatted(freed.text("removed"), Terminal.escape(id)));
+      return Main.OK;
+    }
     Fields answer = api.call("DELETE", ExpectCommand.PATH + "/" + ApiOptions.encoded(id));
     String name = Terminal.escape(id);
     if (answer.is("gone")) {

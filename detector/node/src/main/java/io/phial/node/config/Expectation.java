@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client that must exist, a job, a probe, or a group that needs a minimum of live members.
  *
- * @param id a client's id, or a group's prefix as in {@link ClientIds#hasPrefix}. A group loses its
- *     final slash.
+ * @param id a client's id, or a group's name. That is its prefix without a final slash; see {@link
+ *     #scope}.
  * @param min the group's minimum, or 0 for a single client
  * @param schedule makes a single client a job; otherwise null
  * @param probe makes the nodes call a single client; otherwise null
@@ -194,9 +195,19 @@ public record Expectation(
     return schedule != null ? Kind.JOB : probe != null ? Kind.PROBE : Kind.CLIENT;
   }
 
-  /** Describes it for the log and the history. */
+  /** Describes it for the log and the history, with every option but without secrets. */
   public String describe() {
-    return text() + (schedule != null ? " " + scheduleOptions() : probe != null ? " " + probe : "");
+    Map<String, String> shown = options();
+    shown.remove("min");
+    shown.putAll(probe == null ? Map.of() : probe.shownOptions());
+    return text() + (shown.isEmpty() ? "" : " " + shown);
+  }
+
+  /** Returns whether both are the same but for what a controller has seen of the workload. */
+  public boolean differsOnlyInObservations(Expectation other) {
+    List<Map<String, String>> both = List.of(options(), other.options());
+    both.forEach(it -> it.keySet().removeAll(Set.of("live", "fault", "failing", "cursor")));
+    return management != null && both.get(0).equals(both.get(1));
   }
 
   /** Returns the schedule in the words of the settings and the API. Empty if there is none. */
@@ -291,7 +302,10 @@ public record Expectation(
     return min > 0;
   }
 
-  /** Returns the text that a right must cover. A right for {@code shop/} covers the group shop. */
+  /**
+   * Returns a client's id, or a group's prefix. It selects the members, and a right or a mute must
+   * cover it. So the group shop is {@code shop/}, and the client shop is no member.
+   */
   public String scope() {
     return isGroup() ? scopeOfGroup(id) : id;
   }

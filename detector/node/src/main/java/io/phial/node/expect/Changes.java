@@ -2,13 +2,14 @@ package io.phial.node.expect;
 
 import io.phial.common.Nanos;
 import io.phial.core.memory.Row;
+import io.phial.node.disk.Past;
+import io.phial.node.limits.FairQueue;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.NotKeptException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -17,11 +18,9 @@ import org.jspecify.annotations.Nullable;
 /** Runs operators' changes: it reads the other nodes, writes facts, and waits for the disks. */
 public final class Changes {
   /** The kind of their rows in the history. */
-  static final String KIND = "change";
+  static final String KIND = Past.CHANGE;
 
   private static final String MINIMUM_BEFORE = "minBefore";
-  private static final int WAITING_MAX = 256;
-  private static final int WAITING_PER_RIGHT_MAX = 8;
 
   /**
    * No change begins later than this, because the API answers 503 after 3 s by default. Its caller
@@ -29,16 +28,19 @@ public final class Changes {
    */
   private static final long BEGIN_NANOS_MAX = 2_500 * Nanos.MILLI;
 
-  /** A caller whose right does not cover all ids may fill one of this many shares of a table. */
-  private static final int SHARES = 10;
-
   /**
    * Who makes a change.
    *
    * @param name for the history
-   * @param granted the prefixes of its right
+   * @param tenant its share of the queue
    */
-  public record Author(String name, List<String> granted) {}
+  public record Author(String name, String tenant) {
+    /** Returns whether the name in the history is this caller's, whatever its token and port. */
+    boolean isSameAs(String other) {
+      String details = " \\(token .*|:\\d+$";
+      return name.replaceFirst(details, "").equals(other.replaceFirst(details, ""));
+    }
+  }
 
   /** A change that breaks a rule. The message is for the caller. */
   public static final class RefusedException extends RuntimeException {
@@ -50,7 +52,7 @@ public final class Changes {
   }
 
   private final Memory memory;
-  private final List<List<String>> waiting = new ArrayList<>();
+  private final FairQueue queue = new FairQueue("changes", 32, 256);
 
   Changes(Memory memory) {
     this.memory = memory;
@@ -80,42 +82,22 @@ public final class Changes {
    *     adds those, because the caller may be repeating a change that got 503.
    */
   <T> Future<T> run(Author author, Memory.Quorum quorum, Function<List<Row>, T> edit) {
-    if (!enter(author.granted)) {
-      return Future.failedFuture(new NotKeptException("too many changes are waiting"));
-    }
     long endNanos = memory.loop().nowNanos() + BEGIN_NANOS_MAX;
     List<Row> rows = new ArrayList<>();
-    return memory
-        .read(quorum)
-        .compose(current -> memory.loop().call(() -> begin(() -> edit.apply(rows), endNanos)))
-        .compose(result -> memory.keep(rows, quorum).map(result))
-        .andThen(done -> leave(author.granted));
+    return queue.run(
+        author.tenant,
+        () -> memory.loop().nowNanos() - endNanos < 0,
+        () ->
+            memory
+                .read(quorum)
+                .compose(
+                    current -> memory.loop().call(() -> begin(() -> edit.apply(rows), endNanos)))
+                .compose(result -> memory.keep(rows, quorum).map(result)));
   }
 
   private <T> Future<T> begin(Supplier<T> edit, long endNanos) {
     return memory.loop().nowNanos() - endNanos > 0
         ? Future.failedFuture(new NotKeptException("the nodes answered too slowly"))
         : Future.succeededFuture(edit.get());
-  }
-
-  /** One tenant cannot take all places. */
-  private synchronized boolean enter(List<String> granted) {
-    return waiting.size() < WAITING_MAX
-        && (granted.contains("*")
-            || Collections.frequency(waiting, granted) < WAITING_PER_RIGHT_MAX)
-        && waiting.add(granted);
-  }
-
-  private synchronized void leave(List<String> granted) {
-    waiting.remove(granted);
-  }
-
-  /** Throws {@link RefusedException} unless a table has room for another row of a tenant. */
-  void checkRoom(String name, long all, long ofTenant, int rowsMax, Author author) {
-    if (all >= rowsMax) {
-      throw new RefusedException("the cluster stores at most " + rowsMax + " " + name);
-    } else if (!author.granted.contains("*") && ofTenant >= rowsMax / SHARES) {
-      throw new RefusedException("a tenant may have at most " + rowsMax / SHARES + " " + name);
-    }
   }
 }

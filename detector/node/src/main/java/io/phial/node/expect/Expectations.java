@@ -2,15 +2,14 @@ package io.phial.node.expect;
 
 import static io.phial.common.Nanos.MILLI;
 
-import io.phial.common.Quota;
 import io.phial.core.health.Expected;
 import io.phial.core.memory.Row;
 import io.phial.core.spec.ClientSpec;
-import io.phial.node.config.DerivedLimits;
 import io.phial.node.config.Expectation;
 import io.phial.node.config.Notes;
 import io.phial.node.expect.Changes.Author;
 import io.phial.node.expect.Changes.RefusedException;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Memory.Quorum;
@@ -18,6 +17,7 @@ import io.phial.node.memory.NotKeptException;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -34,22 +34,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The expectations from the settings and the API. Those from the API are facts, and so is each ping
- * secret. A revoked secret is never declared again, so no copy can bring it back. The cost of a
- * change does not depend on their number. Thread-safe; no method blocks.
+ * secret. A new secret replaces the old one in a later generation, so no copy can bring that back.
+ * The cost of a change does not depend on their number. Thread-safe; no method blocks.
  */
 public final class Expectations {
   /** The kind of the facts that show which expectations an owner has found in its settings. */
   public static final String DECLARED = "declared";
 
-  /** The most expectations that the API stores. */
-  public static final int STORED_MAX = DerivedLimits.byHeap(25_000);
+  private static final String EXPECTATION = Account.EXPECTATION;
 
-  /** The most probes among them. Each needs a connection while its target is slow. */
-  private static final int PROBES_MAX = DerivedLimits.byHeap(1_000);
+  /** A job's ping secret. Its subject is the job, and its details have the hash. */
+  private static final String PING = "ping";
 
-  private static final String EXPECTATION = "expectation";
-
-  /** Its subject is the hash, and its details name the job. */
+  /** As version 0.2.0 wrote it: its subject is the hash, and its details name the job. */
   private static final String SECRET = "secret";
 
   /**
@@ -71,8 +68,7 @@ public final class Expectations {
 
   // Only the memory's loop changes anything, and only it uses these.
   private final Map<String, Set<String>> secretsByJob = new HashMap<>();
-  private final Quota stored = new Quota();
-  private final Quota storedProbes = new Quota();
+  private final Map<String, String> pingsByJob = new HashMap<>();
   private final Map<String, Expectation> ofApi = new HashMap<>();
 
   private volatile int settingsHash;
@@ -138,6 +134,8 @@ public final class Expectations {
         followExpectation(subject);
       } else if (row.text().kind().equals(SECRET)) {
         followSecret(subject);
+      } else if (row.text().kind().equals(PING)) {
+        followPing(subject);
       }
     }
     if (version != before) {
@@ -153,16 +151,8 @@ public final class Expectations {
     } else {
       unreadable.remove(id);
     }
-    count(now == null ? ofApi.remove(id) : ofApi.put(id, now), -1);
-    count(now, 1);
+    ofApi.compute(id, (same, before) -> now);
     list(id);
-  }
-
-  private void count(@Nullable Expectation one, int change) {
-    if (one != null) {
-      stored.add(ClientIds.tenant(one.scope()), change);
-      storedProbes.add(ClientIds.tenant(one.scope()), one.probe() == null ? 0 : change);
-    }
   }
 
   /** The settings hide an expectation of the API that has the same id. */
@@ -179,6 +169,18 @@ public final class Expectations {
     Map<String, String> options = new HashMap<>();
     fields.forEach(field -> options.put(field.getKey(), String.valueOf(field.getValue())));
     return Expectation.of(id, options);
+  }
+
+  private void followPing(String job) {
+    Row fact = memory.present(PING, job);
+    String hash = fact == null ? null : Details.read(fact, fields -> fields.getString("hash"));
+    String before = hash == null ? pingsByJob.remove(job) : pingsByJob.put(job, hash);
+    if (before != null && !before.equals(hash)) {
+      jobsBySecret.remove(before);
+    }
+    if (hash != null) {
+      jobsBySecret.put(hash, job);
+    }
   }
 
   private void followSecret(String hash) {
@@ -230,14 +232,10 @@ public final class Expectations {
   }
 
   /**
-   * Completes when {@link #jobOf} can be trusted not to know a secret: it was revoked, or a
-   * majority has been asked. Fails with {@link NotKeptException} if this node cannot tell.
+   * Completes when {@link #jobOf} can be trusted not to know a secret, because a majority has been
+   * asked. Fails with {@link NotKeptException} if this node cannot tell.
    */
-  public Future<Void> whenSureAbout(String secret) {
-    Row fact = memory.fact(SECRET, Expectation.hashOf(secret));
-    if (fact != null && fact.isRemoval()) {
-      return Future.succeededFuture();
-    }
+  public Future<Void> whenSure() {
     return memory.mayLackCluster()
         ? Future.failedFuture(new NotKeptException("this node has not found its cluster yet"))
         : memory.read(Memory.Quorum.MAJORITY);
@@ -280,7 +278,7 @@ public final class Expectations {
   public Notes notesOf(String id) {
     for (int end = id.length(); end > 0; end--) {
       Expectation one = (end == id.length() ? all : groups).get(id.substring(0, end));
-      if (one != null && ClientIds.hasPrefix(id, one.id()) && !one.notes().equals(Notes.NONE)) {
+      if (one != null && ClientIds.hasPrefix(id, one.scope()) && !one.notes().equals(Notes.NONE)) {
         return one.notes();
       }
     }
@@ -308,8 +306,8 @@ public final class Expectations {
   }
 
   /**
-   * Stores an expectation. Fails with {@link RefusedException}, {@link NotKeptException} or {@link
-   * ForbiddenException}.
+   * Stores an expectation. Fails with {@link RefusedException}, {@link Account.FullException},
+   * {@link NotKeptException} or {@link ForbiddenException}.
    *
    * @param wanted with the secret for a job that has none yet
    * @param isNewSecret whether that secret replaces the job's present ones
@@ -324,24 +322,27 @@ public final class Expectations {
           String id = wanted.id();
           Expectation before = all.get(id);
           check(before, mayChange);
-          checkRoom(before, wanted, author);
           Expectation next = merge(before, wanted, isNewSecret).withSecretHash("");
+          Row.Text wantedText = memory.admitted(text(next, author));
           boolean isNewJob = before == null || before.schedule() == null;
           boolean needsSecret =
-              next.management() == null && (isNewJob || !secretsByJob.containsKey(id));
+              next.management() == null
+                  && (isNewJob || !(pingsByJob.containsKey(id) || secretsByJob.containsKey(id)));
           boolean hasNewSecret = next.schedule() != null && (isNewSecret || needsSecret);
           if (hasNewSecret) {
-            revokeSecrets(id, author, rows);
-            String job = JsonObject.of("job", id).encode();
-            rows.add(
-                memory.declare(new Row.Text(SECRET, wanted.secretHash(), "", job, author.name())));
+            revokeOldSecrets(id, author, rows);
+            String hash = JsonObject.of("hash", wanted.secretHash()).encode();
+            rows.add(memory.declare(new Row.Text(PING, id, "", hash, author.name())));
           }
-          Row unchanged = next.equals(before) ? memory.present(EXPECTATION, id) : null;
-          rows.add(unchanged != null ? unchanged : memory.put(text(next, author)));
+          Row present = memory.present(EXPECTATION, id);
+          Row unchanged = next.equals(before) ? present : null;
+          rows.add(unchanged != null ? unchanged : memory.put(wantedText));
+          // A controller reports counts all the time. Anybody else who does so leaves a trace.
           boolean isObservation =
               before != null
-                  && before.management() != null
-                  && before.describe().equals(next.describe());
+                  && before.differsOnlyInObservations(next)
+                  && present != null
+                  && author.isSameAs(present.text().author());
           boolean isNews = (unchanged == null && !isObservation) || hasNewSecret;
           if (isNews) {
             String text =
@@ -381,23 +382,6 @@ public final class Expectations {
     }
   }
 
-  private void checkRoom(@Nullable Expectation before, Expectation wanted, Author author) {
-    String tenant = ClientIds.tenant(wanted.scope());
-    if (wanted.probe() != null && (before == null || before.probe() == null)) {
-      changes.checkRoom(
-          "probes", storedProbes.total(), storedProbes.of(tenant), PROBES_MAX, author);
-    }
-    if (before != null) {
-      return;
-    }
-    long ofTenant = stored.of(tenant);
-    changes.checkRoom("expectations", stored.total(), ofTenant, STORED_MAX, author);
-    if (memory.isFull()) {
-      throw new RefusedException(
-          "jobs and expectations fill this node's memory; give the nodes a larger heap");
-    }
-  }
-
   private static Expectation merge(
       @Nullable Expectation before, Expectation wanted, boolean isNewSecret) {
     if (before != null && before.probe() != null && wanted.probe() == null) {
@@ -419,7 +403,7 @@ public final class Expectations {
     return new Row.Text(EXPECTATION, one.id(), "", fields.encode(), author.name());
   }
 
-  private void revokeSecrets(String id, Author author, List<Row> rows) {
+  private void revokeOldSecrets(String id, Author author, List<Row> rows) {
     for (String hash : secretsByJob.getOrDefault(id, Set.of())) {
       rows.addAll(memory.remove(SECRET, hash, author.name()));
     }
@@ -440,8 +424,7 @@ public final class Expectations {
             throw new ForbiddenException(id);
           }
           String subject = known == null ? id : known.id();
-          revokeSecrets(subject, author, rows);
-          rows.addAll(memory.remove(EXPECTATION, subject, author.name()));
+          remove(subject, author, rows);
           if (known != null) {
             rows.add(
                 Changes.record(
@@ -450,6 +433,22 @@ public final class Expectations {
           onRows(rows);
           return known != null;
         });
+  }
+
+  private void remove(String id, Author author, List<Row> rows) {
+    revokeOldSecrets(id, author, rows);
+    rows.addAll(memory.remove(PING, id, author.name()));
+    rows.addAll(memory.remove(EXPECTATION, id, author.name()));
+  }
+
+  /** Removes the API's expectations with a prefix, and returns their number. On the loop. */
+  int removeAll(String prefix, Author author) {
+    List<Expectation> own =
+        ofApi.values().stream().filter(one -> ClientIds.hasPrefix(one.scope(), prefix)).toList();
+    List<Row> rows = new ArrayList<>();
+    own.forEach(one -> remove(one.id(), author, rows));
+    onRows(rows);
+    return own.size();
   }
 
   /** Returns for how long nodes have been running since an id's expectation was written, or 0. */

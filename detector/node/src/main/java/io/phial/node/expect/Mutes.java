@@ -4,6 +4,7 @@ import io.phial.core.alert.Alert;
 import io.phial.core.alert.AlertTable;
 import io.phial.core.memory.Row;
 import io.phial.node.expect.Changes.Author;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.Details;
 import io.phial.node.memory.Memory;
 import io.phial.node.memory.Memory.Quorum;
@@ -25,10 +26,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; no method blocks.
  */
 public final class Mutes {
-
-  /** The most mutes at a time. Each alert is compared with all of them. */
-  public static final int COUNT_MAX = 400;
-
   /**
    * One mute; see the schema {@code Mute}.
    *
@@ -50,7 +47,7 @@ public final class Mutes {
     }
   }
 
-  private static final String KIND = "mute";
+  private static final String KIND = Account.MUTE;
   private static final Mute NONE = new Mute("", 0, "", "");
 
   private final Memory memory;
@@ -121,15 +118,10 @@ public final class Mutes {
         Quorum.TWO_OR_ONE,
         rows -> {
           removeEnded();
-          String tenant = ClientIds.tenant(scopeOf(mute.id));
-          List<Mute> others =
-              all.stream().filter(other -> !other.subject().equals(mute.subject())).toList();
-          long ofTenant =
-              others.stream().filter(it -> ClientIds.tenant(scopeOf(it.id)).equals(tenant)).count();
-          changes.checkRoom("mutes", others.size(), ofTenant, COUNT_MAX, author);
           String details =
               JsonObject.of("from", mute.from, "until", mute.until, "reason", mute.reason).encode();
-          rows.add(memory.declare(new Row.Text(KIND, mute.subject(), "", details, author.name())));
+          var fact = new Row.Text(KIND, mute.subject(), "", details, author.name());
+          rows.add(memory.declare(memory.admitted(fact)));
           String text =
               "mutes "
                   + mute.id

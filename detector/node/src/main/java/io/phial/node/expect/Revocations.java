@@ -2,6 +2,7 @@ package io.phial.node.expect;
 
 import io.phial.core.memory.Row;
 import io.phial.node.expect.Changes.Author;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.Memory;
 import io.vertx.core.Future;
 import java.util.Comparator;
@@ -13,8 +14,7 @@ import java.util.function.Consumer;
  * Thread-safe; no method blocks.
  */
 public final class Revocations {
-  private static final String KIND = "revocation";
-  private static final int COUNT_MAX = 10_000;
+  private static final String KIND = Account.REVOCATION;
 
   /**
    * See the schema {@code Revocation}.
@@ -63,8 +63,7 @@ public final class Revocations {
         rows -> {
           Row fact = memory.present(KIND, id);
           if (fact == null) {
-            changes.checkRoom("revocations", memory.facts(KIND).size(), 0, COUNT_MAX, author);
-            fact = memory.declare(new Row.Text(KIND, id, "", "{}", author.name()));
+            fact = memory.declare(memory.admitted(new Row.Text(KIND, id, "", "{}", author.name())));
             rows.add(Changes.record(memory, "", "revokes the token " + id, author.name()));
           }
           rows.add(fact);

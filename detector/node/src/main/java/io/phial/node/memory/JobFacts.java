@@ -44,8 +44,11 @@ public final class JobFacts {
   /** The kind of the facts about failed runs that no alert has yet. */
   public static final String UNALERTED = "unalerted";
 
-  private static final String JOB = "job";
-  private static final String FAILURE = "failure";
+  /** The kind of a job's record. */
+  public static final String JOB = "job";
+
+  /** The kind of a job's failure. */
+  public static final String FAILURE = "failure";
 
   /** Two records of the same report differ by rounding. */
   private static final long ROUNDING_MILLIS = 1_000;
@@ -123,9 +126,9 @@ public final class JobFacts {
     return memory.present(JOB, id) != null;
   }
 
-  /** Returns whether there is no room for this job. */
-  public boolean isFullFor(String id) {
-    return memory.isFull() && !contains(id);
+  /** Returns why there is no room for a job, or null. One that is listed has room. */
+  public @Nullable String refusal(String id) {
+    return contains(id) ? null : memory.account().refusal(id);
   }
 
   /** Returns a job's record for its owner, or null if it has none or was retired long ago. */
@@ -160,7 +163,8 @@ public final class JobFacts {
   public List<Row> save(ClientRecord whole, List<JobReport> reports) {
     String id = whole.spec().id();
     // The history has the log too. The fact has it only for the alert of the next owner.
-    ClientRecord record = memory.shareUsed() < 0.5 ? whole : whole.withLog(ClientRecord.NO_LOG);
+    ClientRecord record =
+        memory.account().hasPlenty(id) ? whole : whole.withLog(ClientRecord.NO_LOG);
     Row before = memory.fact(JOB, id);
     boolean isListed = before != null && !before.isRemoval();
     boolean isRetired = record.verdict() == Verdict.LEFT;

@@ -86,6 +86,7 @@ public final class Memory {
   private final Disk disk;
   private final Peers peers;
   private final Replica replica;
+  private final Account account;
   private final DiskWriter writer;
   private final AntiEntropy antiEntropy;
   private final RememberedNodes nodes;
@@ -124,6 +125,8 @@ public final class Memory {
     long nowNanos = loop.nowNanos();
     flushedNanos = nowNanos - GATHER_NANOS;
     replica = new Replica(id, options.random, options.bytesMax, loop.epochMillis(), nowNanos);
+    account = new Account(options.bytesMax);
+    replica.onFact(account::charge);
     antiEntropy = new AntiEntropy(id, replica, peers, loop, new Results());
     writer = new DiskWriter(replica, disk, loop, antiEntropy::fetchHistory);
     nodes = new RememberedNodes(id, this, options.isShared);
@@ -187,11 +190,12 @@ public final class Memory {
     }
     ticks++;
     // Dropping a removal early costs a node that has missed it only a comparison of all facts.
-    if (isFull() && ticks % 10 == 0) {
+    if (ticks % 10 == 0 && account.fullTenant() != null) {
       replica.expire(runningMillis() - TimeUnit.HOURS.toMillis(1));
     } else if (ticks % EXPIRE_TICKS == 1) {
       // Each alert about a new id leaves some removals.
-      replica.expire(runningMillis() - (shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
+      replica.expire(
+          runningMillis() - (account.shareUsed() < 0.1 ? REMOVAL_MILLIS : SHORT_REMOVAL_MILLIS));
       disk.removedServices(runningMillis() - SHORT_REMOVAL_MILLIS).onSuccess(replica::expireWithin);
     }
   }
@@ -691,14 +695,25 @@ public final class Memory {
     return row.stream() == row.lane().stream(options.random);
   }
 
-  /** Returns the share of their memory that the facts use. It may exceed 1. */
-  public double shareUsed() {
-    return (double) replica.factBytes() / options.bytesMax;
+  /** Returns what the facts of each tenant hold. */
+  public Account account() {
+    return account;
   }
 
-  /** Returns whether nothing new may be declared. */
-  public boolean isFull() {
-    return shareUsed() >= 1;
+  /**
+   * Returns a fact that a caller asks for, if its tenant has room. Each such fact passes here
+   * before it is written.
+   *
+   * @throws Account.FullException otherwise
+   */
+  public Row.Text admitted(Row.Text fact) {
+    account.admit(fact, fact(fact.kind(), fact.subject()));
+    return fact;
+  }
+
+  /** Drops all removals of facts now, on every node. Call it on the loop. */
+  public void dropRemovals() {
+    replica.expire(Long.MAX_VALUE);
   }
 
   /** Returns what is wrong. */
@@ -711,9 +726,12 @@ public final class Memory {
       texts.add(
           "some confirmed reports or mutes are only on this node's disk, because no other has stored them");
     }
-    if (isFull()) {
+    String full = account.fullTenant();
+    if (full != null) {
       texts.add(
-          "this node refuses new jobs and expectations, because they fill a quarter of its heap");
+          "this node refuses new jobs and expectations of "
+              + Account.nameOf(full)
+              + ", which holds the most; free its room with 'phial forget --all PREFIX', or raise the heap");
     }
     if (droppedSinceMillis != 0) {
       texts.add("this node drops history, because its disk does not keep up");

@@ -5,6 +5,7 @@ import static io.phial.node.owner.ClientSize.ORDINARY;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.common.Nanos;
 import io.phial.common.Xxh64;
 import io.phial.core.limits.SharedCapacity;
 import io.phial.core.report.Caller;
@@ -12,8 +13,10 @@ import io.phial.core.report.Reply.Refused;
 import io.phial.core.shard.Shard;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.logging.RateLimitedLog;
+import io.phial.node.memory.Account;
 import io.phial.protocol.ClientIds;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +47,11 @@ final class IdQuotas {
   /** After a takeover, one part in this many of the remaining reserve counts as free room. */
   private static final int RESERVE_PARTS = 8;
 
+  /** A problem shows for this long after a refusal. Refused clients come back much sooner. */
+  private static final long SHOWN_NANOS = 60 * Nanos.SECOND;
+
+  private record Refusal(String tenant, String why, long atNanos) {}
+
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger(IdQuotas.class));
   private final AtomicIntegerArray held = new AtomicIntegerArray(MASK + 1);
   private final AtomicInteger total = new AtomicInteger();
@@ -52,6 +60,7 @@ final class IdQuotas {
   private final int totalMax;
   private final long seed;
   private final Counter refused;
+  private volatile @Nullable Refusal last;
 
   IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
     this.registeredMax = ORDINARY * clientsMax;
@@ -78,6 +87,15 @@ final class IdQuotas {
   private void count(int tag, int change) {
     held.addAndGet(tag & MASK, change);
     takenOver.addAndGet(tag < TAKEN_OVER ? 0 : change);
+  }
+
+  /** Names the tenant that was refused last, if that was lately. */
+  List<String> problems(long nowNanos) {
+    Refusal seen = last;
+    return seen == null || nowNanos - seen.atNanos > SHOWN_NANOS
+        ? List.of()
+        : List.of(
+            "this node refuses new clients of " + Account.nameOf(seen.tenant) + ": " + seen.why);
   }
 
   ShardQuotas forShard() {
@@ -132,6 +150,7 @@ final class IdQuotas {
       refused.increment();
       String from = caller.address().isEmpty() ? "" : " from " + caller.address();
       String why = refusal.reason() + "; clients.max is " + registeredMax / ORDINARY;
+      last = new Refusal(ClientIds.tenant(id), why, nowNanos);
       log.warn(ClientIds.tenant(id), "refused client " + id + from + ": " + why, nowNanos);
       return refusal;
     }

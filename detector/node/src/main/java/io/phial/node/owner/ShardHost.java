@@ -234,10 +234,12 @@ final class ShardHost implements Owner.Actions {
   public Reply.@Nullable Refused withinQuotas(
       ClientSpec spec, Caller caller, boolean mayBeKnown, Runnable list, long nowNanos) {
     // Every node keeps every job. One that an operator expects was admitted with its expectation.
-    if (spec.isJob()
-        && outputs.store().jobs().isFullFor(spec.id())
-        && !loop.shard().runs().isExpected(spec.id())) {
-      return new Reply.Refused("no room for another job", 60_000);
+    String noRoom =
+        spec.isJob() && !loop.shard().runs().isExpected(spec.id())
+            ? outputs.store().jobs().refusal(spec.id())
+            : null;
+    if (noRoom != null) {
+      return new Reply.Refused(noRoom, 60_000);
     }
     Reply.Refused full = quotas.list(loop.shard(), spec.id(), caller, mayBeKnown, list);
     return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);

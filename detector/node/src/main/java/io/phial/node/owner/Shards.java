@@ -49,6 +49,7 @@ public final class Shards {
   private final Profiles profiles;
   private final long heapBytes;
 
+  private final IdQuotas quotas;
   private final Admission admission;
   private final Counter deferred;
 
@@ -103,7 +104,7 @@ public final class Shards {
     this.deferred = meters.counter("phial.registrations.deferred");
     this.admission = new Admission(limits.tenantsMax(), now);
     NodeServiceCounts services = new NodeServiceCounts();
-    IdQuotas quotas = new IdQuotas(options.clientsMax(), machine.random.nextLong(), meters);
+    quotas = new IdQuotas(options.clientsMax(), machine.random.nextLong(), meters);
     int traced = (int) Math.min(TRACED_MAX, heapBytes / 16 / ClientTraces.BYTES_MAX) / count;
     for (Loop thread : machine.loops) {
       ShardLoop shard =
@@ -167,6 +168,11 @@ public final class Shards {
       all.add(done.future());
     }
     return Future.all(all);
+  }
+
+  /** Says whose new clients find no room. Thread-safe. */
+  public List<String> problems() {
+    return quotas.problems(shards.get(0).nowNanos());
   }
 
   /** Returns whether any shard lists a job. Thread-safe. */

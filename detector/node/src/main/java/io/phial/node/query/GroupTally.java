@@ -68,7 +68,7 @@ final class GroupTally {
   void add(String id, Verdict verdict, boolean isLive) {
     if (query.nested()) {
       for (int end = 1; end <= id.length(); end++) {
-        if (ClientIds.isPrefixEnd(id, end)
+        if (ClientIds.isGroupEnd(id, end)
             && Objects.requireNonNull(query.only()).contains(id.substring(0, end))) {
           groups.computeIfAbsent(id.substring(0, end), first -> new Count()).add(verdict, isLive);
         }

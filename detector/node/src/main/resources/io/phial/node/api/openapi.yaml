@@ -294,7 +294,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
           description: >-
-            The settings declare this id, a controller manages it, there are too many expectations, a job or a probe would change its kind,
+            The settings declare this id, a controller manages it, its tenant has no room, a job or a probe would change its kind,
             or `new-url` names no job.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -928,6 +928,25 @@ paths:
         '409':
           description: The node checks no tokens, or there are too many revocations.
           content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/admin/prefixes/{id}:
+    parameters: [*id]
+    delete:
+      operationId: forgetAll
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Free all the room of a prefix
+      description: >-
+        Removes the expectations, jobs, mutes and sign-ins with this prefix, and makes its services LEFT. The room is free
+        a few seconds later. The history stays, and so does what the settings declare. A service that beats again is listed anew.
+      responses:
+        '200':
+          description: The cluster has stored the order.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/ForgetAllReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/admin/format-level:

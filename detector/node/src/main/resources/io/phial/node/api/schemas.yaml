@@ -504,6 +504,13 @@ ForgetReply:
     alerted: {type: boolean, description: An alert stood for it and no longer waits for it.}
     gone: {type: boolean, description: The id is that of a node that no longer counts for the majority.}
 
+ForgetAllReply:
+  description: What was removed.
+  type: object
+  required: [removed]
+  properties:
+    removed: {type: integer, description: 'How many expectations, jobs, mutes and sign-ins there were.'}
+
 Mutes:
   description: What nobody wants to hear about now.
   type: object

@@ -25,7 +25,8 @@ class ProbeTargetTest {
         .extracting(one -> one.probe().kind())
         .containsExactly(ProbeTarget.Kind.HTTP, ProbeTarget.Kind.TCP, ProbeTarget.Kind.GRPC);
     assertThat(all.get(0).describe())
-        .isEqualTo("www {url=https://h/?******, interval=2s, status=204, text=Hello, you}");
+        .isEqualTo(
+            "www {url=https://h/?******, interval=2s, status=204, text=Hello, you, runbook=https://wiki/www}");
     assertThat(all.get(0).probe().address()).isEqualTo("h:443");
     assertThat(all)
         .extracting(one -> one.probe().timeout().toSeconds())

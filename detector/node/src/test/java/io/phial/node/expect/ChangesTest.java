@@ -17,7 +17,7 @@ class ChangesTest {
     MemoriesFixture memories = new MemoriesFixture();
     Mutes mutes = new Mutes(memories.node("n1").memory);
     var mute = new Mutes.Mute("db", Long.MAX_VALUE, "", "ada");
-    assertThatThrownBy(() -> memories.await(mutes.put(mute, new Author("ada", List.of("*")))))
+    assertThatThrownBy(() -> memories.await(mutes.put(mute, new Author("ada", "*"))))
         .hasMessageContaining("this node is starting");
   }
 
@@ -29,7 +29,7 @@ class ChangesTest {
     node.start();
 
     Future<?> change =
-        table.put(new Expectation("db", 0), false, new Author("ada", List.of("*")), any -> true);
+        table.put(new Expectation("db", 0), false, new Author("ada", "*"), any -> true);
     node.isFrozen = true;
     memories.pass(3_000);
     node.isFrozen = false;

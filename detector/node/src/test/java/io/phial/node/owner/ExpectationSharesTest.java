@@ -3,19 +3,25 @@ package io.phial.node.owner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.core.memory.Row;
 import io.phial.node.config.Expectation;
 import io.phial.node.expect.Changes.Author;
+import io.phial.node.expect.Clearing;
 import io.phial.node.expect.Expectations;
+import io.phial.node.memory.Account;
 import io.phial.node.memory.MemoriesFixture;
+import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that one tenant cannot use up what all tenants' expectations share. */
 class ExpectationSharesTest {
-  private static final Author BANK = new Author("bank", List.of("bank/"));
-  private static final Author EVIL = new Author("evil", List.of("evil/"));
+  private static final Author BANK = new Author("bank", "bank/");
+  private static final Author EVIL = new Author("evil", "evil/");
 
   private final MemoriesFixture memories = new MemoriesFixture();
   private final MemoriesFixture.Node node = memories.node("n1");
@@ -39,13 +45,93 @@ class ExpectationSharesTest {
     assertThat(table.all()).containsKey("bank/db");
   }
 
+  private void fill() {
+    for (int i = 0; node.memory.account().shareUsed() < 8.0 / 9; i++) {
+      node.memory.declare(new Row.Text(Account.MUTE, "evil/" + i, "", "{}"));
+    }
+  }
+
+  @Test
+  void shouldFreeTheRoomOfAPrefixWithItsRemovals() {
+    var clearing = new Clearing(node.memory, table, task -> {});
+    List.of("evil/a", "evil", "evilly/a").forEach(id -> memories.await(put(id, EVIL)));
+    fill();
+
+    memories.await(clearing.clear("evil/", BANK));
+    memories.await(node.memory.loop().timer(6_000));
+
+    assertThat(table.all()).containsOnlyKeys("evil", "evilly/a");
+    assertThat(node.memory.facts(Account.MUTE)).isEmpty();
+    memories.await(put("evil/more", EVIL));
+  }
+
+  @Test
+  void shouldKeepNothingOfAReplacedPingUrl() {
+    Expectation job = Expectation.of("evil/job", Map.of("interval", "1d"));
+    List<Double> used = new ArrayList<>();
+    for (String secret : List.of("first", "second", "third")) {
+      memories.await(
+          table.put(job.withSecretHash(Expectation.hashOf(secret)), true, EVIL, any -> true));
+      used.add(node.memory.account().shareUsed());
+    }
+
+    assertThat(used).containsOnly(used.get(0));
+    assertThat(table.jobOf("second")).isNull();
+    assertThat(table.jobOf("third")).isNotNull();
+  }
+
+  @Test
+  void shouldLeaveAClientOutOfTheGroupWithItsName() {
+    for (String prefix : List.of("billing/", "web-")) {
+      memories.await(table.put(new Expectation(prefix, 1), false, EVIL, any -> true));
+    }
+
+    for (String id : List.of("billing", "billing/a", "billings", "web", "web-", "web-1")) {
+      assertThat(table.expected().hasMinimum(id))
+          .as(id)
+          .isEqualTo(ClientIds.hasPrefix(id, "billing/") || ClientIds.hasPrefix(id, "web-"));
+    }
+  }
+
+  @Test
+  void shouldRecordEveryOptionUnlessTheSameControllerReportsACount() {
+    List<String> texts = new ArrayList<>();
+    node.memory.listen(
+        rows ->
+            rows.stream()
+                .map(Row::text)
+                .filter(it -> it.kind().equals("change"))
+                .forEach(it -> texts.add(it.details())));
+    List<String> authors =
+        List.of("k8s (token 1) at a:1", "k8s (token 2) at a:2", "eve (token 3) at a:3");
+    for (String name : authors) {
+      var options =
+          Map.of(
+              "min",
+              "2",
+              "managed-by",
+              "k8s",
+              "live",
+              "" + authors.indexOf(name),
+              "runbook",
+              "https://a");
+      memories.await(
+          table.put(Expectation.of("shop", options), false, new Author(name, ""), any -> true));
+    }
+
+    assertThat(texts)
+        .hasSize(2)
+        .last()
+        .asString()
+        .contains("min=2", "live=2", "managed-by=k8s", "runbook=https://a");
+  }
+
   @Test
   void shouldKeepRoomInTheTableForOtherTenants() {
-    for (int i = 0; i < Expectations.STORED_MAX / 10; i++) {
-      memories.await(put("evil/" + i, EVIL));
-    }
+    fill();
     assertThatThrownBy(() -> memories.await(put("evil/more", EVIL)))
-        .hasMessageStartingWith("a tenant may have at most");
+        .hasMessageContaining("of the tenant evil: it holds 88 %");
+    assertThat(node.memory.problems()).singleElement().asString().contains("the tenant evil");
     memories.await(put("bank/db", BANK));
     assertThat(table.all()).containsKey("bank/db").doesNotContainKey("evil/more");
   }

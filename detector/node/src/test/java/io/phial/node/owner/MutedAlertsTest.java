@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which alerts a mute covers. */
 class MutedAlertsTest {
-  private static final Author ALL = new Author("ann", List.of("*"));
+  private static final Author ALL = new Author("ann", "*");
 
   private final MemoriesFixture memories = new MemoriesFixture();
   private final MemoriesFixture.Node node = memories.node("n1");

@@ -41,7 +41,7 @@ final class TcpConnection extends ClientConnection
   // A redirected client disconnects within this time. A later close has another cause.
   private static final long MOVING_NANOS_MAX = 10_000_000_000L;
 
-  // The timing wheel keeps a closed connection until it is due, so check new ones often.
+  // The timing wheel may keep a closed connection until it is due, so check new ones often.
   private static final long UNREGISTERED_NANOS = 200_000_000L;
 
   private final TcpIngress ingress;

@@ -1,0 +1,112 @@
+package io.phial.node.expect;
+
+import io.phial.core.memory.Row;
+import io.phial.core.owner.Owner;
+import io.phial.node.expect.Changes.Author;
+import io.phial.node.memory.Account;
+import io.phial.node.memory.JobFacts;
+import io.phial.node.memory.Memory;
+import io.phial.protocol.ClientIds;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+
+/**
+ * Frees all the room that a prefix holds, for an operator. One node removes its facts, and writes
+ * one more that tells every owner to let go of its clients. Thread-safe; no method blocks.
+ */
+public final class Clearing {
+  private static final String KIND = "cleared";
+
+  /** The alerts get this long to see that the clients have left. */
+  private static final long DROP_MILLIS = 5_000;
+
+  /** A node that hears of it later was away, and had no clients then. */
+  private static final long FRESH_MILLIS = 10_000;
+
+  private final Memory memory;
+  private final Expectations expectations;
+  private final Changes changes;
+  private final Consumer<ObjLongConsumer<Owner>> onOwners;
+
+  /**
+   * Creates it. Do so before the memory loads.
+   *
+   * @param onOwners runs a task on each owner of this node, with the time
+   */
+  public Clearing(
+      Memory memory, Expectations expectations, Consumer<ObjLongConsumer<Owner>> onOwners) {
+    this.memory = memory;
+    this.expectations = expectations;
+    this.changes = new Changes(memory);
+    this.onOwners = onOwners;
+    memory.listen(rows -> rows.stream().filter(this::isFreshOrder).forEach(this::follow));
+  }
+
+  private boolean isFreshOrder(Row row) {
+    return row.text().kind().equals(KIND)
+        && (memory.isOwn(row) || memory.millisBeforeStart(row) < 0)
+        && memory.runningMillis() - row.bornMillis() < FRESH_MILLIS;
+  }
+
+  private void follow(Row order) {
+    String prefix = order.text().subject();
+    Predicate<String> isChosen = id -> isChosen(id, prefix);
+    onOwners.accept((owner, nowNanos) -> owner.retireAll(prefix, isChosen, nowNanos));
+    memory
+        .loop()
+        .later(
+            DROP_MILLIS,
+            () -> {
+              onOwners.accept((owner, nowNanos) -> owner.dropRetired(isChosen, nowNanos));
+              if (memory.isOwn(order)) {
+                memory.dropRemovals();
+              }
+            });
+  }
+
+  /** What the settings expect stays expected. Forgotten, it would be DEAD or lose its failure. */
+  private boolean isChosen(String id, String prefix) {
+    return ClientIds.hasPrefix(id, prefix) && !expectations.isFromSettings(id);
+  }
+
+  /**
+   * Removes the expectations, jobs, mutes and sign-ins with a prefix, and returns how many there
+   * were. Its services are LEFT until they beat again. Fails like {@link Expectations#put}.
+   */
+  public Future<Integer> clear(String prefix, Author author) {
+    return changes.run(
+        author,
+        Memory.Quorum.MAJORITY,
+        rows -> {
+          int count = expectations.removeAll(prefix, author);
+          for (String kind : List.of(JobFacts.JOB, Account.MUTE, Account.SESSION)) {
+            count += removeAll(kind, prefix);
+          }
+          List.of(JobFacts.FAILURE, JobFacts.UNALERTED).forEach(kind -> removeAll(kind, prefix));
+          rows.add(memory.declare(new Row.Text(KIND, prefix, "", "{}", author.name())));
+          rows.add(Changes.record(memory, prefix, "forgets all of " + prefix, author.name()));
+          return count;
+        });
+  }
+
+  private int removeAll(String kind, String prefix) {
+    boolean isSession = kind.equals(Account.SESSION);
+    boolean isOfJob = !isSession && !kind.equals(Account.MUTE);
+    List<Row.Text> facts =
+        memory.facts(kind).stream()
+            .filter(fact -> !fact.isRemoval())
+            .map(Row::text)
+            .filter(it -> !isOfJob || isChosen(it.subject(), prefix))
+            .filter(
+                it ->
+                    ClientIds.hasPrefix(
+                        isSession ? it.author() : Mutes.scopeOf(it.subject().split("\n", 2)[0]),
+                        prefix))
+            .toList();
+    facts.forEach(fact -> memory.remove(kind, fact.subject(), isSession ? fact.author() : ""));
+    return facts.size();
+  }
+}
