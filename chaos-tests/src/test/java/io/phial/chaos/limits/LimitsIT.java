@@ -71,8 +71,9 @@ class LimitsIT {
           Math.max(fileMegabytes, other.fileMegabytes));
     }
 
-    boolean exceeds(Size other) {
-      return facts > other.facts + 0.002
+    /** The bystander's facts grow with the time. */
+    boolean exceeds(Size other, double seconds) {
+      return facts > other.facts + 0.0005 + 0.0001 * seconds
           || clients > other.clients + 0.002
           || heapMegabytes > other.heapMegabytes + 2
           || fileMegabytes > other.fileMegabytes + 0.5;
@@ -169,7 +170,7 @@ class LimitsIT {
               "cluster.view=" + (NODES == 1 ? "embedded" : "hazelcast"),
               "events.print=false",
               "log.level=warn",
-              "clients.max=12000",
+              "clients.max=15000",
               "history.megabytes-max=" + HISTORY_MEGABYTES,
               "expect.within=1s",
               "websocket.port=" + (node.port() + Loops.WEBSOCKET),
@@ -225,12 +226,14 @@ class LimitsIT {
     }
     Size level = Size.ZERO;
     Size size = level;
+    long levelNanos = startNanos;
     for (int calm = 0; calm < LEVEL_ROUNDS && isRunning(); ) {
       long sent = numbers.get();
       Thread.sleep(700);
       await(5, () -> numbers.get() - sent >= 300);
       size = size.max(measure());
-      calm = size.exceeds(level) ? 0 : calm + 1;
+      calm = size.exceeds(level, (System.nanoTime() - levelNanos) / 1e9) ? 0 : calm + 1;
+      levelNanos = calm == 0 ? System.nanoTime() : levelNanos;
       level = calm == 0 ? size : level;
       if (size.isTooLarge()
           || numbers.get() - first > Long.getLong("phial.limits.requests", REQUESTS_MAX)) {

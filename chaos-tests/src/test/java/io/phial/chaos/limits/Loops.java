@@ -200,6 +200,12 @@ final class Loops {
         (caller, id, number) ->
             caller.abandon("GET /signed-in?state=s&code=c", "Cookie: phial-flow=s.v\r\n", "");
     loops.put("code", new Loop("a stranger invents codes", "", List.of(code)));
+    // Among the other options of a beat, these would be too few to fill a node.
+    loop("failing jobs", "beat")
+        .requests
+        .add(
+            (caller, id, number) ->
+                caller.ask("PUT /v1/clients/" + id + "/beat?interval=1d&exit=1", "", LOG));
     // Whoever controls a namespace can have any number of subjects.
     loop("sign-ins", "read")
         .requests
