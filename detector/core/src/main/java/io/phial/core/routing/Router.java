@@ -4,6 +4,7 @@ import static io.phial.common.Nanos.MILLI;
 import static io.phial.common.Nanos.SECOND;
 import static io.phial.core.report.Reply.Refused.Cause.UNDELIVERED;
 
+import io.phial.common.Quota;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.report.Message;
@@ -19,6 +20,7 @@ import io.phial.membership.MemberState;
 import io.phial.membership.gossip.PeerStatus;
 import io.phial.membership.wire.NodeInfo;
 import io.phial.membership.wire.StreamPacket;
+import io.phial.protocol.ClientIds;
 import io.phial.protocol.RegistrationMessage;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -61,6 +63,12 @@ public final class Router {
   private static final long CONFIRMATION_NANOS = 8 * SECOND;
   private static final long RETRY_NANOS = 250 * MILLI;
   private static final int REPEATED_OPENS_PER_TICK = 2_000;
+
+  /** An unanswered opening keeps its socket's memory, even after the socket has closed. */
+  private static final int OPENINGS_MAX = 4_096;
+
+  /** A tenant may hold this multiple of the free openings, which is 89 % if it is alone. */
+  private static final int OPENINGS_MULTIPLE = 8;
 
   /** What the router asks its node to do. */
   public interface Actions {
@@ -153,6 +161,8 @@ public final class Router {
    */
   private final Map<Sender, Request> openings = new HashMap<>();
 
+  private Quota openingsByTenant = new Quota();
+
   private final ConnectionTable connections = new ConnectionTable();
 
   /**
@@ -212,6 +222,7 @@ public final class Router {
     requests.values().forEach(request -> request.answer(STARTING));
     requests.clear();
     openings.clear();
+    openingsByTenant = new Quota();
   }
 
   /** Updates the nodes that share this node's clients, as gossip sees them. */
@@ -375,12 +386,15 @@ public final class Router {
     if (opening != null) {
       opening.followers.add(request);
       request.isHeld = true;
+    } else if (report instanceof Report.Open open) {
+      openingsByTenant.add(ClientIds.tenant(open.from().id()), 1);
     }
   }
 
   private void sendFollowers(Request ended, long nowNanos) {
-    if (ended.delivery.report() instanceof Report.Open open) {
-      openings.remove(open.from(), ended);
+    if (ended.delivery.report() instanceof Report.Open open
+        && openings.remove(open.from(), ended)) {
+      openingsByTenant.add(ClientIds.tenant(open.from().id()), -1);
     }
     for (Request follower : ended.followers) {
       follower.isHeld = false;
@@ -412,12 +426,23 @@ public final class Router {
       long waitedNanos,
       Consumer<Reply> handler,
       long nowNanos) {
+    boolean isCrowded =
+        connection.number == 0
+            && !openingsByTenant.allows(
+                ClientIds.tenant(spec.id()),
+                OPENINGS_MULTIPLE,
+                Math.min(OPENINGS_MAX, requestsMax / 2) - openings.size());
     if (connection.number == 0) {
       connections.add(connection);
     }
     connection.declare(spec);
     Report open = opening(connection, nowNanos - waitedNanos - connection.openedNanos, false);
-    Reply.Refused refusal = isFull(open) ? BUSY : refusal(open, nowNanos);
+    if (isCrowded) {
+      // No owner knows this connection, so its end needs no report.
+      connections.remove(connection);
+      onFull(ownerOf(open), open, nowNanos);
+    }
+    Reply.Refused refusal = isCrowded || isFull(open) ? BUSY : refusal(open, nowNanos);
     if (refusal == null) {
       request(open, waitedNanos, handler, nowNanos);
     } else {

@@ -699,7 +699,7 @@ final class ClusterFixture {
     boolean isKeepAlive;
     private final Node node;
 
-    private Connection(Node node, ClientSpec spec, long openedNanos) {
+    Connection(Node node, ClientSpec spec, long openedNanos) {
       this.node = node;
       this.routed = new RoutedConnection(spec, this, openedNanos);
     }

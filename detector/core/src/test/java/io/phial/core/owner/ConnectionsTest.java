@@ -21,9 +21,11 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.routing.Router;
 import io.phial.core.shard.Shard;
 import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.ClientIds;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -174,6 +176,20 @@ class ConnectionsTest {
     assertThat(f.records.get(ID).spec().intervalNanos()).isEqualTo(9 * SECOND);
     assertThat(client.calls).isEmpty();
     assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldLetOneTenantTakeOnlyAShareOfTheUnansweredOpenings() {
+    ClientSpec looping = new ClientSpec("shop/a", 0, 1, Transport.TCP, SECOND, false);
+    List<Reply> refusals = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      var connection = f.new Connection(f.n3, looping, f.now);
+      f.n3.router.open(connection.routed, looping, 0, refusals::add, f.now);
+    }
+    assertThat(f.n3.router.requestsWaiting()).isBetween(40, 50);
+    assertThat(refusals).containsOnly(Router.BUSY);
+
+    assertThat(f.n3.connect(tcp(1)).calls).isEmpty();
   }
 
   @Test
