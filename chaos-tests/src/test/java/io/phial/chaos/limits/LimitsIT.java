@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArraySet;
@@ -132,6 +133,7 @@ class LimitsIT {
       if (isRunning()) {
         await(CHAT_SECONDS_MAX, bystander::isAllTold);
         System.out.printf(
+            Locale.ROOT,
             "%s failures of another tenant; the pager knew within %s s, the chat within %s s%n",
             bystander.checkHistory(),
             bystander.checkReceiver(Outside.PAGER, PAGER_SECONDS_MAX) + 1,
@@ -249,6 +251,7 @@ class LimitsIT {
       caller.get();
     }
     System.out.printf(
+        Locale.ROOT,
         "%-42s %6d requests in %3d s; %s%n",
         present,
         numbers.get() - first,

@@ -79,7 +79,7 @@ public final class HistoryPruner {
         CROSS JOIN history kept ON kept.kind = cut.kind AND kept.subject = cut.subject
           AND kept.happened_at <= cut.happened_at AND kept.clock < cut.clock
           AND kept.state = 'ALIVE')
-      RETURNING\s\
+      RETURNING
       """
           + COLUMNS;
 
