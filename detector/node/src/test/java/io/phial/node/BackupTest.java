@@ -60,7 +60,8 @@ class BackupTest {
 
   private Path backUp(PhialNode node) {
     Path file = directory.resolve("phial.backup");
-    assertThat(phial(node, "backup", file.toString())).matches("0 saved \\d+ rows of node .*\n");
+    assertThat(phial(node, "backup", file.toString()))
+        .matches("(?s)0 saved \\d+ rows of node .*Keep it private.*ping URLs: [1-9].*");
     return file;
   }
 

@@ -28,10 +28,12 @@ final class BackupCommand extends QueryCommand {
 
   private static final String SECRETS =
       """
-      Keep it private. It holds, readable:
-        %s probes with secret headers or a query in their URL
-        %s logs of runs, with whatever the jobs printed
-      It also holds %s ping URLs and %s sign-ins. Nobody can read those, but a restore makes them valid again.
+      Keep it private. Whoever has it can read:
+        probes with secret headers or a query in their URL: %s
+        logs of runs, with whatever the jobs printed: %s
+      These cannot be read, but a restore makes them valid again:
+        ping URLs: %s
+        sign-ins: %s
       """;
 
   @Parameters(
