@@ -282,9 +282,10 @@ class ExpectationsTest {
     }
     until(
         "the counts",
-        () -> json(node, ALL).findValuesAsText("live").equals(List.of("0", "2", "4", "2", "1")));
+        () -> json(node, ALL).findValuesAsText("live").equals(List.of("0", "1", "4", "1", "1")));
     for (var row : json(node, ALL).at("/expectations")) {
-      assertThat(json(node, "/v1/groups?prefix=" + row.at("/id").asText()).at("/total/live"))
+      String prefix = row.at("/id").asText().replaceFirst("\\w$", "$0/");
+      assertThat(json(node, "/v1/groups?prefix=" + prefix).at("/total/live"))
           .isEqualTo(row.at("/live"));
     }
   }
