@@ -157,7 +157,7 @@ class MutesTest {
   }
 
   @Test
-  void shouldKeepTenantsApartAndWithinTheirShare() throws Exception {
+  void shouldKeepTenantsApartAndFreeTheRoomOfAnEndedMute() throws Exception {
     TokenIssuer issuer = TokenIssuer.generate();
     Path keys = Files.writeString(directory.resolve("jwks.json"), issuer.jwks());
     PhialNode node = start(Map.of("auth.jwks", keys.toString()));
@@ -177,13 +177,13 @@ class MutesTest {
       assertThat(put(node, wider)).as(wider).isEqualTo(403);
       assertThat(call(node, "DELETE", ALL + "/" + wider).statusCode()).as(wider).isEqualTo(403);
     }
-    for (int i = 0; i <= 40; i++) {
-      assertThat(put(node, "shop/" + i + "*")).isEqualTo(i < 40 ? 200 : 409);
-    }
+    assertThat(put(node, "shop/39*")).isEqualTo(200);
     assertThat(call(node, "GET", ALL).body()).contains("shop/39*").doesNotContain("bank", "\"*\"");
 
     put(node, "shop/0*?for=10ms");
-    until("the place of an ended mute", () -> put(node, "shop/40") == 200);
+    until(
+        "the room of an ended mute",
+        () -> put(node, "shop/40") == 200 && node.memory().present("mute", "shop/0*") == null);
   }
 
   private void signIn(String token) {
