@@ -83,7 +83,8 @@ class GoneNodesTest {
     Program third = spawn(3);
     untilWhole(survivor, "n1", "n2", "n3");
     String nightly = declareJob(survivor, "nightly");
-    assertThat(phial(survivor, "forget", "n2")).startsWith("1 ").contains("n2 is ALIVE");
+    // A busy node may say "try again" first.
+    until("the refusal", () -> phial(survivor, "forget", "n2").matches("(?s)1 .*n2 is ALIVE.*"));
     second.signal("STOP");
     third.signal("STOP");
     // A node that hears nobody first doubts itself, for longer than one wait allows.
