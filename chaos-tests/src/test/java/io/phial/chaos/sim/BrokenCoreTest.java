@@ -77,7 +77,7 @@ class BrokenCoreTest {
           knows nothing | events/UnknownTimes | isWatching && !isHalfBlind ? null : Cause.BLIND | Cause.BLIND | --seed 1 --clients steady --faults none | unknown time
           lets the chat count until an alert closes | alerts/Messages | nowMillis : row.recoveredAtMillis() | nowMillis : alert.closedAtMillis() | --seed 1 --clients sites --faults none | same numbers
           waits for a fifth failure | shard/ProbedClients | >= failures) | > failures) | --seed 1 --clients sites --faults none | detection time
-          asks no witness | ingress/probe/Prober | WITNESSES = 2; | WITNESSES = 0; | --seed 7 --clients sites --faults none | accuracy
+          asks no witness | ingress/probe/Callers | WITNESSES = 2; | WITNESSES = 0; | --seed 7 --clients sites --faults none | accuracy
           """)
   void shouldBeCaughtByTheChecker(
       String what,
