@@ -188,7 +188,8 @@ public final class HistoryPruner {
         return GO_ON;
       }
       long unusedReserve = Math.max(0, bytesMax / 8 - verdicts.total());
-      return bytes + unusedReserve <= bytesMax || all.total() <= 0
+      // The size of the other tables is a guess. Its error must not cost all of the history.
+      return bytes + unusedReserve <= bytesMax || all.total() <= bytesMax / 2
           ? null
           : cutLargest(connection, unusedReserve == 0, runningMillis);
     }

@@ -176,6 +176,21 @@ class HistoryPrunerTest {
   }
 
   @Test
+  void shouldKeepASmallHistoryWhenOtherTablesAreLargerThanGuessed() throws Exception {
+    addMany(Lane.HISTORY, "run", "failed", 100);
+    await(
+        database.write(
+            "history",
+            connection -> {
+              DatabaseFile.execute(connection, "CREATE TABLE other AS SELECT zeroblob(9000000)");
+              return true;
+            }));
+    prune();
+
+    assertThat(number("SELECT count(*) FROM history")).isEqualTo(100);
+  }
+
+  @Test
   void shouldShrinkTheFileAfterItsLimitWasLowered() throws Exception {
     addMany(Lane.HISTORY, "run", "failed", 100_000);
     write();
