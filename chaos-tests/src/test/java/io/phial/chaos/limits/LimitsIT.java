@@ -80,11 +80,11 @@ class LimitsIT {
           || fileMegabytes > other.fileMegabytes + 0.5;
     }
 
-    /** The file also holds the facts, the services, and what has come since the last pruning. */
+    /** The file also holds the facts and the services. */
     boolean isTooLarge() {
       return facts > 1
           || heapMegabytes > 0.9 * HEAP_MEGABYTES
-          || fileMegabytes > 2 * HISTORY_MEGABYTES + HEAP_MEGABYTES;
+          || fileMegabytes > 2 * HISTORY_MEGABYTES + HEAP_MEGABYTES / 2.0;
     }
 
     @Override
