@@ -31,8 +31,10 @@ public final class HistoryPruner {
   /** The plan of a step that has only read. */
   static final Database.Work<KeptSince> GO_ON = HistoryPruner::keptSince;
 
+  /** Writes and questions wait for a step, so it deletes or looks up no more rows than this. */
   private static final int ROWS_PER_CUT = 2_000;
-  private static final int ROWS_PER_READ = 20_000;
+
+  private static final int ROWS_PER_READ = 10_000;
 
   /**
    * Phial's own rows, and those of further tenants, are counted under this name. It is no tenant.
@@ -102,7 +104,12 @@ public final class HistoryPruner {
   }
 
   /** The rows of one tenant that may go, or without a tenant those that are too old. */
-  private record Selection(@Nullable String tenant, boolean isVerdict, Part part) {}
+  private record Selection(
+      @Nullable String tenant, boolean isVerdict, boolean keepsCurrent, boolean isChanges) {
+    Selection(@Nullable String tenant, Part part) {
+      this(tenant, part.isVerdict, part.keepsCurrent, part == Part.CHANGES);
+    }
+  }
 
   /** A row, and its place in the order of age. */
   private record Entry(
@@ -175,7 +182,7 @@ public final class HistoryPruner {
     }
     try (Statements sql = new Statements(connection)) {
       for (Part part : List.of(Part.VERDICTS, Part.RUNS_AND_ALERTS)) {
-        var tooOld = new Selection(null, part.isVerdict, part);
+        var tooOld = new Selection(null, part);
         Database.Work<KeptSince> cut = oldest(connection, tooOld, runningMillis - retentionMillis);
         if (cut != null) {
           return cut;
@@ -248,9 +255,7 @@ public final class HistoryPruner {
           part == Part.SURPLUS_VERDICTS
               && !(hasSurplus && verdicts.of(tenant) > all.of(tenant) / 16);
       Database.Work<KeptSince> cut =
-          isSkipped
-              ? null
-              : oldest(connection, new Selection(tenant, part.isVerdict, part), Long.MAX_VALUE);
+          isSkipped ? null : oldest(connection, new Selection(tenant, part), Long.MAX_VALUE);
       if (cut != null) {
         return cut;
       }
@@ -280,15 +285,19 @@ public final class HistoryPruner {
                 bornBeforeMillis,
                 ROWS_PER_READ);
     int read = 0;
+    int selected = 0;
     try (PreparedStatement statement = connection.prepareStatement(query);
         ResultSet rows = statement.executeQuery();
         Statements sql = new Statements(connection)) {
       for (long bytes = 0;
-          rowids.size() < ROWS_PER_CUT && bytes < bytesMax / 32 && rows.next();
+          selected < ROWS_PER_CUT && bytes < bytesMax / 32 && rows.next();
           read++) {
         last = Entry.of(rows);
-        if (isSelected(last, wanted)
-            && !(wanted.part.keepsCurrent && number(sql, IS_CURRENT, last.rowid) != 0)) {
+        if (!isSelected(last, wanted)) {
+          continue;
+        }
+        selected++;
+        if (!wanted.keepsCurrent || number(sql, IS_CURRENT, last.rowid) == 0) {
           rowids.add(last.rowid);
           bytes += last.bytes;
         }
@@ -297,7 +306,7 @@ public final class HistoryPruner {
     Entry end = last;
     if (rowids.isEmpty()) {
       done.put(wanted, end);
-      return read < ROWS_PER_READ ? null : GO_ON;
+      return read < ROWS_PER_READ && selected < ROWS_PER_CUT ? null : GO_ON;
     }
     return writable -> {
       delete(writable, rowids, wanted.tenant);
@@ -309,7 +318,7 @@ public final class HistoryPruner {
   private boolean isSelected(Entry row, Selection wanted) {
     return wanted.tenant == null
         || (wanted.tenant.equals(tenantOf(row))
-            && row.kind.equals(Past.CHANGE) == (wanted.part == Part.CHANGES));
+            && row.kind.equals(Past.CHANGE) == wanted.isChanges);
   }
 
   private void delete(Connection connection, List<Long> rowids, @Nullable String tenant)

@@ -125,14 +125,15 @@ public final class SavedHistory implements Past {
     return read(asked -> asked.list(SavedMemory::row, query, kind, subject, count), List.of());
   }
 
+  /** It takes no turn of its own, so that it and the timelines wait for the same write. */
   @Override
   public Future<List<Row>> between(String kind, long fromMillis, long toMillis, int countMax) {
     String query =
         "SELECT * FROM history WHERE kind = ? AND happened_at BETWEEN ? AND ?"
             + " ORDER BY happened_at DESC LIMIT ?";
-    Question<List<Row>> rows =
-        asked -> asked.list(SavedMemory::row, query, kind, fromMillis, toMillis, countMax);
-    return inTurn(() -> read(rows, List.of()));
+    return read(
+        asked -> asked.list(SavedMemory::row, query, kind, fromMillis, toMillis, countMax),
+        List.of());
   }
 
   /** Fails with {@link TooLargeException} if that is too much. */

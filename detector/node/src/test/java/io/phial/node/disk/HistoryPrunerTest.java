@@ -13,10 +13,12 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.sqlite.ProgressHandler;
 
 /** Prunes a real database in memory. A row is born one millisecond after the one before it. */
 @Timeout(60)
@@ -228,6 +230,35 @@ class HistoryPrunerTest {
     now += Duration.ofDays(1).toMillis();
     prune();
     assertThat(pruner.problems()).isEmpty();
+  }
+
+  /**
+   * Writes and questions wait for each step. SQLite's instructions do not depend on the machine.
+   */
+  @Test
+  void shouldTakeShortStepsEvenIfAllRowsAreCurrent() throws Exception {
+    addMany(Lane.VERDICTS, "client", "ALIVE", 30_000);
+    write();
+    var thousands = new AtomicLong();
+    var counter =
+        new ProgressHandler() {
+          @Override
+          protected int progress() {
+            thousands.incrementAndGet();
+            return 0;
+          }
+        };
+    await(
+        database.read(
+            connection -> {
+              ProgressHandler.setHandler(connection, 1_000, counter);
+              return true;
+            },
+            false));
+
+    while (await(disk.prune(pruner, now))) {
+      assertThat(thousands.getAndSet(0)).isLessThan(600);
+    }
   }
 
   @Test
