@@ -1163,8 +1163,13 @@ public final class Owner {
       @Nullable Timing timing,
       ToLongFunction<ClientRecord> returnNanos,
       long nowNanos) {
-    Timing latest =
-        timing == null || record.isOver() ? null : Timing.merge(Timing.of(record, version), timing);
+    Timing latest = null;
+    if (!record.isOver() && (timing != null || record.quietUntilEpochMillis() != 0)) {
+      Timing own = Timing.of(record, version);
+      latest =
+          Timing.merge(own, Objects.requireNonNullElse(timing, own))
+              .afterClockStep(actions.epochMillisAt(nowNanos) - actions.clockAt(nowNanos) / 1_000);
+    }
     int row = restore(latest == null ? record : latest.applyTo(record), returnNanos, nowNanos);
     if (row == Shard.NONE) {
       if (record.verdict() != Verdict.LEFT) {

@@ -61,6 +61,38 @@ public record Timing(
   }
 
   /**
+   * Moves an announced silence along with a wall clock that has stepped forward since. Its version
+   * tells when it was announced by the logical clock, which has not stepped.
+   *
+   * @param offsetMillis how far the wall clock is ahead of the logical one now
+   */
+  public Timing afterClockStep(long offsetMillis) {
+    long stepMillis =
+        stepMillis(lastSeenEpochMillis - ServiceState.clockOf(version) / 1_000, offsetMillis);
+    if (quietUntilEpochMillis == 0 || stepMillis == 0) {
+      return this;
+    }
+    return new Timing(
+        idHash,
+        version,
+        session,
+        sequence,
+        lastSeenEpochMillis + stepMillis,
+        quietUntilEpochMillis + stepMillis,
+        silenceMillis,
+        unwatchedEpochMillis,
+        waitedMillis,
+        isExcused,
+        isUnheard,
+        estimator);
+  }
+
+  private static long stepMillis(long offsetBeforeMillis, long offsetMillis) {
+    long grownMillis = offsetMillis - offsetBeforeMillis;
+    return grownMillis > MajorityClock.APART_MILLIS_MAX ? grownMillis : 0;
+  }
+
+  /**
    * Returns the one with the later beat, then with the longer silence, and otherwise the second.
    */
   public static Timing merge(Timing one, Timing other) {
@@ -128,8 +160,7 @@ public record Timing(
     try {
       ByteBuffer in = ByteBuffer.wrap(bytes);
       long writtenMillis = in.getLong();
-      long grownMillis = offsetMillis == null ? 0 : offsetMillis - writtenMillis;
-      long stepMillis = grownMillis > MajorityClock.APART_MILLIS_MAX ? grownMillis : 0;
+      long stepMillis = offsetMillis == null ? 0 : stepMillis(writtenMillis, offsetMillis);
       LongUnaryOperator moved = millis -> millis == 0 ? 0 : Math.max(0, millis + stepMillis);
       while (in.hasRemaining()) {
         timings.add(
