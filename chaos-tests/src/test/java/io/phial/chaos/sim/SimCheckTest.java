@@ -42,6 +42,8 @@ class SimCheckTest {
         "--seed 394", // an alert that a cut-off node sends just before it goes down
         "--seed 397", // a beat that has waited, just before the broker goes away
         "--seed 513", // failed checks, and reports that arrive late after them
+        "--seed 553", // a client that has given up on the only node, which was paused
+        "--seed 664", // an announced silence, a step of all clocks, and then a crash
         "--seed 333", // a count just after a node has returned
         "--seed 1075", // a node that is paused while it starts
         "--seed 1441", // an alert that was sent just before a crash

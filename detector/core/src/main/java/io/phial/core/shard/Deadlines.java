@@ -159,7 +159,8 @@ final class Deadlines {
     }
     if (absence != null
         && clients.is(row, RowFlags.CLOSED)
-        && periods.wasNodeAwayAfter(absence.closedNanos)) {
+        && (periods.wasNodeAwayAfter(absence.closedNanos)
+            || periods.mayHaveCausedClose(absence.closedNanos))) {
       found.add(detour(absence.closedNanos, clients.intervalNanos(row)));
     }
     if (absence != null && own != null) {
