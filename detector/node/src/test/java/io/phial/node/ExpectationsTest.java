@@ -111,6 +111,26 @@ class ExpectationsTest {
   }
 
   @Test
+  void shouldForgetAllOfAPrefixExceptWhatTheSettingsExpect() throws Exception {
+    PhialNode node = start(Map.of("expect.ids", "shop/db"));
+    for (String id : List.of("shop/db", "shop/web", "shopping/web")) {
+      send(node, "PUT", "/v1/clients/" + id + "/beat?interval=1h");
+    }
+    send(node, "PUT", ALL + "/shop/backup?interval=1d");
+
+    assertThat(send(node, "DELETE", "/v1/admin/prefixes/shop/")).isEqualTo(200);
+
+    until(
+        "the others are gone",
+        () ->
+            json(node, "/v1/clients")
+                .findValuesAsText("id")
+                .equals(List.of("shop/db", "shopping/web")));
+    assertThat(json(node, ALL).findValuesAsText("id")).containsExactly("shop/db");
+    assertThat(json(node, "/v1/clients/shop/db").at("/verdict").asText()).isEqualTo("ALIVE");
+  }
+
+  @Test
   void shouldMissMembersThatLeftPolitely() throws Exception {
     PhialNode node = start(Map.of("expect.ids", "shop/web/ min=2"));
     for (String id : List.of("shop/web/0", "shop/web/a/1", "shop/webhook")) {

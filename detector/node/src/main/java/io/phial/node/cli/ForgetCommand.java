@@ -31,8 +31,8 @@ final class ForgetCommand extends QueryCommand {
       output.print(
           freed,
           terminal ->
-              "removed %s expectations, jobs, mutes and sign-ins of %s; its services are LEFT until they beat again\n"
-                  .formatted(freed.text("removed"), Terminal.escape(id)));
+              "forgot all of %s (expectations, jobs, mutes and sign-ins: %s); its services are LEFT until they beat again\n"
+                  .formatted(Terminal.escape(id), freed.text("removed")));
       return Main.OK;
     }
     Fields answer = api.call("DELETE", ExpectCommand.PATH + "/" + ApiOptions.encoded(id));
