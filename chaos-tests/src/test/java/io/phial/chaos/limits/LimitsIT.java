@@ -159,6 +159,17 @@ class LimitsIT {
             List.of(
                 "pager " + outside.url + Outside.PAGER + " format=alertmanager",
                 "chat " + outside.url + Outside.CHAT + " format=slack"));
+    Member first = cluster.members().get(0);
+    int brokerPort = first.port() + Loops.BROKER;
+    Path broker =
+        Files.write(
+            directory.resolve("broker.conf"),
+            List.of(
+                "listener " + brokerPort + " " + first.address(),
+                "allow_anonymous true",
+                "connection_messages false"));
+    cluster.startClient(
+        "broker", List.of("/usr/sbin/mosquitto", "-c", broker.toString()), line -> {});
     var launcher =
         new NodeLauncher(List.of("-Xmx" + HEAP_MEGABYTES + "m", "-XX:+ExitOnOutOfMemoryError"));
     String jar = System.getProperty("phial.limits.jar", System.getProperty("java.class.path"));
@@ -177,6 +188,10 @@ class LimitsIT {
               "expect.within=1s",
               "websocket.port=" + (node.port() + Loops.WEBSOCKET),
               "mqtt.port=" + (node.port() + Loops.MQTT),
+              "mqtt.broker.url=mqtt://" + first.address() + ":" + brokerPort,
+              "mqtt.broker.prefix=shop/",
+              "mqtt.broker.topics=beat/{id} interval=1h",
+              "mqtt.broker.will-topics=will/{id}",
               "auth.jwks=" + keys,
               "auth.issuers=" + outside.url,
               "auth.sign-in-client=page",

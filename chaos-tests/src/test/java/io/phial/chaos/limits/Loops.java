@@ -36,6 +36,10 @@ import java.util.stream.Stream;
 final class Loops {
   static final int WEBSOCKET = NodeLauncher.FREE;
   static final int MQTT = NodeLauncher.FREE + 1;
+
+  /** The first node's free port at which the broker listens. */
+  static final int BROKER = NodeLauncher.FREE + 2;
+
   static final String SOURCE = "127.0.0.3";
 
   /** Each of these characters takes six bytes in JSON. */
@@ -230,6 +234,8 @@ final class Loops {
       ofStranger.add(protocols.get(name));
       loop(name, "beat").requests.add(protocols.get(name));
     }
+    Request device = (caller, id, number) -> publish(id, number);
+    loops.put("broker", new Loop("devices behind a broker", "", List.of(device)));
   }
 
   private static void exchange(Caller caller, int offset, byte[] request) throws IOException {
@@ -264,22 +270,50 @@ final class Loops {
     exchange(caller, WEBSOCKET, request.replace("\n", "\r\n").getBytes(ISO_8859_1));
   }
 
-  /** Sends a CONNECT of MQTT 3.1.1 with a user and a password. */
   private static void mqtt(Caller caller, String id, long number) throws IOException {
+    exchange(caller, MQTT, connect(id, caller.token));
+  }
+
+  /** Publishes a beat, and after every second one a last will. */
+  private void publish(String id, long number) throws IOException {
+    String name = id.substring(id.indexOf('/') + 1);
+    var packets = new ByteArrayOutputStream();
+    packets.write(connect(id + "-" + number, "none"));
+    for (String topic : number % 2 == 0 ? List.of("beat/") : List.of("beat/", "will/")) {
+      var rest = new ByteArrayOutputStream();
+      new DataOutputStream(rest).writeUTF(topic + name);
+      rest.write("offline".getBytes(UTF_8));
+      packets.write(packet(0x30, rest));
+    }
+    try (Socket socket = new Caller(node, SOURCE, "").connect(BROKER)) {
+      packets.writeTo(socket.getOutputStream());
+      socket.getOutputStream().write(packet(0xE0, new ByteArrayOutputStream()));
+      socket.getInputStream().readAllBytes();
+    }
+  }
+
+  /** Returns a CONNECT of MQTT 3.1.1 with a user and a password. */
+  private static byte[] connect(String id, String password) throws IOException {
     var rest = new ByteArrayOutputStream();
     var fields = new DataOutputStream(rest);
     fields.writeUTF("MQTT");
     fields.write(new byte[] {4, (byte) 0xC2, 1, 0});
-    for (String text : List.of(id, "user", caller.token)) {
+    for (String text : List.of(id, "user", password)) {
       fields.writeUTF(text);
     }
+    return packet(0x10, rest);
+  }
+
+  private static byte[] packet(int type, ByteArrayOutputStream rest) throws IOException {
     var packet = new ByteArrayOutputStream();
-    packet.write(0x10);
-    for (int left = rest.size(); left > 0; left >>= 7) {
-      packet.write(left & 0x7F | (left > 0x7F ? 0x80 : 0));
+    packet.write(type);
+    int left = rest.size();
+    for (; left > 0x7F; left >>= 7) {
+      packet.write(left & 0x7F | 0x80);
     }
+    packet.write(left);
     rest.writeTo(packet);
-    exchange(caller, MQTT, packet.toByteArray());
+    return packet.toByteArray();
   }
 
   private static void udp(Caller caller, String id, long number) throws IOException {
