@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * backoff, limits the wait for a welcome, or sends a beat.
  */
 final class ConnectedClient extends Fleet.Client {
-  private static final long BACKOFF_NANOS_MAX = 30_000_000_000L;
+  private static final long BACKOFF_NANOS_MAX = 10_000_000_000L;
   private static final int SOURCE_CLIENTS = 20_000;
 
   private final Fleet fleet;
@@ -195,8 +195,11 @@ final class ConnectedClient extends Fleet.Client {
     channel = null;
     sentNanos.clear();
     attempt++;
-    // Like the SDK, wait at most an interval when no node answered.
-    long capNanos = wasOpen ? Long.MAX_VALUE : Math.max(2_000_000_000L, options.interval.toNanos());
+    // Like the SDK, wait for less when no node answered.
+    long capNanos =
+        wasOpen
+            ? Long.MAX_VALUE
+            : Math.min(5_000_000_000L, Math.max(2_000_000_000L, options.interval.toNanos()));
     long backoffNanos = Math.min(BACKOFF_NANOS_MAX, 250_000_000L << Math.min(failures++, 7));
     long pauseNanos = fleet.random.nextLong(Math.min(capNanos, backoffNanos));
     fleet.wheel.schedule(this, System.nanoTime() + pauseNanos);

@@ -15,6 +15,9 @@ final class Backoff {
   /** The least delay after a refused token. Another node may already have the new signing key. */
   static final long REFUSED_NANOS = 500_000_000L;
 
+  /** A node that has refused a listed client waits for it until 12 s after the delay. */
+  private static final long AFTER_REFUSAL_NANOS_MAX = 10_000_000_000L;
+
   private static final long NANOS_MIN = 250_000_000L;
   private static final long CAP_NANOS_MIN = 2_000_000_000L;
   private static final long NANOS_MAX = 30_000_000_000L;
@@ -34,8 +37,10 @@ final class Backoff {
    * @param askedNanos the delay that a node asked for, or 0
    */
   long nextNanos(long askedNanos, long intervalNanos) {
-    long capNanos =
-        askedNanos > 0 && !mayBeListed ? NANOS_MAX : Math.max(CAP_NANOS_MIN, intervalNanos);
+    long capNanos = Math.max(CAP_NANOS_MIN, intervalNanos);
+    if (askedNanos > 0) {
+      capNanos = Math.min(mayBeListed ? capNanos : NANOS_MAX, AFTER_REFUSAL_NANOS_MAX);
+    }
     long pauseNanos = askedNanos + random.nextLong(Math.min(boundNanos, capNanos)) + 1;
     boundNanos = Math.min(NANOS_MAX, 2 * boundNanos);
     return pauseNanos;

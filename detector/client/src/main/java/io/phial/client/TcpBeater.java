@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * counts as one. It drops a beat older than one interval: the program may have died since.
  */
 final class TcpBeater extends Beater {
+  /** A node that has stalled waits this long for the clients that have hung up on it. */
+  private static final long PAUSE_NANOS_MAX = 5_000_000_000L;
+
   private enum State {
     PAUSING,
     CONNECTING,
@@ -416,8 +419,8 @@ final class TcpBeater extends Beater {
     }
     tally.redirect(next);
     state = State.PAUSING;
-    dueNanos =
-        nowNanos + backoff.nextNanos(retryAfterNanos, hurries ? 0 : schedule.intervalNanos());
+    long capNanos = hurries ? 0 : Math.min(schedule.intervalNanos(), PAUSE_NANOS_MAX);
+    dueNanos = nowNanos + backoff.nextNanos(retryAfterNanos, capNanos);
     retryAfterNanos = 0;
   }
 

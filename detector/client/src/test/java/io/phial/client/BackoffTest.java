@@ -20,8 +20,12 @@ class BackoffTest {
   }
 
   @Test
-  void shouldSpreadRefusedAndSlowClientsWidely() {
-    assertThat(longest(SECOND, SECOND)).isBetween(25 * SECOND, 31 * SECOND);
+  void shouldReturnAfterARefusalWhileTheNodeStillWaits() {
+    assertThat(longest(SECOND, SECOND)).isBetween(9 * SECOND, 11 * SECOND);
+  }
+
+  @Test
+  void shouldSpreadSlowClientsWidely() {
     assertThat(longest(0, 240 * SECOND)).isBetween(25 * SECOND, 30 * SECOND);
   }
 

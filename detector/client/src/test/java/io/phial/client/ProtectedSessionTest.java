@@ -72,7 +72,7 @@ class ProtectedSessionTest implements DrivenClient.Network {
       beater.onSessionFailure("unauthorized: expired", Backoff.REFUSED_NANOS, now);
       wake();
     }
-    assertThat(requests).hasSizeBetween(10, 40);
+    assertThat(requests).hasSizeBetween(10, 70);
     assertThat(sent).isEmpty();
     assertThat(beater.status().problem()).contains("unauthorized: expired");
   }

@@ -180,7 +180,7 @@ class UdpBeaterTest {
 
   @Test
   void shouldPauseLongIfItWasOnlyEverRefused() {
-    assertThat(longestPauseWhileBusy()).isGreaterThan(15 * SECOND);
+    assertThat(longestPauseWhileBusy()).isBetween(5 * SECOND, 11 * SECOND);
   }
 
   private long longestPauseWhileBusy() {
