@@ -67,6 +67,12 @@ final class SimPort implements DatagramPort {
     return drops;
   }
 
+  /** No datagram is corrupt here. */
+  @Override
+  public boolean wasCrowded(int read) {
+    return true;
+  }
+
   @Override
   public InetSocketAddress sender() {
     return Objects.requireNonNull(current).sender;

@@ -62,8 +62,11 @@ public interface DatagramPort {
   /** The port in use. */
   int port();
 
-  /** Returns how many datagrams the open socket had no room for, or 0 if unknown. Thread-safe. */
+  /** Returns how many datagrams were corrupt or found no room, or 0 if unknown. Thread-safe. */
   long drops();
+
+  /** Returns whether the socket may have been full before this many datagrams were read. */
+  boolean wasCrowded(int read);
 
   /** Returns the sender of the current datagram. */
   InetSocketAddress sender();

@@ -6,15 +6,20 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Counts datagrams that the kernel silently dropped because a socket's buffer was full. Linux 4.12
- * and later exposes the count through {@code SO_MEMINFO}.
+ * Counts datagrams that the kernel silently dropped because a socket's buffer was full, or their
+ * checksum wrong. Linux 4.12 and later exposes the count through {@code SO_MEMINFO}.
  */
 final class KernelDrops {
   private static final int SOL_SOCKET = 1;
   private static final int SO_MEMINFO = 55;
 
-  /** The offset of {@code SK_MEMINFO_DROPS}, the last of nine 32-bit values. */
+  // The offsets of SK_MEMINFO_RMEM_ALLOC, _RCVBUF and _DROPS among nine 32-bit values.
+  private static final int USED_AT = 0;
+  private static final int SIZE_AT = Integer.BYTES;
   private static final int DROPS_AT = 8 * Integer.BYTES;
+
+  /** About what the kernel charges for a small datagram: from 768 to 4,096, by the driver. */
+  private static final int DATAGRAM_BYTES = 2_048;
 
   private static final ThreadLocal<ByteBuffer> TOLD =
       ThreadLocal.withInitial(
@@ -24,12 +29,22 @@ final class KernelDrops {
 
   /** Returns the drops since a socket was opened. Thread-safe. */
   static long of(int descriptor) {
+    return Integer.toUnsignedLong(ask(descriptor).getInt(DROPS_AT));
+  }
+
+  /** Implements {@link DatagramPort#wasCrowded}. Thread-safe. */
+  static boolean wasCrowded(int descriptor, int read) {
+    ByteBuffer told = ask(descriptor);
+    return told.getInt(USED_AT) + (long) read * DATAGRAM_BYTES >= told.getInt(SIZE_AT) / 4;
+  }
+
+  private static ByteBuffer ask(int descriptor) {
     ByteBuffer told = TOLD.get().clear().putInt(DROPS_AT, 0);
     try {
       new Socket(descriptor).getRawOpt(SOL_SOCKET, SO_MEMINFO, told);
     } catch (IOException e) {
       // The socket was just closed or the system lacks this option. Report 0.
     }
-    return Integer.toUnsignedLong(told.getInt(DROPS_AT));
+    return told;
   }
 }

@@ -238,6 +238,11 @@ final class NativeDatagramPort implements DatagramPort {
   }
 
   @Override
+  public boolean wasCrowded(int read) {
+    return socket.isOpen() && KernelDrops.wasCrowded(socket.intValue(), read);
+  }
+
+  @Override
   public InetSocketAddress sender() {
     return received.sender(current);
   }

@@ -90,6 +90,13 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
   }
 
   @Override
+  public boolean wasCrowded(int read) {
+    return channel instanceof UnixChannel open
+        && open.fd().isOpen()
+        && KernelDrops.wasCrowded(open.fd().intValue(), read);
+  }
+
+  @Override
   public InetSocketAddress sender() {
     return sender;
   }

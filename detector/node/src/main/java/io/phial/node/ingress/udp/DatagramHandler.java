@@ -332,7 +332,8 @@ public final class DatagramHandler implements DatagramPort.Receiver {
     if (open != null && (read > 1 || nowNanos - lookedNanos > StallWatch.TICK_NANOS)) {
       long before = drops;
       drops = open.drops();
-      if (drops != before) {
+      // A few corrupt datagrams, which anybody can send, must not blind the node.
+      if (drops != before && open.wasCrowded(read)) {
         // Without a stall, the socket was read a moment ago.
         datagrams.onDropped(
             Nanos.later(lookedNanos, sink.inputSinceNanos() - StallWatch.STALL_NANOS));

@@ -315,6 +315,33 @@ class UdpIngressTest {
   }
 
   @Test
+  void shouldNotTakeACorruptDatagramForOverload() throws Exception {
+    Vertx nativeVertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
+    SimpleMeterRegistry own = new SimpleMeterRegistry();
+    UdpIngress idle =
+        OpenIngress.udp(new UdpIngressOptions("127.0.0.1", 0, 1 << 17, 1 << 16), SECRET, sink, own);
+    try {
+      assumeTrue(nativeVertx.isNativeTransportEnabled(), "native transport");
+      Await.completed(idle.start(List.of(nativeVertx.getOrCreateContext())));
+      String send =
+          """
+          import socket, struct, time
+          raw = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_UDP)
+          for i in range(5):
+            raw.sendto(struct.pack('>4H', 9, %s, 108, 1) + bytes(100), ('127.0.0.1', 0))
+            time.sleep(.25)
+          """
+              .formatted(idle.port());
+      assumeTrue(new ProcessBuilder("python3", "-c", send).start().waitFor() == 0, "raw sockets");
+      Await.isTrue(() -> own.get("phial_ingress_unread").functionCounter().count() > 0);
+      assertThat(sink.hasDropped).isFalse();
+    } finally {
+      Await.completed(idle.stop());
+      Await.completed(nativeVertx.close());
+    }
+  }
+
+  @Test
   void shouldAnswerABeatBeforeTheHellosThatCameEarlier() throws Exception {
     int hellos = 400;
     sink.registerNanos = 1_000_000;
