@@ -47,8 +47,8 @@ public final class Admission {
   /** The reserve for light tenants, and the stock of a node that is behind. */
   static final int RESERVE = STOCK / 10;
 
-  /** Refusing a connection or a request costs about as much as serving it, so these go first. */
-  private static final int CREDIT = 4 * STOCK;
+  /** Refusing a connection or a request costs about as much as serving it, so these have more. */
+  private static final int STOCK_OF_OTHERS = 5 * STOCK;
 
   /** A light tenant registers this many clients a second at most. */
   private static final double LIGHT_RATE = RATE_MIN / 10;
@@ -73,7 +73,11 @@ public final class Admission {
 
   private double rate = RATE_AT_FIRST;
   private double bestRate = RATE_AT_FIRST;
+
+  // Those of datagram clients, and of all others. Each gets half the rate, and what the other
+  // leaves.
   private double permits = STOCK;
+  private double permitsOfOthers = STOCK_OF_OTHERS;
   private double challenges;
   private int admitted;
   private int waiting;
@@ -109,13 +113,12 @@ public final class Admission {
     advance(nowNanos);
     TokenBucket own = reserveOfTenant.apply(ClientIds.tenant(id));
     boolean isLight = own.left(nowNanos) >= 1;
-    // Debts of connections must not lock out a light tenant's datagram clients either.
-    double needed = 1 - (isDatagram && !isLight ? 0 : CREDIT) - (isLight ? RESERVE : 0);
-    if (permits < needed) {
+    if ((isDatagram ? permits : permitsOfOthers) < 1 - (isLight ? RESERVE : 0)) {
       return defer(nowNanos);
     }
     own.spend(isLight ? 1 : 0);
-    permits--;
+    permits -= isDatagram ? 1 : 0;
+    permitsOfOthers -= isDatagram ? 0 : 1;
     admitted++;
     return 0;
   }
@@ -133,7 +136,7 @@ public final class Admission {
       return 0;
     }
     boolean isLight = reserveOfTenant.apply(ClientIds.tenant(id)).left(nowNanos) >= 1;
-    return isLight && permits >= 1 - CREDIT - RESERVE ? 0 : delayMillis(nowNanos);
+    return isLight && permits >= 1 - RESERVE ? 0 : delayMillis(nowNanos);
   }
 
   /** Returns after how many milliseconds a client should try again that the node cannot take. */
@@ -175,7 +178,13 @@ public final class Admission {
     }
     double earned = rate * (nowNanos - filledNanos) / SECOND;
     filledNanos = nowNanos;
-    permits = Math.min(waiting == 0 ? STOCK : Math.max(RESERVE, rate / 2), permits + earned);
+    double stock = waiting == 0 ? STOCK : Math.max(RESERVE, rate / 2);
+    double ofOthers =
+        Math.min(
+            STOCK_OF_OTHERS - permitsOfOthers,
+            Math.max(earned / 2, earned - Math.max(0, stock - permits)));
+    permitsOfOthers += ofOthers;
+    permits = Math.min(stock, permits + earned - ofOthers);
     // Some more than the permits, so that none goes unused and the refusals go on.
     challenges = Math.min(STOCK, challenges + earned * 1.2);
     long present = Math.floorDiv(nowNanos, SECOND);

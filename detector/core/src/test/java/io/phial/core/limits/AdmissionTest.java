@@ -76,6 +76,21 @@ class AdmissionTest {
   }
 
   @Test
+  void shouldShareItsRateBetweenDatagramsAndRequests() {
+    pass(1_000, 5 * SECOND);
+    admitted("web", false, 10_000);
+    admitted("fleet", true, 10_000);
+    long requests = 0;
+    long datagrams = 0;
+    for (int i = 0; i < 1_000; i++, now += 10 * MILLI) {
+      requests += admitted("web", false, 5);
+      datagrams += admitted("fleet", true, 5);
+    }
+    assertThat(requests).isBetween(200L, 300L);
+    assertThat(datagrams).isBetween(200L, 300L);
+  }
+
+  @Test
   void shouldAdmitSomeHoweverFarItIsBehind() {
     pass(1_000, 5 * SECOND);
     assertThat(admission.rate()).isEqualTo(Admission.RATE_MIN);
