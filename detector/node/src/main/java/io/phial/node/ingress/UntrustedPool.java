@@ -42,6 +42,9 @@ final class UntrustedPool {
   private static final long OVERDRAFT_NANOS = 100_000_000;
   private static final int CREDITS_MAX = 4_096;
   private static final long PROOF_NANOS = 10_000_000_000L;
+  // Beyond this much time without a proof, plus a multiple of that with one, the input is junk.
+  private static final long UNPROVEN_NANOS_MAX = 1_000_000_000L;
+  private static final int UNPROVEN_MULTIPLE = 3;
   // Enough for a TLS handshake and a token of ordinary length.
   private static final int OPENING_TURNS = 6;
 
@@ -63,6 +66,11 @@ final class UntrustedPool {
 
   /** When each address last proved a right, for those that did within {@link #PROOF_NANOS}. */
   private final Map<String, Long> provedNanos = new HashMap<>();
+
+  // The time that was spent lately, and the part that was refunded. Both fade within PROOF_NANOS.
+  private double recentNanos;
+  private double provenNanos;
+  private long fadedNanos = System.nanoTime();
 
   private long added;
   private int size;
@@ -185,6 +193,7 @@ final class UntrustedPool {
           credit.spend((double) spentNanos);
         }
         next.spentNanos += spentNanos;
+        recentNanos += (double) spentNanos;
         next.proceed();
         trim();
         nowNanos = System.nanoTime();
@@ -198,9 +207,19 @@ final class UntrustedPool {
     }
   }
 
-  /** A backlog holds verdicts, so an address that only wastes our time must not count as one. */
+  /**
+   * A backlog holds verdicts. So an address that only wastes our time must not count as one, and
+   * neither must many addresses that waste most of it together.
+   */
   private boolean isKeepingClientsWaiting(long nowNanos) {
     provedNanos.values().removeIf(nanos -> nowNanos - nanos > PROOF_NANOS);
+    double left = Math.exp((double) (fadedNanos - nowNanos) / PROOF_NANOS);
+    fadedNanos = nowNanos;
+    recentNanos *= left;
+    provenNanos *= left;
+    if (recentNanos - provenNanos > UNPROVEN_NANOS_MAX + UNPROVEN_MULTIPLE * provenNanos) {
+      return false;
+    }
     return waiting.keySet().stream()
         .anyMatch(
             source ->
@@ -240,6 +259,7 @@ final class UntrustedPool {
     if (provedNanos.size() < CREDITS_MAX) {
       provedNanos.put(connection.source, System.nanoTime());
     }
+    provenNanos += (double) connection.spentNanos;
     time.spend((double) -connection.spentNanos);
     credits.apply(connection.source).spend((double) -connection.spentNanos);
   }

@@ -2,6 +2,7 @@ package io.phial.node.ingress;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * A guarded TLS port that has more work than time. Words stand in for its work: "hello" is a
@@ -236,6 +238,22 @@ class OverloadTest {
       send(socket, "waste");
     }
     Await.isTrue(() -> handled.size() >= 5 && waitingNanos() == 0);
+    assertThat(handled).hasSizeLessThan(flood - 1);
+  }
+
+  @Test
+  void shouldReportNoBacklogForManyAddressesThatOnlyWasteTime() throws Exception {
+    assumeTrue(OS.LINUX.isCurrentOs(), "many loopback addresses");
+    int flood = 120;
+    for (int i = 1; i <= flood; i++) {
+      var source = InetAddress.getByName("127.0.1." + i);
+      sockets.add(new Socket(InetAddress.getLoopbackAddress(), port, source, 0));
+    }
+    Await.until(open::get, flood);
+    for (Socket socket : sockets) {
+      send(socket, "waste");
+    }
+    NodeFixture.until("no backlog", () -> handled.size() >= 5 && waitingNanos() == 0);
     assertThat(handled).hasSizeLessThan(flood - 1);
   }
 
