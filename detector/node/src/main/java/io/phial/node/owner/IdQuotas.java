@@ -11,6 +11,7 @@ import io.phial.core.limits.SharedCapacity;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply.Refused;
 import io.phial.core.shard.Shard;
+import io.phial.core.spec.ClientSpec;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.memory.Account;
@@ -136,11 +137,25 @@ final class IdQuotas {
       }
     }
 
-    /** Charges a client's holder for its new size. */
-    void resize(int row, int size) {
-      if (size != sizes[row]) {
+    /**
+     * Charges a client's holder for what it has declared. Its growth cannot be refused, so beyond
+     * the quota it uses the reserve, and leaves the others' room alone.
+     */
+    void charge(int row, ClientSpec spec) {
+      int size = ClientSize.of(spec);
+      int tag = tags[row];
+      if (spec.terms().viaBroker()) {
+        tag = (tag & TAKEN_OVER) | counter(Caller.BROKER.address());
+      }
+      resize(row, size > sizes[row] && isUsedUp(tag) ? tag | TAKEN_OVER : tag, size);
+    }
+
+    private void resize(int row, int tag, int size) {
+      if (size != sizes[row] || tag != tags[row]) {
         total.addAndGet(size - sizes[row]);
-        count(tags[row], size - sizes[row]);
+        count(tags[row], -sizes[row]);
+        count(tag, size);
+        tags[row] = (short) tag;
         sizes[row] = (short) size;
       }
     }
@@ -190,7 +205,7 @@ final class IdQuotas {
 
     @Override
     public void onRemoved(int row, String id) {
-      resize(row, ORDINARY);
+      resize(row, tags[row], ORDINARY);
       count(tags[row], -ORDINARY);
     }
 

@@ -210,7 +210,7 @@ final class ShardHost implements Owner.Actions {
   private void charge(ClientSpec spec) {
     int row = loop.shard().rowOf(spec.id());
     if (row != Shard.NONE) {
-      quotas.resize(row, ClientSize.of(spec));
+      quotas.charge(row, spec);
     }
   }
 
