@@ -2,9 +2,11 @@ package io.phial.core.shard;
 
 import static io.phial.common.Nanos.MILLI;
 
+import io.phial.common.Quota;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.SavedChecks;
 import io.phial.protocol.CheckResults;
+import io.phial.protocol.ClientIds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,6 +31,15 @@ public final class CheckTable {
 
   /** Failures in a row continue across a takeover or a restart that takes no longer than this. */
   private static final long ROW_GAP_NANOS = 30_000 * MILLI;
+
+  /**
+   * A full entry needs twice what a client may cost. So beyond this many entries of one tenant,
+   * each keeps only the start of its cause, and its failures go to the history in smaller groups.
+   */
+  private static final int FULL_ENTRIES_MAX = 512;
+
+  private static final int LEAN_CAUSE_CHARS = 40;
+  private static final int LEAN_UNLISTED_MAX = 4;
 
   private static final class Entry {
     final CheckWindow window;
@@ -67,6 +78,7 @@ public final class CheckTable {
   private final ShardClock clock;
   private final VerdictSink sink;
   private final Map<String, Entry> byId = new HashMap<>();
+  private final Quota entries = new Quota();
   private final Set<String> unsaved = new LinkedHashSet<>();
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
 
@@ -106,7 +118,7 @@ public final class CheckTable {
       if (entry != null) {
         endLastFailure(clients.id(row), entry, atNanos);
       }
-      update(row, before.after(cut(problem)), 1, atNanos);
+      update(row, before.after(cut(row, problem)), 1, atNanos);
     }
   }
 
@@ -137,20 +149,36 @@ public final class CheckTable {
     long added = told.count() - (entry != null && isNext ? entry.count : 0);
     if (added > 0 && (entry != null || told.failed() != 0)) {
       var results =
-          new CheckResults(told.count(), told.failed(), told.periodMillis(), cut(told.cause()));
+          new CheckResults(
+              told.count(), told.failed(), told.periodMillis(), cut(row, told.cause()));
       update(row, results, (int) Math.min(added, Long.SIZE), atNanos).window.onRegularResults();
     }
   }
 
-  private static String cut(String cause) {
-    return cause.substring(0, Math.min(cause.length(), SavedChecks.CAUSE_CHARS_MAX));
+  private String cut(int row, String cause) {
+    int charsMax = isLean(clients.id(row)) ? LEAN_CAUSE_CHARS : SavedChecks.CAUSE_CHARS_MAX;
+    return cause.substring(0, Math.min(cause.length(), charsMax));
+  }
+
+  private boolean isLean(String id) {
+    return byId.size() > FULL_ENTRIES_MAX && entries.of(ClientIds.tenant(id)) > FULL_ENTRIES_MAX;
+  }
+
+  private Entry keep(String id, Entry entry) {
+    entries.add(ClientIds.tenant(id), byId.put(id, entry) == null ? 1 : 0);
+    return entry;
+  }
+
+  private void drop(String id) {
+    entries.add(ClientIds.tenant(id), byId.remove(id) == null ? 0 : -1);
   }
 
   private Entry update(int row, CheckResults results, int added, long atNanos) {
     String id = clients.id(row);
-    Entry entry =
-        byId.computeIfAbsent(
-            id, first -> new Entry(new CheckWindow(CheckResults.none(1), atNanos, 0, false), 0));
+    Entry entry = byId.get(id);
+    if (entry == null) {
+      entry = keep(id, new Entry(new CheckWindow(CheckResults.none(1), atNanos, 0, false), 0));
+    }
     if (results.periodMillis() != entry.window.results().periodMillis()) {
       list(id, entry);
     }
@@ -168,6 +196,9 @@ public final class CheckTable {
       if ((results.failed() >>> age & 1) != 0) {
         count(id, entry, clock.epochMillisAt(atNanos) - (long) age * results.periodMillis());
       }
+    }
+    if (entry.unlistedMillis.size() > LEAN_UNLISTED_MAX && isLean(id)) {
+      list(id, entry);
     }
     return entry;
   }
@@ -259,7 +290,7 @@ public final class CheckTable {
     }
     listIfDue(id, entry, clock.epochMillisAt(clock.nowNanos()));
     if (entry.window.results().failed() == 0 && entry.unlistedMillis.isEmpty()) {
-      byId.remove(id);
+      drop(id);
     }
   }
 
@@ -302,12 +333,12 @@ public final class CheckTable {
     if (!window.isFailing() && clients.lastArrivalNanos(row) - clock.nowNanos() <= 0) {
       window.onBeat(clients.lastArrivalNanos(row));
     }
-    byId.put(clients.id(row), entry);
+    keep(clients.id(row), entry);
   }
 
   void remove(int row) {
     if (!byId.isEmpty()) {
-      byId.remove(clients.id(row));
+      drop(clients.id(row));
       unsaved.remove(clients.id(row));
     }
   }
