@@ -6,6 +6,7 @@ import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
 import io.phial.node.expect.Changes.Author;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.limits.FairQueue;
 import io.phial.node.logging.Logging;
 import io.phial.node.view.FormatLevelGuard;
 import io.phial.protocol.ClientIds;
@@ -30,6 +31,10 @@ public final class AdminApi {
   private final LogLevel configuredLevel;
   private final IntFunction<Future<Void>> raiseFormatLevel;
   private final Function<Rights, Future<?>> testAlert;
+
+  /** Each keeps a connection to its receivers until they answer. */
+  private final FairQueue testAlerts = new FairQueue("test alerts", 8, 0);
+
   private LogLevel level;
   private BiConsumer<String, String> history = (action, author) -> {};
   private volatile List<EffectiveSetting> settings = List.of();
@@ -100,8 +105,8 @@ public final class AdminApi {
         (request, none, rights) -> {
           audit(request, rights, "sends a test alert");
           // A receiver may take longer than a query.
-          testAlert
-              .apply(rights)
+          answers
+              .inTurn(testAlerts, request, rights.tenant(), () -> testAlert.apply(rights))
               .onSuccess(all -> answers.json(request, 200, Map.of("receivers", all)))
               .onFailure(cause -> answers.failed(request, cause));
         });
