@@ -189,21 +189,28 @@ public final class BlindPeriods {
    * @param waitNanos for how long the refused clients will still stay away
    */
   public void onShed(Scope scope, long fromNanos, long waitNanos, long nowNanos) {
-    if (scope != Scope.WITHOUT_FIRST_BEAT) {
+    if (scope == Scope.WITHOUT_FIRST_BEAT) {
+      refusing = refusal(refusing, fromNanos, waitNanos, nowNanos);
+    } else if (waitNanos > 0) {
+      extend(BlindCause.ADMISSION, scope, fromNanos, nowNanos, waitNanos + backOffNanos());
+    } else {
       extend(BlindCause.DROPPED, scope, fromNanos, nowNanos, LATE_NANOS);
-      return;
     }
-    BlindPeriod before = refusing;
+  }
+
+  /** Returns the period of a refusal, which continues the one before unless that is over. */
+  public BlindPeriod refusal(
+      @Nullable BlindPeriod before, long fromNanos, long waitNanos, long nowNanos) {
     long untilNanos = nowNanos + waitNanos + backOffNanos();
-    refusing =
-        before == null || !before.endsAfter(fromNanos)
-            ? new BlindPeriod(BlindCause.ADMISSION, scope, fromNanos, nowNanos, untilNanos)
-            : new BlindPeriod(
-                BlindCause.ADMISSION,
-                scope,
-                before.fromNanos(),
-                nowNanos,
-                Nanos.later(before.untilNanos(), untilNanos));
+    return before == null || !before.endsAfter(fromNanos)
+        ? new BlindPeriod(
+            BlindCause.ADMISSION, Scope.WITHOUT_FIRST_BEAT, fromNanos, nowNanos, untilNanos)
+        : new BlindPeriod(
+            BlindCause.ADMISSION,
+            Scope.WITHOUT_FIRST_BEAT,
+            before.fromNanos(),
+            nowNanos,
+            Nanos.later(before.untilNanos(), untilNanos));
   }
 
   /** Returns the last time in which some node refused registrations, or null. */

@@ -334,6 +334,7 @@ public final class Owner {
     } else if (report instanceof Report.Shed shed) {
       long sinceNanos = Nanos.earlier(delivery.readNanos() - shed.agoNanos(), nowNanos);
       shard.blind().onShed(scopeOf(shed.input()), sinceNanos, shed.waitNanos(), nowNanos);
+      shed.ids().forEach(id -> shard.onRefused(id, sinceNanos, shed.waitNanos(), nowNanos));
       return;
     }
     SlotState state = report.from().isAnonymous() ? SlotState.OWNED : slots[report.slot()];

@@ -85,7 +85,9 @@ final class ReportHandler {
       return isJob && !isOneRun(open)
           ? Reply.Refused.IS_JOB
           : connections.onOpen(delivery, open, row, isJob, mayBeKnown, nowNanos);
-    } else if (nowNanos - delivery.earliestNanos() > Router.AGE_NANOS_MAX) {
+    } else if (nowNanos - delivery.earliestNanos() > Router.AGE_NANOS_MAX
+        // However old its end is, a connection does not come back.
+        && !(report instanceof Report.Closed && senders.isFromHolder(delivery, row))) {
       return Status.OUTDATED;
     } else if (report instanceof Report.Run run) {
       return isJob || isKindOpen(row)

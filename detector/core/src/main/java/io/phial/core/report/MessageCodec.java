@@ -24,6 +24,7 @@ import io.phial.protocol.ClientIds;
 import io.phial.protocol.FailedCheck;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -159,6 +160,8 @@ public final class MessageCodec {
       writeNumber(INPUTS.indexOf(shed.input()), out.put((byte) SHED));
       writeNumber(shed.agoNanos(), out);
       writeNumber(shed.waitNanos(), out);
+      writeNumber(shed.ids().size(), out);
+      shed.ids().forEach(id -> writeString(id, out));
     } else if (report instanceof Closed closed) {
       writeNumber(CAUSES.indexOf(closed.cause()), head(CLOSED, closed, out));
     } else if (report instanceof Report.Goodbye goodbye) {
@@ -219,7 +222,8 @@ public final class MessageCodec {
           new Report.Shed(
               INPUTS.get((int) readNumber(in, INPUTS.size() - 1)),
               readNumber(in, Long.MAX_VALUE / 16),
-              readNumber(in, Long.MAX_VALUE / 16));
+              readNumber(in, Long.MAX_VALUE / 16),
+              ids(in));
       case CLOSED -> new Closed(sender(in), CAUSES.get((int) readNumber(in, CAUSES.size() - 1)));
       case GOODBYE -> new Report.Goodbye(sender(in), readString(in));
       case RETIREMENT -> new Report.Goodbye(sender(in), readString(in), true);
@@ -337,6 +341,14 @@ public final class MessageCodec {
 
   private static int unsigned(ByteBuffer in) throws MalformedFrameException {
     return (int) readNumber(in, 0xFFFF_FFFFL);
+  }
+
+  private static List<String> ids(ByteBuffer in) throws MalformedFrameException {
+    List<String> ids = new ArrayList<>();
+    for (long left = readNumber(in, Report.Shed.IDS_MAX); left > 0; left--) {
+      ids.add(readString(in));
+    }
+    return ids;
   }
 
   private static int millis(ByteBuffer in) throws MalformedFrameException {

@@ -4,6 +4,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.protocol.CallResult;
 import io.phial.protocol.CheckResults;
 import io.phial.protocol.FailedCheck;
+import java.util.List;
 
 /**
  * One piece of evidence for a client's owner. Every protocol produces these and nothing else.
@@ -288,8 +289,12 @@ public sealed interface Report {
    *
    * @param agoNanos how long ago it may have begun
    * @param waitNanos for how long the clients that it has refused will still stay away
+   * @param ids at most {@link #IDS_MAX} of those. A listed client that has restarted is among them.
    */
-  record Shed(Input input, long agoNanos, long waitNanos) implements ForNode {}
+  record Shed(Input input, long agoNanos, long waitNanos, List<String> ids) implements ForNode {
+    /** So many ids fit into one packet between nodes. */
+    public static final int IDS_MAX = 128;
+  }
 
   /** A new owner asks a node to reply once it has saved the slots that it lost up to this view. */
   record Handover(long epoch) implements ForNode {}

@@ -526,6 +526,13 @@ public final class Router {
     }
   }
 
+  /** Tells a client's owner that this node has told it to register at a later instant. */
+  public void onRefused(String id, long untilNanos, long nowNanos) {
+    if (view != null) {
+      shed.addRefused(view.owner(Slots.slotOf(id)).id(), id, untilNanos, nowNanos);
+    }
+  }
+
   /** Returns how long the oldest registration had waited for its owner, at the last look. */
   public long registrationNanos() {
     return registrationNanos;

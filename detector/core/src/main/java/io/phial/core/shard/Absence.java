@@ -20,6 +20,9 @@ final class Absence {
   /** The blind period of this client alone: its record or its connection was on the move. */
   @Nullable BlindPeriod period;
 
+  /** The time in which it must wait before it may register again. */
+  @Nullable BlindPeriod refusal;
+
   /** The time since its record was saved, in which it has probably beaten at its last owner. */
   long unsavedNanos;
 

@@ -157,6 +157,9 @@ final class Deadlines {
     if (refusing != null && refusing.endsAfter(sinceNanos) && isInScope(row, refusing)) {
       found.add(refusing);
     }
+    if (absence != null && absence.refusal != null) {
+      found.add(absence.refusal);
+    }
     if (absence != null
         && clients.is(row, RowFlags.CLOSED)
         && (periods.wasNodeAwayAfter(absence.closedNanos)
@@ -206,7 +209,10 @@ final class Deadlines {
                   ? period.causeEndNanos()
                   : period.fromNanos());
       case SILENT_SINCE_CAUSE -> isSilentSince(row, period.causeEndNanos());
-      case RECONNECTING -> clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
+      // Not every close counts against its client, but each ends the attachment.
+      case RECONNECTING ->
+          clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD)
+              || (clients.is(row, RowFlags.TCP) && clients.attachment(row) == null);
       case RETURNING -> isReturning(row);
       case RESTORED -> isReturning(row) && clients.is(row, RowFlags.UNHEARD);
       case BEHIND_BROKER -> clients.isViaBroker(row) && isSilentSince(row, period.causeEndNanos());

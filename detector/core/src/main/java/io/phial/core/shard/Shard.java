@@ -484,6 +484,15 @@ public final class Shard {
     judge.accessNodeLost(row, node);
   }
 
+  /** Waits for a service that a node has told to register later, if it is listed here. */
+  public void onRefused(String id, long sinceNanos, long waitNanos, long nowNanos) {
+    int row = rowOf(id);
+    if (row != NONE && !verdict(row).isOver() && !clients.jobs().contains(row)) {
+      Absence absence = clients.absence(row);
+      absence.refusal = blind.refusal(absence.refusal, sinceNanos, waitNanos, nowNanos);
+    }
+  }
+
   /** Returns the blind periods, for the inputs that begin them. Shard's thread only. */
   public BlindPeriods blind() {
     return blind;

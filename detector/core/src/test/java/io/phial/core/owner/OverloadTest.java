@@ -8,6 +8,7 @@ import static io.phial.core.owner.ClusterFixture.tcp;
 import static io.phial.core.owner.ClusterFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.report.Caller;
@@ -78,6 +79,47 @@ class OverloadTest {
     beatFor(20, f.n3.register(udp(1)));
     shed(Input.REGISTRATIONS, 10);
     assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldWaitForAClientThatHasRestartedAndWasToldToRegisterLater() {
+    beatFor(20, f.n3.register(udp(1)));
+    f.n2.router.onRefused(ID, f.now + 30 * SECOND, f.now);
+    f.pass(40_000);
+    assertThat(f.verdicts()).doesNotContain(DEAD);
+    f.pass(15_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldWaitForAllDatagramClientsIfTooManyWereRefusedToNameThem() {
+    beatFor(20, f.n3.register(udp(1)));
+    for (int i = 0; i < 100_000; i++) {
+      f.n2.router.onRefused("fleet/" + i, f.now + 30 * SECOND, f.now);
+    }
+    f.pass(30_000);
+    assertThat(f.verdicts()).doesNotContain(DEAD);
+    f.pass(25_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldWaitForAClientThatHungUpDuringALongPauseWhileConnectionsQueue() {
+    var client = f.n3.connect(tcp(1));
+    f.everySecond(20, client::beat);
+    var closed = new Report.Closed(client.routed.sender(), Report.Closed.Cause.LOST);
+    f.n1.owner.onDelivery(new Delivery("n3", 0, closed, f.now, 70 * SECOND), f.now);
+    f.everySecond(30, () -> f.n1.owner.shard().blind().onAdmissionBehind(SECOND, f.now));
+    assertThat(f.verdicts()).containsExactly(ALIVE, Verdict.SUSPECT);
+  }
+
+  @Test
+  void shouldWaitForAClientWithAFixedTimeoutWhileItsConnectionQueues() {
+    var client = f.n3.connect(tcp(1).withGrace(3 * SECOND));
+    f.everySecond(5, client::beat);
+    client.close();
+    f.everySecond(30, () -> f.n1.owner.shard().blind().onAdmissionBehind(SECOND, f.now));
+    assertThat(f.verdicts()).doesNotContain(DEAD);
   }
 
   @Test

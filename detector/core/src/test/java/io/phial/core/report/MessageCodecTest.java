@@ -44,7 +44,7 @@ class MessageCodecTest {
           new Report.Payload(CONNECTED, new byte[] {3}),
           new Report.Interval(CONNECTED, 4),
           new Report.Quiet(DATAGRAM, 5),
-          new Report.Shed(Report.Input.REGISTRATIONS, 6, 7),
+          new Report.Shed(Report.Input.REGISTRATIONS, 6, 7, List.of("a", "b")),
           new Report.Closed(CONNECTED, Report.Closed.Cause.RELEASED),
           new Report.Goodbye(NAMED, "bye"),
           new Report.Failure(NAMED, "oom"),

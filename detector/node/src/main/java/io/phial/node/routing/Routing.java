@@ -449,20 +449,33 @@ public final class Routing implements ReportSink {
     if (!(report instanceof Report.Register register)) {
       return route(report, sinceNanos);
     }
-    Reply.Refused later =
-        shards.refusal(shards.admission().admit(register.spec().id(), true, loop.nowNanos()));
+    String id = register.spec().id();
+    Reply.Refused later = refusal(id, shards.admission().admit(id, true, loop.nowNanos()));
     return later != null
         ? Future.succeededFuture(later)
-        : route(report, sinceNanos).map(this::paced);
+        : route(report, sinceNanos).map(reply -> paced(id, reply));
   }
 
   @Override
   public Reply.@Nullable Refused screen(String id) {
-    return shards.refusal(shards.admission().screen(id, loop.nowNanos()));
+    return refusal(id, shards.admission().screen(id, loop.nowNanos()));
+  }
+
+  private Reply.@Nullable Refused refusal(String id, int delayMillis) {
+    return shards.refusal(delayMillis == 0 ? 0 : tellOwner(id, delayMillis));
+  }
+
+  /** Only the owner knows whether this client is listed, and has a deadline. Returns the delay. */
+  private int tellOwner(String id, int delayMillis) {
+    synchronized (lock) {
+      long nowNanos = loop.nowNanos();
+      router.onRefused(id, nowNanos + delayMillis * MILLI, nowNanos);
+    }
+    return delayMillis;
   }
 
   /** A refused fleet must not return at once. But a client that may be registered has no time. */
-  private Reply paced(Reply reply) {
+  private Reply paced(String id, Reply reply) {
     Reply plain = reply == Reply.Status.OUTDATED ? Router.BUSY : reply;
     if (!(plain instanceof Reply.Refused refused)
         || refused.cause() != Reply.Refused.Cause.UNDELIVERED
@@ -471,7 +484,9 @@ public final class Routing implements ReportSink {
     }
     load.onOwnerBehind();
     return new Reply.Refused(
-        refused.cause(), refused.reason(), shards.admission().defer(loop.nowNanos()));
+        refused.cause(),
+        refused.reason(),
+        tellOwner(id, shards.admission().defer(loop.nowNanos())));
   }
 
   private Future<Reply> route(Report report, long sinceNanos) {
