@@ -6,6 +6,7 @@ import static io.phial.common.Nanos.SECOND;
 import io.phial.Verdict;
 import io.phial.common.Nanos;
 import io.phial.core.blind.BlindPeriod.Scope;
+import io.phial.core.blind.BlindPeriods;
 import io.phial.core.limits.SharedCapacity;
 import io.phial.core.placement.Slots;
 import io.phial.core.report.Caller;
@@ -264,6 +265,7 @@ public final class Owner {
   private boolean isRestoring;
   private long tickNanos;
   private long fencedUntilNanos;
+  private long loadSinceNanos;
   private long roundNanos;
   private long checkpointNanos = 10 * SECOND;
   private long dropped;
@@ -397,6 +399,8 @@ public final class Owner {
     if (reply == Status.UNKNOWN && isStatement(report) && mayLackStates(nowNanos)) {
       // "No such client" would confirm a goodbye that the state from another node then undoes.
       reply = Status.NOT_NOW;
+    } else if (reply == Status.UNKNOWN && mayBeKnown && isAboutToBeListed(report, nowNanos)) {
+      reply = Status.NOT_NOW;
     }
     if (needsDate) {
       date(delivery, reports.rowOf(report.from()), nowNanos);
@@ -415,6 +419,14 @@ public final class Owner {
       saveChanges(nowNanos);
       answer(delivery, reply);
     }
+  }
+
+  /** If a slow disk made a fleet register again, that storm would slow it further. */
+  private boolean isAboutToBeListed(Report report, long nowNanos) {
+    return report instanceof Report.Beat
+        && report.from() instanceof Sender.Datagram
+        && !shard.blind().isInMinority()
+        && nowNanos - loadSinceNanos < BlindPeriods.PATIENCE_NANOS;
   }
 
   private void date(Delivery delivery, int row, long nowNanos) {
@@ -966,6 +978,7 @@ public final class Owner {
         .filter(slot -> slots[slot] == SlotState.FOREIGN)
         .forEach(slot -> timingsDueNanos[slot] = nowNanos + checkpointNanos);
     which.stream().forEach(slot -> slots[slot] = state);
+    loadSinceNanos = state == SlotState.LOADING && !which.isEmpty() ? nowNanos : loadSinceNanos;
     boolean isIncomplete = Arrays.asList(slots).contains(SlotState.INCOMPLETE);
     isLoading = isIncomplete || Arrays.asList(slots).contains(SlotState.LOADING);
     shard.blind().loading(isLoading, isIncomplete, nowNanos);

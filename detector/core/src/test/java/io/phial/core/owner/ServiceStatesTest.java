@@ -22,6 +22,7 @@ import io.phial.core.health.Expected;
 import io.phial.core.health.Health;
 import io.phial.core.placement.Slots;
 import io.phial.core.report.Caller;
+import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.saved.ClientRecord;
 import io.phial.core.saved.Evidence;
@@ -193,6 +194,17 @@ class ServiceStatesTest {
     f.doAllAnswer = true;
     f.pass(15_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldAskNobodyToRegisterAgainWhileADiskIsOnlySlow() {
+    int unlisted = f.n3.register(udp(1)) ^ 0x100000;
+    f.doAllAnswer = false;
+    f.kill(f.n1);
+    f.everySecond(40, () -> f.n3.beat(unlisted, 1));
+    assertThat(f.n3.notices).isEmpty();
+    f.everySecond(10, () -> f.n3.beat(unlisted, 1));
+    assertThat(f.n3.notices).contains(Status.UNKNOWN);
   }
 
   @Test
