@@ -159,6 +159,7 @@ final class ConnectionReports extends ReportRules {
       return Reply.APPLIED;
     }
     shard.attach(row, null);
+    shard.onDisconnected(row);
     if (closed.cause() == Report.Closed.Cause.LOST) {
       shard.blind().onClose(delivery.waitedNanos(), nowNanos);
       shard.onClosed(row, nowNanos);

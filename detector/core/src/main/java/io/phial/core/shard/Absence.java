@@ -8,6 +8,9 @@ final class Absence {
   /** When its connection closed. Valid while it has the flag {@link RowFlags#CLOSED}. */
   long closedNanos;
 
+  /** Whether it has lost its connection, even if that does not count against it. */
+  boolean isDisconnected;
+
   /** Whether its close no longer counts, because some node still has another connection of it. */
   boolean isStillConnected;
 

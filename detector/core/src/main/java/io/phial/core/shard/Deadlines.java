@@ -209,10 +209,8 @@ final class Deadlines {
                   ? period.causeEndNanos()
                   : period.fromNanos());
       case SILENT_SINCE_CAUSE -> isSilentSince(row, period.causeEndNanos());
-      // Not every close counts against its client, but each ends the attachment.
       case RECONNECTING ->
-          clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD)
-              || (clients.is(row, RowFlags.TCP) && clients.attachment(row) == null);
+          clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD) || isDisconnected(row);
       case RETURNING -> isReturning(row);
       case RESTORED -> isReturning(row) && clients.is(row, RowFlags.UNHEARD);
       case BEHIND_BROKER -> clients.isViaBroker(row) && isSilentSince(row, period.causeEndNanos());
@@ -228,6 +226,11 @@ final class Deadlines {
       return Scope.CONNECTIONS;
     }
     return clients.records().session(row) != 0 ? Scope.DATAGRAMS : Scope.OTHER_INPUTS;
+  }
+
+  private boolean isDisconnected(int row) {
+    Absence absence = clients.absenceIfAny(row);
+    return absence != null && absence.isDisconnected;
   }
 
   private boolean isSilentSince(int row, long nanos) {

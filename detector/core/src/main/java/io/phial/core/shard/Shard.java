@@ -484,6 +484,13 @@ public final class Shard {
     judge.accessNodeLost(row, node);
   }
 
+  /** Notes that a service needs a new connection, for whatever reason. */
+  public void onDisconnected(int row) {
+    if (!verdict(row).isOver() && !clients.jobs().contains(row)) {
+      clients.absence(row).isDisconnected = true;
+    }
+  }
+
   /** Waits for a service that a node has told to register later, if it is listed here. */
   public void onRefused(String id, long sinceNanos, long waitNanos, long nowNanos) {
     int row = rowOf(id);
