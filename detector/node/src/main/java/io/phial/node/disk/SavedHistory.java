@@ -125,15 +125,15 @@ public final class SavedHistory implements Past {
     return read(asked -> asked.list(SavedMemory::row, query, kind, subject, count), List.of());
   }
 
-  /** It takes no turn of its own, so that it and the timelines wait for the same write. */
+  /** It shares the turn of the next question, so that both wait for the same write. */
   @Override
   public Future<List<Row>> between(String kind, long fromMillis, long toMillis, int countMax) {
     String query =
         "SELECT * FROM history WHERE kind = ? AND happened_at BETWEEN ? AND ?"
             + " ORDER BY happened_at DESC LIMIT ?";
-    return read(
-        asked -> asked.list(SavedMemory::row, query, kind, fromMillis, toMillis, countMax),
-        List.of());
+    Question<List<Row>> rows =
+        asked -> asked.list(SavedMemory::row, query, kind, fromMillis, toMillis, countMax);
+    return lastQuestion().transform(done -> read(rows, List.of()));
   }
 
   /** Fails with {@link TooLargeException} if that is too much. */
@@ -205,6 +205,10 @@ public final class SavedHistory implements Past {
 
   private <T> Future<T> read(Question<T> question, T ifEmpty) {
     return database.read(Statements.of(question), ifEmpty);
+  }
+
+  private synchronized Future<?> lastQuestion() {
+    return lastQuestion;
   }
 
   private <T> Future<T> inTurn(Supplier<Future<T>> question) {
