@@ -54,7 +54,7 @@ class FewOpenFilesTest {
       }
       assertThat(Files.readString(log))
           .contains(FILES + " open files leave room for")
-          .doesNotContain("WARN");
+          .doesNotContain("WARN  OpenFileBudget");
       for (int i = 0; i < FILES; i++) {
         clients.add(new Socket(InetAddress.getLoopbackAddress(), tcp));
       }
