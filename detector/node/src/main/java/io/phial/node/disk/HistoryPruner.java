@@ -31,7 +31,10 @@ public final class HistoryPruner {
   /** The plan of a step that has only read. */
   static final Database.Work<KeptSince> GO_ON = HistoryPruner::keptSince;
 
-  /** Writes and questions wait for a step, so it deletes or looks up no more rows than this. */
+  /**
+   * Writes and questions wait for a step, so it deletes or looks up only this many rows more than
+   * were written since the step before it.
+   */
   private static final int ROWS_PER_CUT = 2_000;
 
   private static final int ROWS_PER_READ = 10_000;
@@ -85,9 +88,11 @@ public final class HistoryPruner {
       """
           + COLUMNS;
 
-  /** What a tenant loses, in this order. A job's fact has its last result too. */
+  /**
+   * What a tenant loses after its surplus of verdicts, in this order. A job's fact has its last
+   * result too.
+   */
   private enum Part {
-    SURPLUS_VERDICTS(true, true),
     RUNS_AND_ALERTS(false, true),
     VERDICTS(true, true),
     CURRENT_VERDICTS(true, false),
@@ -148,6 +153,7 @@ public final class HistoryPruner {
   private long rewoundMillis;
   private long serviceBytes;
   private long countedAtBytes;
+  private boolean isCutting;
   private long fullMillis;
   private long shrunkMillis = -DAY_MILLIS;
   private volatile @Nullable String cutTenant;
@@ -180,25 +186,30 @@ public final class HistoryPruner {
       rewoundMillis = runningMillis;
       rewind();
     }
+    Step step = new Step();
+    boolean wasCutting = isCutting;
+    isCutting = false;
     try (Statements sql = new Statements(connection)) {
       for (Part part : List.of(Part.VERDICTS, Part.RUNS_AND_ALERTS)) {
-        var tooOld = new Selection(null, part);
-        Database.Work<KeptSince> cut = oldest(connection, tooOld, runningMillis - retentionMillis);
-        if (cut != null) {
-          return cut;
-        }
+        step.take(
+            connection, new Selection(null, part), runningMillis - retentionMillis, bytesMax / 32);
       }
-      long bytes = historyBytes(sql);
-      if (bytes <= bytesMax - bytesMax / 8) {
-        return null;
-      } else if (countMore(sql)) {
-        return GO_ON;
+      long bytes = historyBytes(sql) - step.bytes;
+      if (step.hasMore || bytes <= bytesMax - bytesMax / 8) {
+        return step.work();
       }
-      long unusedReserve = Math.max(0, bytesMax / 8 - verdicts.total());
+      int newRows = countMore(sql);
+      step.hasMore = newRows == ROWS_PER_READ;
+      step.rowsLeft += wasCutting ? 2 * newRows : 0;
+      long excess = bytes + Math.max(0, bytesMax / 8 - verdicts.total()) - bytesMax;
       // The size of the other tables is a guess. Its error must not cost all of the history.
-      return bytes + unusedReserve <= bytesMax || all.total() <= bytesMax / 2
-          ? null
-          : cutLargest(connection, unusedReserve == 0, runningMillis);
+      excess = Math.min(excess, all.total() - bytesMax / 2);
+      if (excess > 0 && !step.hasMore) {
+        isCutting = true;
+        fullMillis = runningMillis;
+        cutLargest(connection, step, excess);
+      }
+      return step.work();
     }
   }
 
@@ -219,15 +230,15 @@ public final class HistoryPruner {
     return bytes - serviceBytes;
   }
 
-  /** Counts some of the rows that are new, and returns whether there may be more. */
-  private boolean countMore(Statements sql) throws SQLException {
+  /** Counts some of the rows that are new, and returns how many. */
+  private int countMore(Statements sql) throws SQLException {
     String query = "SELECT " + COLUMNS + " FROM history WHERE rowid > ? ORDER BY rowid LIMIT ?";
     List<Entry> rows = sql.list(Entry::of, query, countedRowid, ROWS_PER_READ);
     for (Entry row : rows) {
       countedRowid = row.rowid;
       count(row, 1);
     }
-    return rows.size() == ROWS_PER_READ;
+    return rows.size();
   }
 
   private void count(Entry row, int sign) {
@@ -242,77 +253,102 @@ public final class HistoryPruner {
     return isOwn || (all.of(tenant) == 0 && all.holders() >= TENANTS_MAX) ? OTHERS : tenant;
   }
 
-  private Database.Work<KeptSince> cutLargest(
-      Connection connection, boolean hasSurplus, long runningMillis) throws SQLException {
+  /**
+   * Near the limit, a step takes from one part only. Further behind it goes on to the next parts,
+   * because a flood may refill the first one with a few rows before each step.
+   */
+  private void cutLargest(Connection connection, Step step, long excess) throws SQLException {
     String tenant = all.largest();
-    fullMillis = runningMillis;
     cutTenant = tenant;
+    long before = step.bytes;
+    long goal = before + Math.max(1, Math.min(excess - bytesMax / 8, all.of(tenant) / 2));
+    long surplus = verdicts.total() - bytesMax / 8;
+    if (surplus >= 0 && verdicts.of(tenant) > all.of(tenant) / 16) {
+      long wanted = Math.max(bytesMax / 32, Math.min(surplus, goal - before));
+      step.take(connection, new Selection(tenant, Part.VERDICTS), Long.MAX_VALUE, wanted);
+    }
     List<Part> parts = new ArrayList<>(List.of(Part.values()));
     // Verdicts within their eighth make no room for other rows.
-    parts.sort(Comparator.comparing(part -> part.isVerdict && !hasSurplus));
+    long surplusLeft = surplus - (step.bytes - before);
+    parts.sort(Comparator.comparing(part -> part.isVerdict && surplusLeft < 0));
     for (Part part : parts) {
-      boolean isSkipped =
-          part == Part.SURPLUS_VERDICTS
-              && !(hasSurplus && verdicts.of(tenant) > all.of(tenant) / 16);
-      Database.Work<KeptSince> cut =
-          isSkipped ? null : oldest(connection, new Selection(tenant, part), Long.MAX_VALUE);
-      if (cut != null) {
-        return cut;
+      if (step.bytes < goal && !step.hasMore) {
+        long wanted = Math.max(bytesMax / 32, goal - step.bytes);
+        step.take(connection, new Selection(tenant, part), Long.MAX_VALUE, wanted);
       }
     }
-    // Its count was wrong, as after a deletion that the disk has refused.
-    rewind();
-    return GO_ON;
+    if (step.bytes == before && !step.hasMore) {
+      // Its count was wrong, as after a deletion that the disk has refused.
+      rewind();
+      step.ends.clear();
+    }
+    step.hasMore = true;
   }
 
-  /** Returns the deletion of a selection's next rows, or null if it has seen all. */
-  private Database.@Nullable Work<KeptSince> oldest(
-      Connection connection, Selection wanted, long bornBeforeMillis) throws SQLException {
-    Entry first = done.getOrDefault(wanted, Entry.START);
-    Entry last = first;
-    List<Long> rowids = new ArrayList<>();
-    String query =
-        """
-        SELECT %s FROM history INDEXED BY history_by_age
-        WHERE is_verdict = %s AND (born_ms, rowid) > (%s, %s) AND born_ms < %s
-        ORDER BY born_ms, rowid LIMIT %s\
-        """
-            .formatted(
-                COLUMNS,
-                wanted.isVerdict,
-                first.bornMillis,
-                first.rowid,
-                bornBeforeMillis,
-                ROWS_PER_READ);
-    int read = 0;
-    int selected = 0;
-    try (PreparedStatement statement = connection.prepareStatement(query);
-        ResultSet rows = statement.executeQuery();
-        Statements sql = new Statements(connection)) {
-      for (long bytes = 0;
-          selected < ROWS_PER_CUT && bytes < bytesMax / 32 && rows.next();
-          read++) {
-        last = Entry.of(rows);
-        if (!isSelected(last, wanted)) {
-          continue;
-        }
-        selected++;
-        if (!wanted.keepsCurrent || number(sql, IS_CURRENT, last.rowid) == 0) {
-          rowids.add(last.rowid);
-          bytes += last.bytes;
+  /** The rows that one transaction deletes. */
+  private final class Step {
+    final Map<Selection, Entry> ends = new HashMap<>();
+    final Map<Long, Selection> rows = new HashMap<>();
+    int rowsLeft = ROWS_PER_CUT;
+    long bytes;
+
+    /** Whether it must look at no more rows, so that another step is due. */
+    boolean hasMore;
+
+    /** Adds the next rows of a selection, until they make up these bytes. */
+    void take(Connection connection, Selection wanted, long bornBeforeMillis, long wantedBytes)
+        throws SQLException {
+      Entry last = ends.getOrDefault(wanted, done.getOrDefault(wanted, Entry.START));
+      String query =
+          """
+          SELECT %s FROM history INDEXED BY history_by_age
+          WHERE is_verdict = %s AND (born_ms, rowid) > (%s, %s) AND born_ms < %s
+          ORDER BY born_ms, rowid LIMIT %s\
+          """
+              .formatted(
+                  COLUMNS,
+                  wanted.isVerdict,
+                  last.bornMillis,
+                  last.rowid,
+                  bornBeforeMillis,
+                  ROWS_PER_READ);
+      int read = 0;
+      try (PreparedStatement statement = connection.prepareStatement(query);
+          ResultSet found = statement.executeQuery();
+          Statements sql = new Statements(connection)) {
+        for (long goal = bytes + wantedBytes;
+            rowsLeft > 0 && bytes < goal && found.next();
+            read++) {
+          last = Entry.of(found);
+          if (isSelected(last, wanted) && !rows.containsKey(last.rowid)) {
+            rowsLeft--;
+            if (!wanted.keepsCurrent || number(sql, IS_CURRENT, last.rowid) == 0) {
+              rows.put(last.rowid, wanted);
+              bytes += last.bytes;
+            }
+          }
         }
       }
+      ends.put(wanted, last);
+      hasMore |= read == ROWS_PER_READ || rowsLeft == 0;
     }
-    Entry end = last;
-    if (rowids.isEmpty()) {
-      done.put(wanted, end);
-      return read < ROWS_PER_READ && selected < ROWS_PER_CUT ? null : GO_ON;
+
+    Database.@Nullable Work<KeptSince> work() {
+      if (rows.isEmpty()) {
+        done.putAll(ends);
+        return hasMore ? GO_ON : null;
+      }
+      Map<Selection, List<Long>> bySelection = new HashMap<>();
+      rows.forEach(
+          (rowid, it) -> bySelection.computeIfAbsent(it, first -> new ArrayList<>()).add(rowid));
+      return writable -> {
+        for (var own : bySelection.entrySet()) {
+          delete(writable, own.getValue(), own.getKey().tenant);
+        }
+        done.putAll(ends);
+        return keptSince(writable);
+      };
     }
-    return writable -> {
-      delete(writable, rowids, wanted.tenant);
-      done.put(wanted, end);
-      return keptSince(writable);
-    };
   }
 
   private boolean isSelected(Entry row, Selection wanted) {

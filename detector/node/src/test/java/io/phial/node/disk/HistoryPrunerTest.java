@@ -178,6 +178,19 @@ class HistoryPrunerTest {
   }
 
   @Test
+  void shouldKeepUpWithWritesThatNeverPause() throws Exception {
+    for (int turn = 0; turn < 30; turn++) {
+      addMany(Lane.HISTORY, "run", "failed", 5);
+      addMany(Lane.HISTORY, "change", "", 2_000);
+      addMany(Lane.VERDICTS, "client", "ALIVE", 1_000);
+      write();
+      await(disk.prune(pruner, now));
+    }
+
+    assertThat(bytes()).isLessThan(BYTES_MAX * 3 / 2);
+  }
+
+  @Test
   void shouldKeepASmallHistoryWhenOtherTablesAreLargerThanGuessed() throws Exception {
     addMany(Lane.HISTORY, "run", "failed", 100);
     await(
