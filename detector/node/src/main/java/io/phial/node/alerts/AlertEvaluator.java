@@ -135,7 +135,7 @@ public final class AlertEvaluator {
       Delivery delivery,
       Memory memory,
       Port port) {
-    this.incidents = new IncidentMeter(port);
+    this.incidents = new IncidentMeter(port::incident);
     this.memory = memory;
     this.selfId = selfId;
     this.steadyMillis = steadyMillis;

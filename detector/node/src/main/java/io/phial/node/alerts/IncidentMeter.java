@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
@@ -27,15 +28,23 @@ final class IncidentMeter {
   private static final long REPEAT_MILLIS = 5_000;
 
   /** What a node has last measured an alert for, and when. */
-  private record Attempt(long steadyAtMillis, long atMillis) {}
+  private record Attempt(long steadyAtMillis, long atMillis) {
+    /** This node has opened the alert, and not measured it since. */
+    static final Attempt OPENED = new Attempt(-1, 0);
+  }
 
-  private final AlertEvaluator.Port port;
+  /** See {@link AlertEvaluator.Port#incident}. */
+  interface History {
+    Future<Optional<Incident>> incident(Alert alert, long foundMillis, long nowMillis);
+  }
+
+  private final History history;
   private final Map<Long, Attempt> attempts = new HashMap<>();
   private final Queue<Consumer<AlertTable>> results = new ConcurrentLinkedQueue<>();
   private Future<?> round = Future.succeededFuture();
 
-  IncidentMeter(AlertEvaluator.Port port) {
-    this.port = port;
+  IncidentMeter(History history) {
+    this.history = history;
   }
 
   /** Gives the table what has been measured since the last call. */
@@ -47,10 +56,13 @@ final class IncidentMeter {
 
   /** Begins to measure the alerts that are opening or have recovered, one after the other. */
   void measure(List<Row> rows, long nowMillis, long toEpochMillis) {
+    List<Row> open = rows.stream().filter(IncidentMeter::isMeasured).toList();
+    open.stream()
+        .filter(row -> row.alert().openedAtMillis() == nowMillis)
+        .forEach(row -> attempts.putIfAbsent(episode(row), Attempt.OPENED));
     if (!round.isComplete()) {
       return;
     }
-    List<Row> open = rows.stream().filter(IncidentMeter::isMeasured).toList();
     attempts
         .keySet()
         .retainAll(open.stream().map(IncidentMeter::episode).collect(Collectors.toSet()));
@@ -66,7 +78,7 @@ final class IncidentMeter {
           round
               .transform(
                   done ->
-                      port.incident(
+                      history.incident(
                           row.alert(),
                           row.beganAtMillis() + toEpochMillis,
                           nowMillis + toEpochMillis))
@@ -99,9 +111,11 @@ final class IncidentMeter {
       // The history's row about its beginning is written when it opens, a few seconds from now.
       return Math.abs(row.dueAtMillis() - nowMillis) < REPEAT_MILLIS;
     }
-    return last == null
-        || (row.steadyAtMillis() != 0
-            && (last.steadyAtMillis != row.steadyAtMillis()
-                || nowMillis - last.atMillis >= REPEAT_MILLIS));
+    // A node that takes an alert over may still lack the history of its beginning.
+    return row.steadyAtMillis() == 0
+        ? Attempt.OPENED.equals(last)
+        : last == null
+            || last.steadyAtMillis != row.steadyAtMillis()
+            || nowMillis - last.atMillis >= REPEAT_MILLIS;
   }
 }
