@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 /*
  * Batches are numbered and kept until the peer acknowledges them. After a second without progress,
- * the oldest few are sent again, directly and through a third node. The rest follow once those are
- * acknowledged (go-back-N). A new route therefore loses nothing, and a slow peer gets less traffic.
+ * they are sent again from the oldest on, directly and through a third node (go-back-N). The window
+ * then shrinks to one batch, and grows with each acknowledgement (slow start, RFC 5681, section
+ * 3.1). A new route therefore loses nothing, and a slow peer gets less traffic.
  *
  * A packet counts only if it names the present run of both ends, so a recording is useless after a
  * restart. Both ends measure the offset of their clocks as NTP does (RFC 5905, section 8), which
@@ -37,7 +38,8 @@ final class PeerStream {
   /** Ticks end this long after the last report, so that an idle cluster sends nothing. */
   private static final long ACTIVE_NANOS = 10 * SECOND;
 
-  private static final int WINDOW_BYTES = 1 << 20;
+  private static final int WINDOW_BYTES_MIN = StreamPacket.MESSAGES_BYTES_MAX;
+  private static final int WINDOW_BYTES_MAX = 1 << 20;
   private static final int BATCH_OVERHEAD_BYTES = 128;
 
   /** Clocks drift apart by at most one part in this many, which is as fast as NTP slews them. */
@@ -72,6 +74,7 @@ final class PeerStream {
   private long lastNumber;
   private int queuedBytes;
   private int sentBytes;
+  private int windowBytes = WINDOW_BYTES_MIN;
   private long horizonNanos;
   private long epoch;
   private boolean isActive;
@@ -80,9 +83,6 @@ final class PeerStream {
 
   private long progressNanos;
   private long resentNanos;
-
-  /** The last batch that was sent again, while later ones wait for its acknowledgement; or 0. */
-  private long probed;
 
   private @Nullable String relay;
   private long heardDirectlyNanos;
@@ -182,7 +182,11 @@ final class PeerStream {
       resentNanos = nowNanos;
       relay = host.onStalled(peer);
       isAckDue = true;
-      resendOldest(nowNanos);
+      while (!unacknowledged.isEmpty()) {
+        unsent.addFirst(unacknowledged.removeLast());
+      }
+      sentBytes = 0;
+      windowBytes = WINDOW_BYTES_MIN;
     } else if (nowNanos - resentNanos >= DETOUR_NANOS_MIN
         && nowNanos - heardDirectlyNanos < TICK_NANOS) {
       relay = null;
@@ -193,21 +197,8 @@ final class PeerStream {
     }
   }
 
-  private void resendOldest(long nowNanos) {
-    int bytes = 0;
-    probed = 0;
-    for (Batch batch : unacknowledged) {
-      if (bytes >= StreamPacket.MESSAGES_BYTES_MAX) {
-        probed = batch.number() - 1;
-        return;
-      }
-      bytes += bytes(batch);
-      transmit(batch, nowNanos);
-    }
-  }
-
   private void sendWindow(long nowNanos) {
-    while (peerRun != 0 && probed == 0 && sentBytes < WINDOW_BYTES && !unsent.isEmpty()) {
+    while (peerRun != 0 && sentBytes < windowBytes && !unsent.isEmpty()) {
       Batch batch = unsent.remove();
       unacknowledged.add(batch);
       sentBytes += bytes(batch);
@@ -277,7 +268,6 @@ final class PeerStream {
       unacknowledged.clear();
       open.clear();
       lastNumber = 0;
-      probed = 0;
       queuedBytes = 0;
       sentBytes = 0;
       received = 0;
@@ -291,11 +281,13 @@ final class PeerStream {
       int bytes = bytes(unacknowledged.remove());
       queuedBytes -= bytes;
       sentBytes -= bytes;
+      windowBytes = Math.min(WINDOW_BYTES_MAX, windowBytes + bytes);
       progressNanos = nowNanos;
     }
-    if (probed != 0 && number >= probed) {
-      probed = 0;
-      unacknowledged.forEach(batch -> transmit(batch, nowNanos));
+    // These were only late, and need no repeat.
+    while (!unsent.isEmpty() && unsent.element().number() <= number) {
+      queuedBytes -= bytes(unsent.remove());
+      progressNanos = nowNanos;
     }
   }
 
@@ -324,7 +316,7 @@ final class PeerStream {
         host.onMalformed();
       }
     }
-    if (bytesToAcknowledge >= WINDOW_BYTES / 8) {
+    if (bytesToAcknowledge >= WINDOW_BYTES_MIN / 2) {
       transmit(null, nowNanos);
     }
   }

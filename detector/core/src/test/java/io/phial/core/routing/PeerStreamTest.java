@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerStreamTest {
-  private static final int QUEUE_BYTES = 1 << 18;
+  private static final int QUEUE_BYTES = 1 << 20;
 
   private record Flight(long dueNanos, End to, StreamPacket packet) {}
 
@@ -121,16 +121,39 @@ class PeerStreamTest {
     pass(500);
     recorded.clear();
     pass(1_000);
-    assertThat(
-            recorded.stream()
-                .map(StreamPacket::batch)
-                .filter(Objects::nonNull)
-                .mapToInt(batch -> batch.messages().remaining())
-                .sum())
-        .isBetween(1, 2 * StreamPacket.MESSAGES_BYTES_MAX);
+    assertThat(recordedBytes()).isBetween(1, 2 * StreamPacket.MESSAGES_BYTES_MAX);
     lossRate = 0;
     pass(2_000);
     assertThat(b.numbers()).isEqualTo(upTo(1_000));
+  }
+
+  private int recordedBytes() {
+    return recorded.stream()
+        .map(StreamPacket::batch)
+        .filter(Objects::nonNull)
+        .mapToInt(batch -> batch.messages().remaining())
+        .sum();
+  }
+
+  @Test
+  void shouldSendNoBurstToAPeerThatHasJustCaughtUp() {
+    a.offer(0);
+    pass(1_000);
+    lossRate = 1;
+    LongStream.range(1, 4_000).forEach(a::offer);
+    pass(1_500);
+    StreamPacket first =
+        recorded.stream()
+            .filter(it -> it.batch() != null && it.batch().messages().remaining() > 1_000)
+            .findFirst()
+            .orElseThrow();
+    b.stream.onPacket(first, b.now());
+    pass(260);
+    StreamPacket answer =
+        recorded.stream().filter(it -> it.to().equals("a")).reduce((x, y) -> y).orElseThrow();
+    recorded.clear();
+    a.stream.onPacket(answer, a.now());
+    assertThat(recordedBytes()).isBetween(1, 3 * StreamPacket.MESSAGES_BYTES_MAX);
   }
 
   private static List<Long> upTo(long end) {

@@ -155,6 +155,8 @@ public final class StreamConnections implements Routing.Network {
     /** What a new connection sends first; null unless one is being opened. */
     private @Nullable List<StreamPacket> early;
 
+    private int earlyBytes;
+
     private long dialedNanos = System.nanoTime() - DIAL_GAP_NANOS;
     private long usedNanos;
 
@@ -178,7 +180,9 @@ public final class StreamConnections implements Routing.Network {
       } else if (!socket.writeQueueFull()) {
         socket.write(encode(packet)).otherwiseEmpty();
       }
-      if (early != null && early.size() < UNSENT_BYTES_MAX / 2048) {
+      if (early != null && earlyBytes < UNSENT_BYTES_MAX) {
+        StreamPacket.Batch batch = packet.batch();
+        earlyBytes += 2_048 + (batch == null ? 0 : batch.messages().remaining());
         early.add(packet);
       }
     }
@@ -191,6 +195,7 @@ public final class StreamConnections implements Routing.Network {
       dialedNanos = usedNanos;
       List<StreamPacket> first = new ArrayList<>();
       early = first;
+      earlyBytes = 0;
       client
           .connect(address.port(), address.host())
           .onComplete(result -> onDialed(first, result.result()));
