@@ -36,6 +36,11 @@ final class Bystander {
     must("start", "PUT /v1/expectations/bank/www?interval=1s&url=" + outside.url + "/healthy");
   }
 
+  /** Returns the longest time without a call of its site, since this was last asked. */
+  long takeProbeGapNanos() {
+    return outside.takeProbeGapNanos();
+  }
+
   synchronized void failAJob(String during) throws InterruptedException {
     must(during, "sign in", "", 302, Bystander::signIn);
     String id = "bank/job-" + (failures.size() + 1_000);

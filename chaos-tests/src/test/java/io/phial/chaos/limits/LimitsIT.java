@@ -27,6 +27,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongUnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.management.remote.JMXConnectorFactory;
@@ -36,7 +37,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Lets one caller repeat each of the {@link Loops} against small nodes, with the same names and
- * with new ones, until heap and database have levelled off. A {@link Bystander} must not notice.
+ * with new ones, until heap and database have levelled off. At last it fills its room, and applies
+ * all writes to what it has there. A {@link Bystander} must not notice.
  *
  * <p>The properties {@code phial.limits.nodes}, {@code .jar} and {@code .only} choose the number of
  * nodes, another version, and the loops whose names match a pattern.
@@ -51,7 +53,7 @@ class LimitsIT {
    */
   private static final long REQUESTS_MAX = 200_000;
 
-  private static final int HEAP_MEGABYTES = NODES == 1 ? 96 : 128;
+  private static final int HEAP_MEGABYTES = NODES == 1 ? 96 : 160;
   private static final int HISTORY_MEGABYTES = 8;
 
   /** The promises are 25 s and 55 s. The test prints the real times, and allows a slow machine. */
@@ -124,9 +126,18 @@ class LimitsIT {
         for (Loop loop : loops) {
           present = loop.name() + (hasNewNames ? ", new names" : ", same names");
           if (only.matcher(present).find() && isRunning()) {
-            repeat(loop, hasNewNames, bystander, outside);
+            free(repeat(loop, hasNewNames ? LimitsIT::newName : sameNames(loop), bystander));
           }
         }
+      }
+      Loop everything = Loops.allWrites(loops, outside);
+      present = "all writes, names of a full tenant";
+      if (only.matcher(present).find() && isRunning()) {
+        long first = numbers.get();
+        repeat(Loops.cheapest(loops), LimitsIT::newName, bystander);
+        long count = numbers.get() - first;
+        // A prime, so that each name meets another request in each round.
+        free(repeat(everything, number -> first + number * 7_919 % count, bystander));
       }
       present = "";
       regularly.get();
@@ -170,8 +181,18 @@ class LimitsIT {
                 "connection_messages false"));
     cluster.startClient(
         "broker", List.of("/usr/sbin/mosquitto", "-c", broker.toString()), line -> {});
-    var launcher =
-        new NodeLauncher(List.of("-Xmx" + HEAP_MEGABYTES + "m", "-XX:+ExitOnOutOfMemoryError"));
+    List<String> jvm =
+        new ArrayList<>(List.of("-Xmx" + HEAP_MEGABYTES + "m", "-XX:+ExitOnOutOfMemoryError"));
+    if (NODES > 1) {
+      // Only the optimising compiler uses the processor's instructions for encryption.
+      jvm.addAll(
+          List.of(
+              "-XX:TieredStopAtLevel=4",
+              "-XX:FreqInlineSize=70",
+              "-XX:InlineSmallCode=600",
+              "-XX:MaxInlineLevel=8"));
+    }
+    var launcher = new NodeLauncher(jvm);
     String jar = System.getProperty("phial.limits.jar", System.getProperty("java.class.path"));
     for (Member node : cluster.members()) {
       launcher.startFrom(
@@ -206,9 +227,9 @@ class LimitsIT {
                   120, () -> ask(address, "GET /v1/summary").body().contains("\"partial\":false")))
           .as("%s has started, see %s", node.name(), node.log())
           .isTrue();
-      VirtualMachine jvm = VirtualMachine.attach(Long.toString(node.process().pid()));
-      var url = new JMXServiceURL(jvm.startLocalManagementAgent());
-      jvm.detach();
+      VirtualMachine attached = VirtualMachine.attach(Long.toString(node.process().pid()));
+      var url = new JMXServiceURL(attached.startLocalManagementAgent());
+      attached.detach();
       heaps.add(
           ManagementFactory.getPlatformMXBean(
               JMXConnectorFactory.connect(url).getMBeanServerConnection(), MemoryMXBean.class));
@@ -231,15 +252,23 @@ class LimitsIT {
     return cluster.members().stream().allMatch(Member::isRunning);
   }
 
-  private void repeat(Loop loop, boolean hasNewNames, Bystander bystander, Outside outside)
-      throws Exception {
+  /** Every fifth name is a recent one, so that removals find something. */
+  private static long newName(long number) {
+    return number - (number % 5 == 0 ? 101 : 0);
+  }
+
+  private static LongUnaryOperator sameNames(Loop loop) {
+    return number -> number % loop.requests().size() + 1_000L * loop.name().hashCode();
+  }
+
+  private Size repeat(Loop loop, LongUnaryOperator names, Bystander bystander) throws Exception {
     long first = numbers.get();
     long startNanos = System.nanoTime();
     var isOver = new AtomicBoolean();
     List<Future<?>> callers = new ArrayList<>();
     for (int i = 0; i < CALLERS; i++) {
       InetSocketAddress node = nodes.get(i % NODES);
-      callers.add(threads.submit(() -> call(loop, hasNewNames, node, isOver::get)));
+      callers.add(threads.submit(() -> call(loop, names, node, isOver::get)));
     }
     Size level = Size.ZERO;
     Size size = level;
@@ -248,8 +277,11 @@ class LimitsIT {
       long sent = numbers.get();
       Thread.sleep(700);
       await(5, () -> numbers.get() - sent >= 300);
-      size = size.max(measure());
-      calm = size.exceeds(level, (System.nanoTime() - levelNanos) / 1e9) ? 0 : calm + 1;
+      double seconds = (System.nanoTime() - levelNanos) / 1e9;
+      size = size.max(measureStored());
+      // Measuring the heap stops a node for up to a second, so it waits until the rest is level.
+      size = size.exceeds(level, seconds) ? size : size.max(measureHeap());
+      calm = size.exceeds(level, seconds) ? 0 : calm + 1;
       levelNanos = calm == 0 ? System.nanoTime() : levelNanos;
       level = calm == 0 ? size : level;
       if (size.isTooLarge()
@@ -272,30 +304,23 @@ class LimitsIT {
         numbers.get() - first,
         TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos),
         size);
-    long gapSeconds = TimeUnit.NANOSECONDS.toSeconds(outside.takeProbeGapNanos());
+    long gapSeconds = TimeUnit.NANOSECONDS.toSeconds(bystander.takeProbeGapNanos());
     if (gapSeconds > PROBE_GAP_SECONDS_MAX) {
       find(present, "another tenant's site was not called for " + gapSeconds + " s");
     }
-    if (Math.max(size.facts, size.clients) > 0.3 && isRunning()) {
-      free();
-    }
+    return size;
   }
 
   private boolean call(
-      Loop loop, boolean hasNewNames, InetSocketAddress node, Callable<Boolean> isOver)
+      Loop loop, LongUnaryOperator names, InetSocketAddress node, Callable<Boolean> isOver)
       throws Exception {
     int count = loop.requests().size();
     try (Caller caller = new Caller(node, Loops.SOURCE, loop.token())) {
       while (!isOver.call()) {
         long number = numbers.incrementAndGet();
         int which = (int) (number % count);
-        // Among new names, every fifth is a recent one, so that removals find something.
-        long name =
-            hasNewNames
-                ? number - (number % 5 == 0 ? 101 : 0)
-                : which + 1_000L * loop.name().hashCode();
         try {
-          loop.requests().get(which).send(caller, Loops.id(name), number);
+          loop.requests().get(which).send(caller, Loops.id(names.applyAsLong(number)), number);
         } catch (IOException refused) {
           Thread.sleep(20);
         }
@@ -304,9 +329,11 @@ class LimitsIT {
     return true;
   }
 
-  private void free() throws Exception {
+  private void free(Size size) throws Exception {
     // Earlier versions have no such operation.
-    if (ask(nodes.get(0), "DELETE /v1/admin/prefixes/shop/").status() == 404) {
+    if (Math.max(size.facts, size.clients) <= 0.3
+        || !isRunning()
+        || ask(nodes.get(0), "DELETE /v1/admin/prefixes/shop/").status() == 404) {
       return;
     }
     for (InetSocketAddress node : nodes) {
@@ -316,12 +343,12 @@ class LimitsIT {
             return Math.max(gauge(metrics, "facts_memory"), gauge(metrics, "clients_room")) < 0.3;
           };
       if (!await(90, isFree)) {
-        find(present, "the operator cannot free the room: " + measure());
+        find(present, "the operator cannot free the room: " + measureStored());
       }
     }
   }
 
-  private Size measure() {
+  private Size measureStored() {
     Size size = Size.ZERO;
     for (int i = 0; i < NODES; i++) {
       String metrics = ask(nodes.get(i), "GET /metrics").body();
@@ -330,20 +357,28 @@ class LimitsIT {
         find(present, "a node gives its operator no metrics: " + metrics);
         continue;
       }
+      size =
+          size.max(
+              new Size(
+                  gauge(metrics, "facts_memory"),
+                  gauge(metrics, "clients_room"),
+                  0,
+                  file.toFile().length() / 1e6));
+    }
+    return size;
+  }
+
+  private Size measureHeap() {
+    long bytes = 0;
+    for (MemoryMXBean heap : heaps) {
       try {
-        heaps.get(i).gc();
-        size =
-            size.max(
-                new Size(
-                    gauge(metrics, "facts_memory"),
-                    gauge(metrics, "clients_room"),
-                    heaps.get(i).getHeapMemoryUsage().getUsed() / (double) (1 << 20),
-                    file.toFile().length() / 1e6));
+        heap.gc();
+        bytes = Math.max(bytes, heap.getHeapMemoryUsage().getUsed());
       } catch (UndeclaredThrowableException hasEnded) {
         find(present, "a node does not answer");
       }
     }
-    return size;
+    return new Size(0, 0, bytes / (double) (1 << 20), 0);
   }
 
   private static double gauge(String metrics, String name) {

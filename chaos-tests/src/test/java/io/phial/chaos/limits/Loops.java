@@ -93,6 +93,22 @@ final class Loops {
     return List.copyOf(all.loops.values());
   }
 
+  /** Returns the loop that fills a tenant's room with the smallest services. */
+  static Loop cheapest(List<Loop> loops) {
+    return loops.stream().filter(it -> it.name().equals("TCP")).findFirst().orElseThrow();
+  }
+
+  /** Returns a loop of all the document's writes that a tenant may make. */
+  static Loop allWrites(List<Loop> loops, Outside outside) {
+    return new Loop(
+        "all writes",
+        outside.token("shop", "shop/", "beat", "expect"),
+        loops.stream()
+            .filter(it -> it.name().startsWith("/"))
+            .flatMap(it -> it.requests.stream())
+            .toList());
+  }
+
   /** Returns a long id, since that costs the most. */
   static String id(long number) {
     return "shop/" + "x".repeat(100) + "-" + number;
