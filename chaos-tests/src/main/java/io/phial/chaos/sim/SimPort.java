@@ -69,7 +69,7 @@ final class SimPort implements DatagramPort {
 
   /** No datagram is corrupt here. */
   @Override
-  public boolean wasCrowded(int read) {
+  public boolean wasCrowded(long readBytes) {
     return true;
   }
 

@@ -65,8 +65,11 @@ public interface DatagramPort {
   /** Returns how many datagrams were corrupt or found no room, or 0 if unknown. Thread-safe. */
   long drops();
 
-  /** Returns whether the socket may have been full before this many datagrams were read. */
-  boolean wasCrowded(int read);
+  /**
+   * Returns whether the socket may have been full before datagrams that took this much of its
+   * buffer were read.
+   */
+  boolean wasCrowded(long readBytes);
 
   /** Returns the sender of the current datagram. */
   InetSocketAddress sender();

@@ -18,9 +18,6 @@ final class KernelDrops {
   private static final int SIZE_AT = Integer.BYTES;
   private static final int DROPS_AT = 8 * Integer.BYTES;
 
-  /** About what the kernel charges for a small datagram: from 768 to 4,096, by the driver. */
-  private static final int DATAGRAM_BYTES = 2_048;
-
   private static final ThreadLocal<ByteBuffer> TOLD =
       ThreadLocal.withInitial(
           () -> ByteBuffer.allocateDirect(DROPS_AT + Integer.BYTES).order(ByteOrder.nativeOrder()));
@@ -33,9 +30,9 @@ final class KernelDrops {
   }
 
   /** Implements {@link DatagramPort#wasCrowded}. Thread-safe. */
-  static boolean wasCrowded(int descriptor, int read) {
+  static boolean wasCrowded(int descriptor, long readBytes) {
     ByteBuffer told = ask(descriptor);
-    return told.getInt(USED_AT) + (long) read * DATAGRAM_BYTES >= told.getInt(SIZE_AT) / 4;
+    return told.getInt(USED_AT) + readBytes >= told.getInt(SIZE_AT) / 4;
   }
 
   private static ByteBuffer ask(int descriptor) {

@@ -238,8 +238,8 @@ final class NativeDatagramPort implements DatagramPort {
   }
 
   @Override
-  public boolean wasCrowded(int read) {
-    return socket.isOpen() && KernelDrops.wasCrowded(socket.intValue(), read);
+  public boolean wasCrowded(long readBytes) {
+    return socket.isOpen() && KernelDrops.wasCrowded(socket.intValue(), readBytes);
   }
 
   @Override

@@ -90,10 +90,10 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
   }
 
   @Override
-  public boolean wasCrowded(int read) {
+  public boolean wasCrowded(long readBytes) {
     return channel instanceof UnixChannel open
         && open.fd().isOpen()
-        && KernelDrops.wasCrowded(open.fd().intValue(), read);
+        && KernelDrops.wasCrowded(open.fd().intValue(), readBytes);
   }
 
   @Override

@@ -28,6 +28,12 @@ public final class DatagramHandler implements DatagramPort.Receiver {
   /** Limit on the datagrams of one socket that wait for their owner's reply. */
   static final int STATEMENTS_MAX = 16_384;
 
+  /** About what a small datagram takes of a socket's buffer: from 768 to 4,096, by the driver. */
+  private static final int SMALL_BUFFER_BYTES = 2_048;
+
+  /** An oversized datagram arrives truncated, and may have been as large as UDP allows. */
+  private static final int OVERSIZED_BUFFER_BYTES = 65_536;
+
   private static final int AUTHENTIC = -1;
   private static final int NO_ACK_WANTED = -2;
   private static final int BAD_MAC = -3;
@@ -54,7 +60,7 @@ public final class DatagramHandler implements DatagramPort.Receiver {
   private volatile @Nullable DatagramPort port;
   private int beats;
   private int statements;
-  private int read;
+  private long readBytes;
   private long drops;
   private long lookedNanos;
 
@@ -97,9 +103,10 @@ public final class DatagramHandler implements DatagramPort.Receiver {
 
   @Override
   public void onDatagram(DatagramPort from, byte[] data, int length) {
-    read++;
+    boolean isOversized = length > SignedRegistration.BYTES_MAX;
+    readBytes += isOversized ? OVERSIZED_BUFFER_BYTES : SMALL_BUFFER_BYTES;
     try {
-      if (length > SignedRegistration.BYTES_MAX) {
+      if (isOversized) {
         counters.oversized.increment();
         return;
       }
@@ -329,18 +336,19 @@ public final class DatagramHandler implements DatagramPort.Receiver {
   private void reportDrops() {
     DatagramPort open = port;
     long nowNanos = loop.nowNanos();
-    if (open != null && (read > 1 || nowNanos - lookedNanos > StallWatch.TICK_NANOS)) {
+    if (open != null
+        && (readBytes > SMALL_BUFFER_BYTES || nowNanos - lookedNanos > StallWatch.TICK_NANOS)) {
       long before = drops;
       drops = open.drops();
       // A few corrupt datagrams, which anybody can send, must not blind the node.
-      if (drops != before && open.wasCrowded(read)) {
+      if (drops != before && open.wasCrowded(readBytes)) {
         // Without a stall, the socket was read a moment ago.
         datagrams.onDropped(
             Nanos.later(lookedNanos, sink.inputSinceNanos() - StallWatch.STALL_NANOS));
       }
       lookedNanos = nowNanos;
     }
-    read = 0;
+    readBytes = 0;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.phial.node.ingress.udp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -337,6 +338,31 @@ class UdpIngressTest {
       assertThat(sink.hasDropped).isFalse();
     } finally {
       Await.completed(idle.stop());
+      Await.completed(nativeVertx.close());
+    }
+  }
+
+  @Test
+  void shouldReportDropsWhenAFewLargeDatagramsHaveFilledTheSocket() throws Exception {
+    Vertx nativeVertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
+    var options = new UdpIngressOptions("127.0.0.1", 0, 1 << 17, 1 << 16);
+    UdpIngress full = OpenIngress.udp(options, SECRET, sink, new SimpleMeterRegistry());
+    try {
+      assumeTrue(nativeVertx.isNativeTransportEnabled(), "native transport");
+      Context own = nativeVertx.getOrCreateContext();
+      Await.completed(full.start(List.of(own)));
+      var large =
+          new DatagramPacket(new byte[60_000], 60_000, socket.getLocalAddress(), full.port());
+      // On the socket's own loop, so that nothing is read meanwhile.
+      own.runOnContext(
+          v -> {
+            for (int i = 0; i < 20; i++) {
+              assertThatCode(() -> socket.send(large)).doesNotThrowAnyException();
+            }
+          });
+      Await.isTrue(() -> sink.hasDropped);
+    } finally {
+      Await.completed(full.stop());
       Await.completed(nativeVertx.close());
     }
   }
