@@ -195,7 +195,14 @@ final class ClientMonitor {
         new Clearing(
             memory,
             expectations,
-            task -> shards.command((own, now) -> task.accept(own.owner(), now)));
+            task ->
+                shards.command(
+                    (own, now) ->
+                        task.accept(
+                            new Clearing.Turn(
+                                own.owner(),
+                                (millis, next) ->
+                                    own.later(millis, (same, then) -> next.accept(then))))));
     certificates = new Certificates(memory, expectations);
     var probePort =
         new ProbePort(

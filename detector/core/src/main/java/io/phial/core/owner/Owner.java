@@ -46,6 +46,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
@@ -61,6 +62,9 @@ import org.jspecify.annotations.Nullable;
  * client's owner, so it does not matter whether this node still owns the slot by then.
  */
 public final class Owner {
+  /** Each cleared client is saved, and beats wait meanwhile. */
+  private static final int CLEARED_ROWS_MAX = 128;
+
   /** Spoils any sum of slots. With 0, the others could cover all, and clients would count twice. */
   public static final int SLOTS_UNSURE = -(1 << 20);
 
@@ -677,27 +681,40 @@ public final class Owner {
     }
   }
 
-  /** Makes the chosen clients LEFT, because an operator frees the room of their prefix. */
-  public void retireAll(String prefix, Predicate<String> isChosen, long nowNanos) {
-    shard.forEachRow(
+  /**
+   * Makes some of the chosen clients LEFT, because an operator frees the room of their prefix. The
+   * bound and the result are those of {@link Shard#forEachRowBelow}.
+   */
+  public int retireSome(int bound, String prefix, Predicate<String> isChosen, long nowNanos) {
+    return changeSome(
+        bound,
+        nowNanos,
         row -> {
           if (shard.verdict(row) != Verdict.LEFT && isChosen.test(shard.id(row))) {
             shard.onGoodbye(row, "an operator has forgotten all of " + prefix, nowNanos);
           }
         });
-    saveChanges(nowNanos);
   }
 
-  /** Forgets the chosen clients that are LEFT, before their retention has ended. */
-  public void dropRetired(Predicate<String> isChosen, long nowNanos) {
-    shard.forEachRow(
+  /**
+   * Likewise forgets some of the chosen clients that are LEFT, before their retention has ended.
+   */
+  public int dropSomeRetired(int bound, Predicate<String> isChosen, long nowNanos) {
+    return changeSome(
+        bound,
+        nowNanos,
         row -> {
           if (shard.verdict(row) == Verdict.LEFT && isChosen.test(shard.id(row))) {
             removeState(row);
             drop(row);
           }
         });
+  }
+
+  private int changeSome(int bound, long nowNanos, IntConsumer change) {
+    int next = shard.forEachRowBelow(bound, CLEARED_ROWS_MAX, change);
     saveChanges(nowNanos);
+    return next;
   }
 
   /** Answers the statement that was saved with this number. */

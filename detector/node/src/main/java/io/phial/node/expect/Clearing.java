@@ -9,8 +9,9 @@ import io.phial.node.memory.Memory;
 import io.phial.protocol.ClientIds;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.ObjLongConsumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -26,18 +27,26 @@ public final class Clearing {
   /** A node that hears of it later was away, and had no clients then. */
   private static final long FRESH_MILLIS = 10_000;
 
+  private static final long PAUSE_MILLIS = 10;
+
+  /**
+   * One owner.
+   *
+   * @param later runs a task on the owner's thread after some milliseconds, with the time
+   */
+  public record Turn(Owner owner, BiConsumer<Long, LongConsumer> later) {}
+
   private final Memory memory;
   private final Expectations expectations;
   private final Changes changes;
-  private final Consumer<ObjLongConsumer<Owner>> onOwners;
+  private final Consumer<Consumer<Turn>> onOwners;
 
   /**
    * Creates it. Do so before the memory loads.
    *
-   * @param onOwners runs a task on each owner of this node, with the time
+   * @param onOwners runs a task on each owner of this node
    */
-  public Clearing(
-      Memory memory, Expectations expectations, Consumer<ObjLongConsumer<Owner>> onOwners) {
+  public Clearing(Memory memory, Expectations expectations, Consumer<Consumer<Turn>> onOwners) {
     this.memory = memory;
     this.expectations = expectations;
     this.changes = new Changes(memory);
@@ -54,17 +63,34 @@ public final class Clearing {
   private void follow(Row order) {
     String prefix = order.text().subject();
     Predicate<String> isChosen = id -> isChosen(id, prefix);
-    onOwners.accept((owner, nowNanos) -> owner.retireAll(prefix, isChosen, nowNanos));
-    memory
-        .loop()
-        .later(
-            DROP_MILLIS,
-            () -> {
-              onOwners.accept((owner, nowNanos) -> owner.dropRetired(isChosen, nowNanos));
-              if (memory.isOwn(order)) {
-                memory.dropRemovals();
-              }
-            });
+    if (memory.isOwn(order)) {
+      memory.loop().later(DROP_MILLIS, memory::dropRemovals);
+    }
+    onOwners.accept(
+        turn -> {
+          Step retire = (bound, now) -> turn.owner.retireSome(bound, prefix, isChosen, now);
+          Step drop = (bound, now) -> turn.owner.dropSomeRetired(bound, isChosen, now);
+          Runnable dropAll = () -> walk(turn, DROP_MILLIS, drop, Integer.MAX_VALUE, () -> {});
+          walk(turn, 1, retire, Integer.MAX_VALUE, dropAll);
+        });
+  }
+
+  private interface Step {
+    int run(int bound, long nowNanos);
+  }
+
+  /** Goes through an owner's rows, and leaves the loop and the disk time for other tenants. */
+  private void walk(Turn turn, long delayMillis, Step step, int bound, Runnable onEnd) {
+    turn.later.accept(
+        delayMillis,
+        nowNanos -> {
+          int next = step.run(bound, nowNanos);
+          if (next > 0) {
+            walk(turn, PAUSE_MILLIS + memory.backlogMillis() / 4, step, next, onEnd);
+          } else {
+            onEnd.run();
+          }
+        });
   }
 
   /** What the settings expect stays expected. Forgotten, it would be DEAD or lose its failure. */
