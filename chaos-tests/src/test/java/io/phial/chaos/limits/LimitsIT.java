@@ -51,7 +51,7 @@ class LimitsIT {
   /**
    * Far more than it takes to fill these nodes. A slow machine merely takes longer to send them.
    */
-  private static final long REQUESTS_MAX = 200_000;
+  private static final long REQUESTS_MAX = 200_000L * NODES;
 
   private static final int HEAP_MEGABYTES = NODES == 1 ? 96 : 160;
   private static final int HISTORY_MEGABYTES = 8;

@@ -59,7 +59,8 @@ public final class Memory {
    */
   private static final long READ_MILLIS_MAX = 1_000;
 
-  private static final long EXPIRE_TICKS = 3_600;
+  private static final long SPREAD_MILLIS = 60_000;
+  private static final long EXPIRE_TICKS = 600;
   private static final long LEAVE_NANOS_MAX = 2 * SECOND;
   private static final long LEAVE_RETRY_MILLIS = 50;
 
@@ -711,9 +712,14 @@ public final class Memory {
     return fact;
   }
 
-  /** Drops all removals of facts now, on every node. Call it on the loop. */
+  /**
+   * Drops the removals of facts, and all but the latest of services, on every node. Call it on the
+   * loop.
+   */
   public void dropRemovals() {
     replica.expire(Long.MAX_VALUE);
+    // A node that lacks one of those must fetch all states anew, so they get time to spread.
+    disk.removedServices(runningMillis() - SPREAD_MILLIS).onSuccess(replica::expireWithin);
   }
 
   /** Returns what is wrong. */
