@@ -43,11 +43,9 @@ public final class ApiFixture implements AutoCloseable {
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(10))
           .build();
+  volatile Future<?> testAlert = Future.succeededFuture(List.of());
   final AdminApi admin =
-      new AdminApi(
-          LogLevel.INFO,
-          level -> Future.succeededFuture(),
-          rights -> Future.succeededFuture(List.of()));
+      new AdminApi(LogLevel.INFO, level -> Future.succeededFuture(), rights -> testAlert);
   final int port;
   private final Vertx vertx = BudgetedTransport.open(new VertxOptions().setEventLoopPoolSize(2));
   private final HttpApi api;

@@ -11,6 +11,7 @@ import io.phial.node.config.EffectiveSetting;
 import io.phial.node.events.EventJournalTest;
 import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +103,21 @@ class ApiRightsTest {
     assertThat(api.admin.drainRequested().isComplete()).isFalse();
     send("POST", "/v1/admin/drain", "admin");
     ApiFixture.await(api.admin.drainRequested());
+  }
+
+  @Test
+  void shouldRefuseTestAlertsWhileTooManyWaitForAReceiver() throws Exception {
+    api.testAlert = Promise.promise().future();
+    HttpRequest request = request("POST", "/v1/admin/test-alert", "admin");
+    var answers =
+        Stream.generate(
+                () ->
+                    api.client
+                        .sendAsync(request, HttpResponse.BodyHandlers.ofString())
+                        .thenApply(HttpResponse::body))
+            .limit(9)
+            .toArray(CompletableFuture<?>[]::new);
+    assertThat(CompletableFuture.anyOf(answers).get()).asString().contains("too many test alerts");
   }
 
   @Test

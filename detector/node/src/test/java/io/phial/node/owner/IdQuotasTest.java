@@ -14,6 +14,7 @@ import io.phial.core.saved.ServiceState;
 import io.phial.core.shard.Shard;
 import io.phial.core.shard.ShardOptions;
 import io.phial.core.spec.ClientSpec;
+import io.phial.core.spec.IntervalPreferences;
 import io.phial.node.store.RecordingStore;
 import java.time.Duration;
 import java.util.List;
@@ -73,6 +74,17 @@ class IdQuotasTest {
   @Test
   void shouldCountAllDevicesOfTheBrokerTogether() {
     assertThat(accepted(i -> register(i + "/a", Caller.BROKER))).isEqualTo(89);
+    assertThat(register("shop/web")).isEmpty();
+  }
+
+  @Test
+  void shouldGiveTheBrokerNoNewQuotaAfterARestart() {
+    for (int i = 0; i < 89; i++) {
+      var device = udp(i + "/a").withTerms(IntervalPreferences.BROKER);
+      shard.restore(new ClientRecord(device, "n1", Verdict.ALIVE, 1, new byte[0]), 0, 0, 0);
+      quotas.charge(shard.rowOf(device.id()), device);
+    }
+    assertThat(register("more/a", Caller.BROKER)).contains("quota");
     assertThat(register("shop/web")).isEmpty();
   }
 
