@@ -140,6 +140,7 @@ final class SimStorm {
 
     pass(random.nextInt(1, 15));
     SimClient silent = clients.get(0);
+    log.accept(History.seconds(run.nowMillis()) + " " + silent.id + " crashes");
     silent.kill();
     connected.close();
     crashed.addAll(List.of(silent.id, "tcp/crashes"));
@@ -169,7 +170,15 @@ final class SimStorm {
           .filter(open -> open.kind() != Alert.Kind.CLIENT && open.kind() != Alert.Kind.MANY)
           .forEach(open -> violations.add("recovery: after a minute, still " + open));
     }
-    notices().forEach(notice -> log.accept(History.seconds(notice.atMillis()) + " " + notice));
+    run.history
+        .events(silent.id)
+        .forEach(
+            event -> log.accept(History.seconds(event.atMillis()) + " " + silent.id + " " + event));
+    notices()
+        .forEach(
+            notice ->
+                log.accept(
+                    History.seconds(notice.atMillis()) + " " + notice + " " + notice.examples()));
   }
 
   private void startClients(int count, int intervalSeconds, int withinSeconds) {
