@@ -32,8 +32,11 @@ public final class Notifier {
   /** The least time between two chat messages, unless Phial has gone blind. */
   public static final long CHAT_GAP_MILLIS = 30_000;
 
-  /** A client is overdue 45 s after its deadline, which leaves time for this pause. */
-  private static final long OVERDUE_GAP_MILLIS = 10_000;
+  /**
+   * A client is overdue 45 s after its deadline. The rest of the promised minute is for this pause,
+   * and for a last beat that an overloaded node has read late.
+   */
+  private static final long OVERDUE_GAP_MILLIS = 5_000;
 
   private static final long REPEAT_MILLIS = 60_000;
 
