@@ -41,6 +41,7 @@ node:
 # It may list and watch those, pods and machines in all namespaces. It needs auth.kubernetes.enabled or auth.open.
 controller:
   enabled: true
+  watchAll: false    # watches every workload, unless it or its namespace says phial.io/watch: "false"
   resources:
     requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 256Mi}

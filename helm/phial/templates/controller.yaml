@@ -18,7 +18,7 @@ metadata:
   name: {{ $global }}
   labels: {{- $labels | nindent 4 }}
 rules:
-  - {apiGroups: [""], resources: [nodes, pods], verbs: [list, watch]}
+  - {apiGroups: [""], resources: [namespaces, nodes, pods], verbs: [list, watch]}
   - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, watch]}
   - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list, watch]}
 ---
@@ -83,6 +83,7 @@ spec:
             - {name: PHIAL_CA_FILE, value: /etc/phial/access/ca.crt}
             {{- end }}
             - {name: PHIAL_MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: PHIAL_WATCH_ALL, value: {{ quote .Values.controller.watchAll }}}
             {{- with .Values.controller.jvmOptions }}
             - {name: _JAVA_OPTIONS, value: {{ quote . }}}
             {{- end }}

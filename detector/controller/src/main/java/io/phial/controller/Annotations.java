@@ -13,11 +13,15 @@ import java.util.function.Predicate;
  * What a workload asks of Phial. The controller's annotations may be on the workload or on its pod
  * template. A wrong one is left out, and becomes a problem.
  *
+ * @param isAsked whether it has any annotation of Phial, or a sidecar
+ * @param probeMillis how long the startup probes of its pods wait together
  * @param values the valid ones, by their names without {@code phial.io/}
  * @param problems only the first, because a workload can have thousands
  */
-record Annotations(boolean isWatched, Map<String, String> values, List<String> problems) {
+record Annotations(
+    boolean isAsked, long probeMillis, Map<String, String> values, List<String> problems) {
   private static final String PREFIX = "phial.io/";
+  private static final long PROBE_SECONDS_MAX = 86_400;
 
   /** The chart's admission policy knows these names too. */
   private static final Map<String, Predicate<String>> OWN =
@@ -53,9 +57,27 @@ record Annotations(boolean isWatched, Map<String, String> values, List<String> p
         });
     boolean isAsked = !all.isEmpty() || Pod.agentOf(template).has("/name");
     return new Annotations(
-        isAsked && !"false".equals(values.get("watch")),
+        isAsked,
+        // Init containers start one after the other, and the others together.
+        template.list("/spec/initContainers").stream().mapToLong(Annotations::probeMillis).sum()
+            + template.list("/spec/containers").stream()
+                .mapToLong(Annotations::probeMillis)
+                .reduce(0, Math::max),
         Map.copyOf(values),
         problems.stream().limit(1).toList());
+  }
+
+  /** The defaults are those of Kubernetes. */
+  private static long probeMillis(Json container) {
+    Json probe = container.at("/startupProbe");
+    long seconds =
+        probe.number("/initialDelaySeconds", 0)
+            + (long) probe.number("/periodSeconds", 10) * probe.number("/failureThreshold", 3);
+    return container.has("/startupProbe") ? 1_000 * Math.min(seconds, PROBE_SECONDS_MAX) : 0;
+  }
+
+  boolean isWatched(boolean byDefault) {
+    return (isAsked || byDefault) && !"false".equals(values.get("watch"));
   }
 
   private static boolean isTime(String text) {
@@ -81,9 +103,12 @@ record Annotations(boolean isWatched, Map<String, String> values, List<String> p
     return text == null ? ifAbsent : BeatLine.millis(text);
   }
 
-  /** Returns how long a new pod may take to become ready. The default is the agent's. */
+  /**
+   * Returns how long a pod may take to become ready once it has a machine. The two minutes are the
+   * agent's default, and leave time to pull the image before a startup probe begins.
+   */
   long startMillis() {
-    return millis("start-limit", 120_000);
+    return millis("start-limit", 120_000 + probeMillis);
   }
 
   /** By default, an autoscaler has time to add a machine. */

@@ -1,5 +1,6 @@
 package io.phial.controller;
 
+import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.Map;
  *
  * @param pods by their owner's key
  * @param machines by name
+ * @param namespaces by name
  * @param isSettled false for the first minute of contact. After an outage, Kubernetes needs that
  *     time to catch up, so nothing new counts as late
  */
@@ -17,6 +19,7 @@ record Cluster(
     List<Workload> workloads,
     Map<String, List<Pod>> pods,
     Map<String, Machine> machines,
+    Map<String, Namespace> namespaces,
     boolean isSettled) {
   /** A Node object, and when it last became ready or unready. */
   record Machine(String name, boolean isReady, long changedMillis, boolean isCordoned) {
@@ -29,6 +32,32 @@ record Cluster(
               || node.list("/spec/taints").stream()
                   .anyMatch(taint -> PodIds.REMOVAL_TAINTS.contains(taint.text("/key"))));
     }
+  }
+
+  /**
+   * A Namespace object.
+   *
+   * @param isWatched whether its workloads are, unless they say otherwise
+   * @param isEnding whether it is being deleted. Its pods go first, which fails their Jobs
+   */
+  record Namespace(String name, boolean isWatched, boolean isEnding) {
+    static Namespace of(Json object, boolean watchesAll) {
+      String watch = object.text("/metadata/annotations/phial.io~1watch").strip();
+      return new Namespace(
+          object.text("/metadata/name"),
+          watch.isEmpty() ? watchesAll : !watch.equals("false"),
+          object.text("/status/phase").equals("Terminating"));
+    }
+  }
+
+  /** Returns whether somebody has asked to watch a workload, and it is not being deleted. */
+  boolean isWatched(Workload workload) {
+    Workload.Name name = workload.name();
+    Namespace namespace =
+        namespaces.getOrDefault(ClientIds.tenant(name.id()), new Namespace("", false, false));
+    return name.annotations().isWatched(namespace.isWatched)
+        && !name.isEnding()
+        && !namespace.isEnding;
   }
 
   List<Pod> podsOf(Workload workload) {

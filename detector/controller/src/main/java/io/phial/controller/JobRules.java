@@ -67,7 +67,7 @@ final class JobRules {
 
   /** Throws {@link IllegalArgumentException} if Phial cannot read a CronJob's schedule. */
   static Schedule schedule(Workload job) {
-    return job instanceof CronJob cron
+    return job instanceof CronJob cron && !cron.runsOnlyByHand()
         ? new Schedule(cron.schedule(), cron.zone(), 0, BACKSTOP_GRACE_NANOS, BACKSTOP_RUN_NANOS)
         : new Schedule("", "", 0, BACKSTOP_GRACE_NANOS, BACKSTOP_RUN_NANOS);
   }
@@ -98,7 +98,8 @@ final class JobRules {
           String failure = "deleted: " + run.name().key() + " had not ended";
           events.add(new Event(run.uid(), Step.END, run.deletedMillis(), failure));
         }
-      } else if (run.startMillis() > 0) {
+      } else if (run.startMillis() > 0 && (run.countsPods() || !pods.isEmpty())) {
+        // Kubernetes sets that time before it tries to create a pod, which a quota may refuse.
         events.add(new Event(run.uid(), Step.START, run.startMillis(), ""));
         if (cluster.isSettled()) {
           lateness(run, pods, owner.name().annotations(), nowMillis).ifPresent(events::add);

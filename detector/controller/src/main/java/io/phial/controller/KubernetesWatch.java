@@ -37,6 +37,7 @@ final class KubernetesWatch {
   private final KubernetesClient client;
   private final Store<Pod> pods = new Store<>("", "Pod", Pod::of);
   private final Store<Cluster.Machine> machines = new Store<>("", "Node", Cluster.Machine::of);
+  private final Store<Cluster.Namespace> namespaces;
   private final Store<Job> jobs = new Store<>("batch", "Job", Job::of);
   private final List<Store<? extends Workload>> workloads = new ArrayList<>();
   private final List<Store<?>> stores = new ArrayList<>();
@@ -45,14 +46,15 @@ final class KubernetesWatch {
   private long syncedAtMillis;
   private int checks;
 
-  KubernetesWatch(KubernetesClient client) {
+  KubernetesWatch(KubernetesClient client, boolean watchesAll) {
     this.client = client;
+    namespaces = new Store<>("", "Namespace", object -> Cluster.Namespace.of(object, watchesAll));
     for (String kind : List.of("Deployment", "StatefulSet", "DaemonSet")) {
       workloads.add(new Store<>("apps", kind, object -> Service.of(kind, object)));
     }
     workloads.addAll(List.of(new Store<>("batch", "CronJob", CronJob::of), jobs));
     stores.addAll(workloads);
-    stores.addAll(List.of(pods, machines));
+    stores.addAll(List.of(pods, machines, namespaces));
   }
 
   /**
@@ -131,6 +133,7 @@ final class KubernetesWatch {
         all,
         Stream.concat(pods.present(), ofDeletedJobs).collect(Collectors.groupingBy(Pod::owner)),
         machines.present().collect(Collectors.toMap(Cluster.Machine::name, one -> one)),
+        namespaces.present().collect(Collectors.toMap(Cluster.Namespace::name, one -> one)),
         nowMillis - syncedAtMillis >= SETTLE_MILLIS);
   }
 
@@ -149,7 +152,7 @@ final class KubernetesWatch {
               .withGroup(group)
               .withVersion("v1")
               .withKind(kind)
-              .withNamespaced(!kind.equals("Node"))
+              .withNamespaced(!kind.matches("Node|Namespace"))
               .build();
       this.reader = reader;
     }

@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the controller. One thread works and beats, so a controller that hangs is DEAD. The chart
- * sets its variables: {@code PHIAL_URL}, {@code PHIAL_TOKEN_FILE}, {@code PHIAL_CA_FILE} and {@code
- * PHIAL_MACHINE}.
+ * sets its variables: {@code PHIAL_URL}, {@code PHIAL_TOKEN_FILE}, {@code PHIAL_CA_FILE}, {@code
+ * PHIAL_MACHINE} and {@code PHIAL_WATCH_ALL}.
  */
 public final class Main {
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
@@ -57,7 +57,10 @@ public final class Main {
             url,
             environment.getOrDefault("PHIAL_TOKEN_FILE", ""),
             environment.getOrDefault("PHIAL_CA_FILE", ""));
-    var watch = new KubernetesWatch(new KubernetesClientBuilder().withConfig(config).build());
+    var watch =
+        new KubernetesWatch(
+            new KubernetesClientBuilder().withConfig(config).build(),
+            Boolean.parseBoolean(environment.get("PHIAL_WATCH_ALL")));
     Main main = new Main(nodes, watch, environment.getOrDefault("PHIAL_MACHINE", ""));
     while (true) {
       main.beat(main.work());

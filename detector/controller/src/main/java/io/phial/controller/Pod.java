@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param owner as in {@link Workload#key}
  * @param isOver whether it is being deleted or has run to its end
  * @param isPending whether none of its own containers has begun to work
+ * @param isDark whether the nodes have marked it as not ready, because its machine is silent
+ * @param placedMillis when it got its machine, or else when it was created
  * @param goneByMillis when its grace period ends, if it is being deleted; otherwise 0
  * @param readyChangedMillis when it last became ready or unready
  * @param trouble why it is not ready, with the cause first
@@ -26,7 +28,8 @@ record Pod(
     boolean isOver,
     boolean isPending,
     boolean isReady,
-    long createdMillis,
+    boolean isDark,
+    long placedMillis,
     long goneByMillis,
     long readyChangedMillis,
     String trouble,
@@ -34,6 +37,9 @@ record Pod(
   private static final String AGENT = "phial-agent";
   private static final String EVICTED = "Evicted: ";
   private static final int MESSAGE_CHARS_MAX = 1_000;
+
+  /** The kubelet no longer counts a container as looping once it has run for this long. */
+  private static final long STEADY_MILLIS = 600_000;
 
   /**
    * The end of a container that has failed.
@@ -49,16 +55,24 @@ record Pod(
       String message,
       long atMillis,
       long ranMillis,
-      int restarts) {}
+      int restarts) {
+    /** A program may exit twice while it waits for others to start. */
+    boolean isRepeated() {
+      return restarts > 2;
+    }
+  }
 
   static Pod of(Json pod) {
     String namespace = pod.text("/metadata/namespace");
     String name = pod.text("/metadata/name");
     Json ready = pod.condition("Ready");
+    Json scheduled = pod.condition("PodScheduled");
     long createdMillis = pod.millis("/metadata/creationTimestamp");
-    Crash crash = latestCrash(pod.list("/status/containerStatuses"), name);
+    boolean isService = !ownerOf(pod).startsWith("Job ");
+    Crash crash = latestCrash(pod.list("/status/containerStatuses"), name, isService);
     // A sidecar ends with a signal when its Job is over, so the main containers come first.
-    crash = crash != null ? crash : latestCrash(pod.list("/status/initContainerStatuses"), name);
+    crash =
+        crash != null ? crash : latestCrash(pod.list("/status/initContainerStatuses"), name, false);
     if (pod.text("/status/reason").equals("Evicted")) {
       String text = Reconciler.line(EVICTED + "pod " + name + ": " + pod.text("/status/message"));
       crash = new Crash(text, true, 0, "", ready.millis("/lastTransitionTime"), 0, 0);
@@ -73,7 +87,10 @@ record Pod(
             || pod.text("/status/phase").matches("Succeeded|Failed"),
         pod.text("/status/phase").matches("Pending|") && !isInitialising(pod),
         ready.is("/status"),
-        createdMillis,
+        ready.text("/reason").equals(PodIds.DARK_REASON),
+        scheduled.is("/status")
+            ? Math.max(createdMillis, scheduled.millis("/lastTransitionTime"))
+            : createdMillis,
         pod.millis("/metadata/deletionTimestamp"),
         Math.max(createdMillis, ready.millis("/lastTransitionTime")),
         ready.is("/status") ? "" : Reconciler.line(trouble(pod, name, crash)),
@@ -109,13 +126,18 @@ record Pod(
         PodIds.withoutHash(owner.text("/name"), object.text("/metadata/labels/pod-template-hash")));
   }
 
-  private static @Nullable Crash latestCrash(List<Json> containers, String pod) {
+  private static @Nullable Crash latestCrash(List<Json> containers, String pod, boolean mustRunOn) {
     return containers.stream()
         .flatMap(
             one ->
                 Stream.of(one.at("/state/terminated"), one.at("/lastState/terminated"))
+                    .filter(end -> end.has("/exitCode"))
                     .map(end -> crash(one, end, pod)))
-        .filter(crash -> crash.exitCode != 0)
+        // A program that handles SIGTERM ends with 0 when its liveness probe has failed.
+        .filter(
+            crash ->
+                crash.exitCode != 0
+                    || (mustRunOn && crash.isRepeated() && crash.ranMillis < STEADY_MILLIS))
         .max(Comparator.comparingLong(Crash::atMillis))
         .orElse(null);
   }
@@ -125,7 +147,9 @@ record Pod(
     String reason = end.text("/reason");
     String message = end.text("/message");
     return new Crash(
-        (reason.matches("Error|") ? "exit code " + code : reason) + ": " + named(container, pod),
+        (reason.matches("Error|Completed|") ? "exit code " + code : reason)
+            + ": "
+            + named(container, pod),
         reason.equals("OOMKilled"),
         code,
         message.substring(Math.max(0, message.length() - MESSAGE_CHARS_MAX)),
@@ -177,7 +201,7 @@ record Pod(
 
   /** Returns when it should have started at the latest. */
   long startDueMillis(Annotations annotations) {
-    return createdMillis
+    return placedMillis
         + (machine.isEmpty() ? annotations.scheduleMillis() : annotations.startMillis());
   }
 }

@@ -83,11 +83,11 @@ final class Reconciler {
       list();
       listedAtMillis = nowMillis;
     }
-    Map<String, List<Workload>> wanted = wanted(cluster);
     Map<String, List<Job>> runs =
         only(Job.class, cluster.workloads()).stream()
             .collect(
                 Collectors.groupingBy(job -> job.isOfCronJob() ? job.owner() : job.name().key()));
+    Map<String, List<Workload>> wanted = wanted(cluster, runs);
     told.keySet().retainAll(wanted.keySet());
     services.retain(
         cluster.workloads().stream().map(one -> one.name().key()).collect(Collectors.toSet()));
@@ -113,7 +113,7 @@ final class Reconciler {
       } else if (!hasTime.getAsBoolean()) {
         return;
       } else {
-        attempt(id, nowMillis, () -> watch(id, own, runs, cluster, wrong, nowMillis));
+        attempt(id, nowMillis, () -> watch(id, own, runs, cluster, nowMillis));
       }
       Refusal refusal = refusals.get(id);
       wrong.addAll(refusal == null ? List.of() : List.of(refusal.reason));
@@ -155,13 +155,34 @@ final class Reconciler {
     expectedByOthers = others;
   }
 
-  private static Map<String, List<Workload>> wanted(Cluster cluster) {
-    return cluster.workloads().stream()
-        .filter(one -> one.name().isWanted())
-        .filter(one -> !(one instanceof Service service) || service.replicas() > 0)
-        .filter(one -> !(one instanceof Job job) || !job.isOfCronJob())
-        .sorted(Comparator.comparing(one -> one.name().key()))
-        .collect(Collectors.groupingBy(one -> one.name().id(), TreeMap::new, Collectors.toList()));
+  /** Returns the workloads that should be expected now, by their ids. */
+  private static Map<String, List<Workload>> wanted(Cluster cluster, Map<String, List<Job>> runs) {
+    Map<String, List<Workload>> wanted = new TreeMap<>();
+    // An id does not depend on whether its namesake is paused, or a job would lose its history.
+    Set<String> taken = new HashSet<>();
+    for (Class<? extends Workload> kind : List.of(Service.class, CronJob.class, Job.class)) {
+      List<? extends Workload> watched =
+          only(kind, cluster.workloads()).stream()
+              .filter(
+                  one -> cluster.isWatched(one) && !(one instanceof Job job && job.isOfCronJob()))
+              .sorted(Comparator.comparing(one -> one.name().key()))
+              .toList();
+      for (Workload one : watched) {
+        if (!isPaused(one, runs.getOrDefault(one.name().key(), List.of()))) {
+          String id = taken.contains(one.name().id()) ? one.name().idWithKind() : one.name().id();
+          wanted.computeIfAbsent(id, first -> new ArrayList<>()).add(one);
+        }
+      }
+      watched.forEach(one -> taken.add(one.name().id()));
+    }
+    return wanted;
+  }
+
+  private static boolean isPaused(Workload workload, List<Job> runs) {
+    return workload instanceof Service service
+        ? service.replicas() == 0
+        : workload.name().isSuspended()
+            && runs.stream().noneMatch(run -> run.isOfCronJob() && run.isStartedByHand());
   }
 
   private static <T> List<T> only(Class<T> type, List<Workload> workloads) {
@@ -182,24 +203,10 @@ final class Reconciler {
   }
 
   private void watch(
-      String id,
-      List<Workload> own,
-      Map<String, List<Job>> runs,
-      Cluster cluster,
-      List<String> wrong,
-      long nowMillis)
+      String id, List<Workload> own, Map<String, List<Job>> runs, Cluster cluster, long nowMillis)
       throws IOException {
     List<Service> group = only(Service.class, own);
-    Workload first = group.isEmpty() ? own.get(0) : group.get(0);
-    own.stream()
-        .filter(one -> !(one instanceof Service) && !one.name().key().equals(first.name().key()))
-        .forEach(
-            one ->
-                wrong.add(
-                    one.name().key()
-                        + " is not watched, because "
-                        + first.name().key()
-                        + " has its id"));
+    Workload first = own.get(0);
     Map<String, String> before = stored.getOrDefault(id, Map.of());
     if (!before.isEmpty() && before.containsKey("min") == group.isEmpty()) {
       forget(id);
@@ -254,7 +261,10 @@ final class Reconciler {
     if (!isSameSchedule) {
       // No run was due under a schedule that did not exist yet.
       reached = Math.max(reached, nowMillis - 2_000);
-    } else if (job instanceof CronJob cron && cluster.isSettled() && !isRunning) {
+    } else if (job instanceof CronJob cron
+        && !cron.runsOnlyByHand()
+        && cluster.isSettled()
+        && !isRunning) {
       long afterMillis = reached;
       Event withoutJob =
           JobRules.unseen(cron, runs, afterMillis)

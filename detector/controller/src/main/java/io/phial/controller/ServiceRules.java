@@ -3,6 +3,8 @@ package io.phial.controller;
 import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.controller.Workload.Service;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Turns Deployments, StatefulSets and DaemonSets into groups. Not thread-safe. */
@@ -20,10 +23,41 @@ final class ServiceRules {
   /** A crash stays a fault this long, so that its alert opens although the container is back. */
   private static final long CRASH_MILLIS = 35_000;
 
-  /** A program may exit this often while it waits for others to start. */
-  private static final int EARLY_RESTARTS_MAX = 2;
-
   private static final long EARLY_MILLIS = 60_000;
+
+  /** This many unplanned outages within this time are a fault, however short each was. */
+  private static final int OUTAGES_MIN = 3;
+
+  private static final long OUTAGES_MILLIS = 600_000;
+
+  /** That fault ends this long after the last of them began. */
+  private static final long CALM_MILLIS = 120_000;
+
+  /** The recent times at which a ready pod became unready and left its group below the minimum. */
+  private static final class Outages {
+    final ArrayDeque<Long> beganMillis = new ArrayDeque<>();
+    Set<String> readyPods = Set.of();
+    String cause = "";
+
+    /** Takes the pods that nobody is deleting, and returns the fault or nothing. */
+    String update(List<Pod> pods, int min, long nowMillis) {
+      Set<String> before = readyPods;
+      readyPods = pods.stream().filter(Pod::isReady).map(Pod::name).collect(Collectors.toSet());
+      Optional<Pod> lost =
+          pods.stream().filter(pod -> !pod.isReady() && before.contains(pod.name())).findFirst();
+      if (lost.isPresent() && readyPods.size() < min && before.size() >= min) {
+        beganMillis.add(nowMillis);
+        cause = lost.get().trouble();
+      }
+      beganMillis.removeIf(atMillis -> nowMillis - atMillis > OUTAGES_MILLIS);
+      return beganMillis.size() >= OUTAGES_MIN && nowMillis - beganMillis.getLast() < CALM_MILLIS
+          ? "again and again: " + cause
+          : "";
+    }
+  }
+
+  /** By the key of a group's first workload. */
+  private final Map<String, Outages> outages = new HashMap<>();
 
   /** Since when each workload has lacked pods, with none starting. */
   private final Map<String, Long> shortSinceMillis = new HashMap<>();
@@ -42,6 +76,7 @@ final class ServiceRules {
     boolean isGiven = false;
     boolean hasSidecars = true;
     String fault = "";
+    List<Pod> all = new ArrayList<>();
     for (Service service : services) {
       List<Pod> pods = cluster.podsOf(service).stream().filter(pod -> !pod.isOver()).toList();
       // Daemons stay on a machine that was drained and switched off, and start again with it.
@@ -50,8 +85,9 @@ final class ServiceRules {
               .filter(
                   pod ->
                       isWell(pod, cluster, nowMillis)
-                          || !isSwitchedOff(service, cluster.machineOf(pod), nowMillis))
+                          || !isSwitchedOff(service, pod, cluster.machineOf(pod), nowMillis))
               .toList();
+      all.addAll(needed);
       int replicas = service.replicas() - (pods.size() - needed.size());
       String given = service.name().annotations().values().get("min");
       isGiven |= given != null;
@@ -79,6 +115,11 @@ final class ServiceRules {
       int before = Integer.parseInt(stored.getOrDefault("min", "1"));
       min = Math.min(min, Math.max(Math.max(1, before), ready));
     }
+    String repeated =
+        outages
+            .computeIfAbsent(services.get(0).name().key(), first -> new Outages())
+            .update(all, min, nowMillis);
+    fault = fault.isEmpty() ? repeated : fault;
     Annotations annotations = services.get(0).name().annotations();
     Map<String, String> options = new TreeMap<>(annotations.notes());
     options.put("min", Integer.toString(min));
@@ -87,7 +128,9 @@ final class ServiceRules {
     options.put("failing", fault.isEmpty() || failing == 0 ? "" : Long.toString(failing));
     // The controller names a cause sooner. This is for sidecars that never report.
     long waitMillis =
-        (hasSidecars ? annotations.startMillis() : annotations.scheduleMillis()) + UNREADY_MILLIS;
+        (hasSidecars ? 0 : annotations.scheduleMillis())
+            + annotations.startMillis()
+            + UNREADY_MILLIS;
     options.put("replace-within", DurationText.exact((waitMillis / 1_000) * Nanos.SECOND));
     options.values().removeIf(String::isEmpty);
     return options;
@@ -96,11 +139,14 @@ final class ServiceRules {
   /** Forgets the workloads that have none of these keys. */
   void retain(Set<String> keys) {
     shortSinceMillis.keySet().retainAll(keys);
+    outages.keySet().retainAll(keys);
   }
 
-  private static boolean isSwitchedOff(Service service, Cluster.Machine machine, long nowMillis) {
+  private static boolean isSwitchedOff(
+      Service service, Pod pod, Cluster.Machine machine, long nowMillis) {
+    // The nodes find a silent machine long before Kubernetes does.
     boolean isOff =
-        machine.isReady()
+        machine.isReady() && !pod.isDark()
             ? nowMillis - machine.changedMillis() < service.name().annotations().startMillis()
             : machine.isCordoned();
     return isOff && service.name().key().startsWith("DaemonSet ");
@@ -116,11 +162,7 @@ final class ServiceRules {
     return pods.stream()
         .flatMap(pod -> Optional.ofNullable(pod.crash()).stream())
         .filter(crash -> nowMillis - crash.atMillis() < CRASH_MILLIS)
-        .filter(
-            crash ->
-                crash.isKilled()
-                    || crash.ranMillis() > EARLY_MILLIS
-                    || crash.restarts() > EARLY_RESTARTS_MAX)
+        .filter(crash -> crash.isKilled() || crash.ranMillis() > EARLY_MILLIS || crash.isRepeated())
         .max(Comparator.comparingLong(Pod.Crash::atMillis))
         .map(Pod.Crash::text);
   }
@@ -167,8 +209,7 @@ final class ServiceRules {
     }
     // A pod that keeps crashing needs no more time to start.
     Pod.Crash crash = pod.crash();
-    boolean isLooping =
-        crash != null && (crash.isKilled() || crash.restarts() > EARLY_RESTARTS_MAX);
+    boolean isLooping = crash != null && (crash.isKilled() || crash.isRepeated());
     return (isLooping || nowMillis > pod.startDueMillis(service.name().annotations()))
         && nowMillis - pod.readyChangedMillis() > UNREADY_MILLIS;
   }

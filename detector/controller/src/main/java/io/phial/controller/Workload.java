@@ -1,6 +1,9 @@
 package io.phial.controller;
 
+import io.phial.protocol.ClientIds;
 import io.phial.protocol.PodIds;
+import java.util.Locale;
+import java.util.stream.Stream;
 
 /** What the controller keeps of an object that may be watched. */
 sealed interface Workload {
@@ -17,9 +20,10 @@ sealed interface Workload {
    *
    * @param key see {@link Workload#key}
    * @param id of its expectation. It always begins with its namespace
-   * @param isWanted false if it is not annotated, is suspended, or is being deleted
+   * @param isEnding whether it is being deleted
    */
-  record Name(String key, String id, Annotations annotations, boolean isWanted) {
+  record Name(
+      String key, String id, Annotations annotations, boolean isSuspended, boolean isEnding) {
     static Name of(String kind, Json object, Json template, String alias) {
       String namespace = object.text("/metadata/namespace");
       String name = object.text("/metadata/name");
@@ -28,10 +32,15 @@ sealed interface Workload {
           Workload.key(kind, namespace, name),
           PodIds.group(namespace, alias.isEmpty() ? name : alias),
           annotations,
-          annotations.isWatched()
-              && !object.is("/spec/suspend")
-              // A time to live may delete a Job as soon as it has failed.
-              && (kind.equals("Job") || !object.has("/metadata/deletionTimestamp")));
+          object.is("/spec/suspend"),
+          // A time to live may delete a Job as soon as it has failed.
+          !kind.equals("Job") && object.has("/metadata/deletionTimestamp"));
+    }
+
+    /** Returns its id for the case that a workload of another kind has the same name. */
+    String idWithKind() {
+      String kind = key.substring(0, key.indexOf(' ')).toLowerCase(Locale.ROOT);
+      return PodIds.shortened(id + "_" + kind, ClientIds.LENGTH_MAX);
     }
   }
 
@@ -110,6 +119,11 @@ sealed interface Workload {
           object.millis("/status/lastSuccessfulTime"),
           object.has("/status/active/0"));
     }
+
+    /** A date that does not exist, such as February 31, is a usual way to say that. */
+    boolean runsOnlyByHand() {
+      return name.isSuspended || schedule.matches("\\S+ \\S+ (3[01] 0?2|31 (0?[469]|11)) [*?]");
+    }
   }
 
   /**
@@ -117,6 +131,7 @@ sealed interface Workload {
    *
    * @param uid tells it from an earlier one with the same name
    * @param owner the key of its CronJob, if it has one
+   * @param countsPods whether its status counts a pod, running or ended
    * @param endMillis 0 until it has ended
    * @param failure why it has failed; empty if it has not
    * @param deletedMillis 0 while it exists
@@ -128,6 +143,7 @@ sealed interface Workload {
       boolean hasDeadline,
       long createdMillis,
       long startMillis,
+      boolean countsPods,
       long endMillis,
       String failure,
       long deletedMillis)
@@ -142,6 +158,8 @@ sealed interface Workload {
           object.has("/spec/activeDeadlineSeconds"),
           object.millis("/metadata/creationTimestamp"),
           object.millis("/status/startTime"),
+          Stream.of("active", "failed", "succeeded")
+              .anyMatch(count -> object.number("/status/" + count, 0) > 0),
           end.is("/status") ? end.millis("/lastTransitionTime") : 0,
           failed.is("/status") ? failed.text("/reason") + ": " + failed.text("/message") : "",
           0);
@@ -149,11 +167,25 @@ sealed interface Workload {
 
     Job deletedAt(long millis) {
       return new Job(
-          name, uid, owner, hasDeadline, createdMillis, startMillis, endMillis, failure, millis);
+          name,
+          uid,
+          owner,
+          hasDeadline,
+          createdMillis,
+          startMillis,
+          countsPods,
+          endMillis,
+          failure,
+          millis);
     }
 
     boolean isOfCronJob() {
       return owner.startsWith("CronJob ");
+    }
+
+    /** A CronJob names its own Jobs after the minute at which they were due. */
+    boolean isStartedByHand() {
+      return !name.key.matches(".*-\\d{8,9}");
     }
   }
 }

@@ -2,6 +2,7 @@ package io.phial.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.controller.Cluster.Namespace;
 import io.phial.controller.Workload.CronJob;
 import io.phial.controller.Workload.Job;
 import io.phial.controller.Workload.Service;
@@ -12,10 +13,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** The objects are written as Kubernetes lists them. Time begins at midnight. */
@@ -35,6 +38,8 @@ class ReconcilerTest implements Nodes {
   private long nowMillis = MIDNIGHT;
   private int writes;
   private long machineMillis;
+  private boolean isCordoned;
+  private Namespace namespace = new Namespace("shop", false, false);
 
   @Test
   void shouldFollowTheReplicasAndAllowForARollout() throws IOException {
@@ -289,13 +294,161 @@ class ReconcilerTest implements Nodes {
         .containsExactly("slow START ", "queued LATE missed: Job shop/queued has not started");
   }
 
+  @Test
+  void shouldTellOfAWorkloadThatFallsBelowItsMinimumAgainAndAgain() throws IOException {
+    deployment(WATCH, 1);
+    for (int dip = 0; dip < 3; dip++) {
+      pod("a", READY);
+      pass(20);
+      assertThat(web()).doesNotContainKey("fault");
+      pod("a", "containerStatuses: [{name: app, state: {running: {}}}]");
+      pass(20);
+    }
+    pod("a", READY);
+    pass(20);
+    assertThat(web()).containsEntry("fault", "again and again: not ready: container app of pod a");
+    pass(120);
+    assertThat(web()).doesNotContainKey("fault");
+  }
+
+  @Test
+  void shouldNotCountRolloutsAsRepeatedOutages() throws IOException {
+    deployment(WATCH, 1);
+    for (int rollout = 0; rollout < 5; rollout++) {
+      pods.clear();
+      pod("p" + rollout, "phase: Running");
+      pass(20);
+      pod("p" + rollout, READY);
+      pass(20);
+      assertThat(web()).doesNotContainKey("fault");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 100, true", "1, 100, false", "9, 3600, false"})
+  void shouldTellOfAContainerThatKeepsEndingWithSuccess(
+      int restarts, int ranSeconds, boolean isTold) throws IOException {
+    deployment(WATCH, 1);
+    String started = now();
+    nowMillis += 1_000L * ranSeconds;
+    String container =
+        "{name: app, restartCount: %s, lastState: {terminated: {exitCode: 0, reason: Completed, startedAt: %s, finishedAt: %s}}}"
+            .formatted(restarts, started, now());
+    pod("a", READY + ", containerStatuses: [" + container + "]");
+    pass(2);
+    assertThat(web().containsKey("fault")).isEqualTo(isTold);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PhialDarkMachine, false", "ContainersNotReady, true"})
+  void shouldLetADaemonGoDarkWithItsDrainedMachine(String reason, boolean isTold)
+      throws IOException {
+    String status = "status: {desiredNumberScheduled: 1}";
+    workloads.put(
+        "web", Service.of("DaemonSet", object("web", "annotations: {" + WATCH + "}", status)));
+    String rest =
+        "spec: {nodeName: m}, status: {conditions: [{type: Ready, reason: " + reason + "}]}";
+    pods.put("a", Pod.of(object("a", owner("DaemonSet", "web"), rest)));
+    isCordoned = true;
+    pass(60);
+    assertThat(web().containsKey("fault")).isEqualTo(isTold);
+  }
+
+  @Test
+  void shouldGiveAPodTheTimeOfItsStartupProbeOnceItHasAMachine() throws IOException {
+    String spec =
+        "spec: {template: {spec: {containers: [{startupProbe: {initialDelaySeconds: 20, failureThreshold: 28}}]}}}";
+    workloads.put(
+        "web", Service.of("Deployment", object("web", "annotations: {" + WATCH + "}", spec)));
+    String metadata = owner("ReplicaSet", "web") + ", creationTimestamp: " + now();
+    nowMillis += 200_000;
+    String rest =
+        "spec: {nodeName: m}, status: {conditions: [{type: PodScheduled, status: 'True', lastTransitionTime: %s}]}"
+            .formatted(now());
+    pods.put("a", Pod.of(object("a", metadata, rest)));
+    pass(400);
+    assertThat(web()).doesNotContainKey("fault");
+    pass(30);
+    assertThat(web()).containsKey("fault");
+  }
+
+  @Test
+  void shouldReportAJobThatGetsNoPod() throws IOException {
+    cronJob("");
+    String metadata = owner("CronJob", "backup") + ", creationTimestamp: " + now();
+    workloads.put("one", Job.of(object("one", metadata, "status: {startTime: " + now() + "}")));
+    pass(310);
+    assertThat(reports).containsExactly("one LATE missed: Job shop/one has not started");
+  }
+
+  @Test
+  void shouldWatchAJobThatHasTheNameOfADeployment() throws IOException {
+    deployment(WATCH, 0);
+    String rest = "spec: {schedule: '@daily'}";
+    workloads.put("job", CronJob.of(object("web", "annotations: {" + WATCH + "}", rest)));
+    pass(2);
+    deployment(WATCH, 1);
+    pass(2);
+    assertThat(expected).containsOnlyKeys("shop/web", "shop/web_cronjob");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"suspend: true, schedule: '* * * * *'", "schedule: '0 0 31 2 *'"})
+  void shouldWatchACronJobThatRunsOnlyByHand(String spec) throws IOException {
+    workloads.put(
+        "backup",
+        CronJob.of(object("backup", "annotations: {" + WATCH + "}", "spec: {" + spec + "}")));
+    job("by-hand", "Failed");
+    pass(600);
+    assertThat(reports).containsExactly("by-hand END Why: failed");
+    assertThat(expected).containsOnlyKeys("shop/backup");
+  }
+
+  @Test
+  void shouldReportNoRunThatFailsWithItsNamespace() throws IOException {
+    cronJob("");
+    job("one", "Running");
+    pass(2);
+    namespace = Namespace.of(object("shop", "", "status: {phase: Terminating}"), false);
+    job("one", "Failed");
+    pass(60);
+    assertThat(reports).containsExactly("one START ");
+    assertThat(expected).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, , , false",
+    "false, true, , true",
+    "false, true, false, false",
+    "true, , , true",
+    "true, false, , false",
+    "true, false, true, true"
+  })
+  void shouldFollowTheNearestAnnotation(
+      boolean watchesAll, String onNamespace, String onWorkload, boolean isWatched)
+      throws IOException {
+    UnaryOperator<String> watch = value -> value == null ? "" : "phial.io/watch: '" + value + "'";
+    namespace =
+        Namespace.of(
+            object("shop", "annotations: {" + watch.apply(onNamespace) + "}", ""), watchesAll);
+    deployment(watch.apply(onWorkload), 1);
+    pass(2);
+    assertThat(expected.containsKey("shop/web")).isEqualTo(isWatched);
+  }
+
   private void pass(int seconds) throws IOException {
     for (int i = 0; i < seconds; i += 2) {
       nowMillis += 2_000;
       var byOwner = pods.values().stream().collect(Collectors.groupingBy(Pod::owner));
-      var machines = Map.of("m", new Cluster.Machine("m", true, machineMillis, false));
+      var machines = Map.of("m", new Cluster.Machine("m", true, machineMillis, isCordoned));
       reconciler.pass(
-          new Cluster(List.copyOf(workloads.values()), byOwner, machines, isSettled),
+          new Cluster(
+              List.copyOf(workloads.values()),
+              byOwner,
+              machines,
+              Map.of("shop", namespace),
+              isSettled),
           nowMillis,
           () -> hasTime);
     }
@@ -344,7 +497,7 @@ class ReconcilerTest implements Nodes {
 
   private void job(String name, String condition) {
     String status =
-        "status: {startTime: %s, conditions: [{type: %s, status: 'True', reason: Why, message: failed, lastTransitionTime: %s}]}"
+        "status: {active: 1, startTime: %s, conditions: [{type: %s, status: 'True', reason: Why, message: failed, lastTransitionTime: %s}]}"
             .formatted(now(), condition, now());
     workloads.put(name, Job.of(object(name, owner("CronJob", "backup"), status)));
   }

@@ -14,6 +14,9 @@ public final class PodIds {
   public static final Set<String> REMOVAL_TAINTS =
       Set.of("ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted");
 
+  /** The reason with which the nodes mark the pods of a dark machine as not ready. */
+  public static final String DARK_REASON = "PhialDarkMachine";
+
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
 

@@ -28,7 +28,7 @@ final class MachineApi {
   /** The machines on which the chart's DaemonSet runs. */
   private static final String WATCHED = "kubernetes.io/os=linux,!phial.io/ignore";
 
-  private static final String REASON = "PhialDarkMachine";
+  private static final String REASON = PodIds.DARK_REASON;
 
   /** After this time, the evidence is too old for further writes. */
   private static final long ACTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
