@@ -145,8 +145,9 @@ final class ServiceRules {
   private static boolean isSwitchedOff(
       Service service, Pod pod, Cluster.Machine machine, long nowMillis) {
     // The nodes find a silent machine long before Kubernetes does.
+    boolean isOn = machine.isReady() && !pod.isDark();
     boolean isOff =
-        machine.isReady() && !pod.isDark()
+        isOn
             ? nowMillis - machine.changedMillis() < service.name().annotations().startMillis()
             : machine.isCordoned();
     return isOff && service.name().key().startsWith("DaemonSet ");
