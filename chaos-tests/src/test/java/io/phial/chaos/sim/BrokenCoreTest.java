@@ -57,7 +57,7 @@ class BrokenCoreTest {
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 2 --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | statements
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 3 --clients services --gap 250ms --faults kill-all,full-disk --loss 30 | statements
           ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 4 --clients services --gap 250ms --faults freeze | '(agreement|statements)'
           holds no verdicts | owner/Owner | onLag(lagNanos, | onLag(0, | --seed 1 --clients services --gap 500ms --faults none --loss 30 | accuracy
           misses no expected client | owner/Owner | && !shard.isSettling() | && false | --seed 1 --clients expected --gap 8s --faults none | completeness
