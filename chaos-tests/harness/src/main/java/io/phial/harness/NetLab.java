@@ -1,6 +1,7 @@
 package io.phial.harness;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -243,8 +244,11 @@ public final class NetLab implements AutoCloseable {
     for (String line : Tool.run("ip", "netns", "list").split("\n", -1)) {
       String name = line.split(" ", 2)[0];
       if (Leftovers.isOrphan(name)) {
-        for (String pid : Tool.run("ip", "netns", "pids", name).split("\\s+", -1)) {
-          if (!pid.isBlank()) {
+        // Another process may be removing it too.
+        Tool.Result pids =
+            Tool.attempt(Duration.ofSeconds(20), List.of("ip", "netns", "pids", name));
+        for (String pid : pids.output().split("\\s+", -1)) {
+          if (pids.exitCode() == 0 && !pid.isBlank()) {
             ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly);
           }
         }
