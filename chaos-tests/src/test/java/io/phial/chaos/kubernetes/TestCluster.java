@@ -197,6 +197,13 @@ final class TestCluster {
     return run(List.of("kubectl", "--kubeconfig", kubeconfig), words, more);
   }
 
+  /** Starts kubectl. The caller reads its output, and ends it. */
+  Process start(String words) throws IOException {
+    List<String> command = new ArrayList<>(List.of("kubectl", "--kubeconfig", kubeconfig));
+    command.addAll(List.of(words.split(" ", -1)));
+    return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+  }
+
   String helm(String words, String... more) throws Exception {
     return run(List.of("helm", "--kubeconfig", kubeconfig), words, more);
   }
