@@ -332,6 +332,7 @@ public final class Phial implements AutoCloseable {
     private String profile = "";
     private String zone = "";
     private String machine = "";
+    private String address = "";
     private @Nullable Duration backgroundInterval;
     private String payload = "";
     private @Nullable Callable<Boolean> healthCheck;
@@ -443,6 +444,21 @@ public final class Phial implements AutoCloseable {
     public Builder machine(String value) {
       check(ClientTraits.isZone(value), "machine", "1 to 64 of A-Z, a-z, 0-9 and . _ -", value);
       machine = value;
+      return this;
+    }
+
+    /**
+     * Says where peers can call this client. Those who may read it get that from a watcher's {@code
+     * pick}. Phial itself never calls it.
+     *
+     * @param host a name, or an IPv4 or IPv6 literal
+     * @throws IllegalArgumentException when the port is not 1 to 65535, or both have more than 64
+     *     characters
+     */
+    public Builder address(String host, int port) {
+      String value = new Endpoint(host, port).toString();
+      check(ClientTraits.isAddress(value), "address", ClientTraits.ADDRESS_RULE, value);
+      address = value;
       return this;
     }
 
@@ -690,7 +706,13 @@ public final class Phial implements AutoCloseable {
       Duration background = backgroundInterval == null ? Duration.ofMinutes(4) : backgroundInterval;
       ClientTraits usage =
           new ClientTraits(
-              profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, machine, graceMillis);
+              profile,
+              ClientTraits.Mode.UNSAID,
+              ClientTraits.UNSAID,
+              zone,
+              machine,
+              address,
+              graceMillis);
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
       boolean leavesInterval = interval == null && !profile.isEmpty() && graceMillis == 0;

@@ -56,7 +56,7 @@ class FrozenFormatsTest {
           3,
           1_000,
           "a",
-          new ClientTraits("iot", ClientTraits.Mode.BACKGROUND, 240, "z", "m", 60_000));
+          new ClientTraits("iot", ClientTraits.Mode.BACKGROUND, 240, "z", "m", "", 60_000));
   private static final ClientSpec SPEC =
       new ClientSpec("a", SESSION, 7, Transport.UDP, 1_000_000_000L, false, "iot", "z");
 

@@ -5,12 +5,16 @@ import static io.phial.node.NodeFixture.freePort;
 import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.client.access.Credentials;
+import io.phial.client.watch.ForbiddenException;
 import io.phial.client.watch.PhialWatcher;
+import io.phial.client.watch.WatchedClient;
 import io.phial.client.watch.WatcherStatus;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
@@ -36,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The SDK, the watcher and the commands against a node with access control and TLS. */
 class ProtectedClientsTest {
@@ -107,6 +112,34 @@ class ProtectedClientsTest {
       until("a rejection", () -> phial.status().problem().contains("untrusted certificate"));
     }
     assertThat(NodeFixture.told(node, "shop/misled")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TCP", "UDP", "HTTP"})
+  void shouldGivePeersAnAddressAndRefuseAGroupThatTheyMayNotRead(String way) throws Exception {
+    String id = "shop/called-" + way + "/0";
+    Phial.Builder builder =
+        way.equals("HTTP") ? client(id, API) : client(id, Transport.valueOf(way), "localhost");
+    try (Phial phial = builder.address("fd00::5", 8080).connect();
+        PhialWatcher watcher =
+            PhialWatcher.builder()
+                .caFile(certificate)
+                .token(token("shop/called-" + way, HOUR_MILLIS))
+                .connect(List.of(API))) {
+      until("acks", () -> phial.status().acknowledged() > 0);
+      for (String prefix : List.of("", "shop", "shop/call*", "shop/called-" + way + "/")) {
+        assertThat(watcher.pick(prefix, 1).join())
+            .extracting(WatchedClient::address)
+            .containsExactly(new Endpoint("fd00::5", 8080));
+      }
+      for (String prefix : List.of("bank/", "shop/called", "shop/called-" + way + "x")) {
+        assertThatThrownBy(watcher.pick(prefix, 1)::join)
+            .hasCauseInstanceOf(ForbiddenException.class)
+            .hasMessageContaining("read right for " + prefix);
+      }
+      watcher.onDead("shop/", change -> {}).onDead("bank/", change -> {});
+      until("a complaint", () -> watcher.status().problem().contains("read right for bank/"));
+    }
   }
 
   @Test

@@ -97,6 +97,9 @@ public record BeatLine(
     if (!usage.machine().isEmpty()) {
       line.append(" machine=").append(usage.machine());
     }
+    if (!usage.address().isEmpty()) {
+      line.append(" address=").append(usage.address());
+    }
     if (usage.graceMillis() > 0) {
       line.append(" grace=").append(usage.graceMillis()).append("ms");
     }

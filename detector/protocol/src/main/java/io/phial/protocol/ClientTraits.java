@@ -5,6 +5,8 @@ import static io.phial.common.Bounds.check;
 import io.phial.common.DurationText;
 import io.phial.common.WirePrimitives;
 import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Properties that a client declares. The node uses them to choose an interval and to distinguish a
@@ -18,15 +20,31 @@ import java.time.Duration;
  * @param zone failure domain, up to {@value #ZONE_CHARS_MAX} characters from A-Z, a-z, 0-9 and . _
  *     -; empty if unspecified
  * @param machine the host that it runs on, with the bounds of a zone; empty if unspecified
+ * @param address where its peers can call it, see {@link #isAddress}; empty if unspecified
  * @param graceMillis how late a beat or a run may be, 10 ms to 31 days; 0 if unspecified
  */
 public record ClientTraits(
-    String profile, Mode mode, int natLimitSeconds, String zone, String machine, long graceMillis) {
+    String profile,
+    Mode mode,
+    int natLimitSeconds,
+    String zone,
+    String machine,
+    String address,
+    long graceMillis) {
   /** Maximum length of a profile name. */
   public static final int PROFILE_CHARS_MAX = 16;
 
   /** Maximum length of the name of a zone or a machine. */
   public static final int ZONE_CHARS_MAX = 64;
+
+  /** Maximum length of an address with its port. */
+  public static final int ADDRESS_CHARS_MAX = 64;
+
+  /** Says what a valid address is. */
+  public static final String ADDRESS_RULE = "HOST:PORT or [IPV6]:PORT in at most 64 characters";
+
+  private static final Pattern ADDRESS =
+      Pattern.compile("(?:[A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+]):([1-9][0-9]{0,4})");
 
   /** Maximum NAT timeout. */
   public static final int NAT_SECONDS_MAX = 65_535;
@@ -63,11 +81,12 @@ public record ClientTraits(
         "machine",
         "up to 64 of A-Z, a-z, 0-9 and . _ -",
         machine);
+    check(address.isEmpty() || isAddress(address), "address", ADDRESS_RULE, address);
   }
 
-  /** Creates traits without a machine and a grace. */
+  /** Creates traits without a machine, an address and a grace. */
   public ClientTraits(String profile, Mode mode, int natLimitSeconds, String zone) {
-    this(profile, mode, natLimitSeconds, zone, "", 0);
+    this(profile, mode, natLimitSeconds, zone, "", "", 0);
   }
 
   /** Creates traits without a zone. */
@@ -77,17 +96,22 @@ public record ClientTraits(
 
   /** Returns a copy with the given zone. */
   public ClientTraits withZone(String value) {
-    return new ClientTraits(profile, mode, natLimitSeconds, value, machine, graceMillis);
+    return new ClientTraits(profile, mode, natLimitSeconds, value, machine, address, graceMillis);
   }
 
   /** Returns a copy with the given machine. */
   public ClientTraits withMachine(String value) {
-    return new ClientTraits(profile, mode, natLimitSeconds, zone, value, graceMillis);
+    return new ClientTraits(profile, mode, natLimitSeconds, zone, value, address, graceMillis);
+  }
+
+  /** Returns a copy with the given address. */
+  public ClientTraits withAddress(String value) {
+    return new ClientTraits(profile, mode, natLimitSeconds, zone, machine, value, graceMillis);
   }
 
   /** Returns a copy with the given grace. */
   public ClientTraits withGrace(long millis) {
-    return new ClientTraits(profile, mode, natLimitSeconds, zone, machine, millis);
+    return new ClientTraits(profile, mode, natLimitSeconds, zone, machine, address, millis);
   }
 
   /** True if any field is specified. */
@@ -106,6 +130,7 @@ public record ClientTraits(
         natLimitSeconds == UNSAID ? before.natLimitSeconds : natLimitSeconds,
         zone.isEmpty() ? before.zone : zone,
         machine.isEmpty() ? before.machine : machine,
+        address.isEmpty() ? before.address : address,
         graceMillis == 0 ? before.graceMillis : graceMillis);
   }
 
@@ -114,6 +139,14 @@ public record ClientTraits(
     return !text.isEmpty()
         && text.length() <= ZONE_CHARS_MAX
         && text.chars().allMatch(WirePrimitives::isIdCharacter);
+  }
+
+  /** True if the text is {@value #ADDRESS_RULE}. */
+  public static boolean isAddress(String text) {
+    Matcher form = ADDRESS.matcher(text);
+    return text.length() <= ADDRESS_CHARS_MAX
+        && form.matches()
+        && Integer.parseInt(form.group(1)) <= 65_535;
   }
 
   /** True if the text is a valid profile name. */

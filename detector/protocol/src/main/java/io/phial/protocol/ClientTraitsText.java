@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat}, {@code
- * grace}, {@code zone} and {@code machine}.
+ * grace}, {@code zone}, {@code machine} and {@code address}.
  */
 public final class ClientTraitsText {
   private static final String PROFILE = "profile";
@@ -12,6 +12,7 @@ public final class ClientTraitsText {
   private static final String NAT = "nat";
   private static final String ZONE = "zone";
   private static final String MACHINE = "machine";
+  private static final String ADDRESS = "address";
   private static final String GRACE = "grace";
 
   private ClientTraitsText() {}
@@ -23,6 +24,7 @@ public final class ClientTraitsText {
         || key.equals(NAT)
         || key.equals(ZONE)
         || key.equals(MACHINE)
+        || key.equals(ADDRESS)
         || key.equals(GRACE);
   }
 
@@ -31,6 +33,7 @@ public final class ClientTraitsText {
     return switch (key) {
       case PROFILE -> "profile must be 1 to 16 of a-z 0-9 -";
       case ZONE, MACHINE -> key + " must be 1 to 64 of A-Z a-z 0-9 . _ -";
+      case ADDRESS -> "address must be " + ClientTraits.ADDRESS_RULE;
       case MODE -> "mode must be foreground or background";
       case GRACE -> "grace must be 10ms to 31d (such as 500ms or 2h30m)";
       default -> "nat must be 0s to 18h in whole seconds (such as 90s)";
@@ -49,6 +52,7 @@ public final class ClientTraitsText {
       case GRACE -> grace(BeatLine.millis(value));
       case ZONE -> ClientTraits.isZone(value) ? ClientTraits.NONE.withZone(value) : null;
       case MACHINE -> ClientTraits.isZone(value) ? ClientTraits.NONE.withMachine(value) : null;
+      case ADDRESS -> ClientTraits.isAddress(value) ? ClientTraits.NONE.withAddress(value) : null;
       default -> null;
     };
   }

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  */
 public final class LineParser {
   /** Maximum line length, excluding the newline: {@value}. */
-  public static final int LINE_BYTES_MAX = 512;
+  public static final int LINE_BYTES_MAX = 640;
 
   /** Maximum length of the reason after {@code GONE}: {@value}. */
   public static final int GONE_CHARACTERS_MAX = 100;

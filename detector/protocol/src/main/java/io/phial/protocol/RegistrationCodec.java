@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes {@link RegistrationMessage}s. Only a welcome may have unknown fields. */
@@ -22,6 +23,7 @@ final class RegistrationCodec {
   private static final int ZONE = 0x20;
   private static final int GRACE = 0x10;
   private static final int MACHINE = 0x08;
+  private static final int ADDRESS = 0x04;
   private static final int GRACE_BYTES = 4;
   private static final int WELCOME_BYTES_MIN = 40;
   private static final int FIRST_BEAT = 1;
@@ -105,7 +107,7 @@ final class RegistrationCodec {
 
   /** Encoded size of the traits at the end of a hello. */
   static int usageBytes(ClientTraits usage) {
-    int names = nameBytes(usage.zone()) + nameBytes(usage.machine());
+    int names = nameBytes(usage.zone()) + nameBytes(usage.machine()) + nameBytes(usage.address());
     int grace = usage.graceMillis() == 0 ? 0 : GRACE_BYTES;
     return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + names + grace : 0;
   }
@@ -115,8 +117,8 @@ final class RegistrationCodec {
   }
 
   /**
-   * Writes flags and mode (1 byte), NAT timeout (2), profile, zone, grace in ms (4) and machine.
-   * Each name follows its length (1).
+   * Writes flags and mode (1 byte), NAT timeout (2), profile, zone, grace in ms (4), machine and
+   * address. Each name follows its length (1).
    */
   static void writeUsage(ClientTraits usage, byte[] data, int at) {
     if (usage.isSaid()) {
@@ -136,6 +138,10 @@ final class RegistrationCodec {
         marks |= MACHINE;
         writeName(usage.machine(), out);
       }
+      if (!usage.address().isEmpty()) {
+        marks |= ADDRESS;
+        writeName(usage.address(), out);
+      }
       data[at] = (byte) (marks | MODES.indexOf(usage.mode()));
     }
   }
@@ -149,7 +155,7 @@ final class RegistrationCodec {
     if (at >= length || data[at] == 0) {
       return ClientTraits.NONE;
     }
-    int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE | GRACE | MACHINE);
+    int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE | GRACE | MACHINE | ADDRESS);
     if (at + USAGE_BYTES > length || data[at] > 0 || mode >= MODES.size()) {
       return null;
     }
@@ -168,7 +174,9 @@ final class RegistrationCodec {
       return null;
     }
     String zone =
-        (data[at] & ZONE) == 0 ? "" : name(data, at + USAGE_BYTES + profileLength, length);
+        (data[at] & ZONE) == 0
+            ? ""
+            : name(data, at + USAGE_BYTES + profileLength, length, ClientTraits::isZone);
     if (zone == null) {
       return null;
     }
@@ -184,20 +192,29 @@ final class RegistrationCodec {
       usage = usage.withGrace(millis);
     }
     if ((data[at] & MACHINE) != 0) {
-      String machine = name(data, at + Math.max(USAGE_BYTES, usageBytes(usage)), length);
-      return machine == null ? null : usage.withMachine(machine);
+      String machine =
+          name(data, at + Math.max(USAGE_BYTES, usageBytes(usage)), length, ClientTraits::isZone);
+      if (machine == null) {
+        return null;
+      }
+      usage = usage.withMachine(machine);
+    }
+    if ((data[at] & ADDRESS) != 0) {
+      int addressAt = at + Math.max(USAGE_BYTES, usageBytes(usage));
+      String address = name(data, addressAt, length, ClientTraits::isAddress);
+      return address == null ? null : usage.withAddress(address);
     }
     return usage.isSaid() ? usage : null;
   }
 
-  /** Reads the name of a zone or a machine; null if malformed. */
-  private static @Nullable String name(byte[] data, int at, int length) {
+  /** Reads a zone, a machine or an address; null if malformed. */
+  private static @Nullable String name(byte[] data, int at, int length, Predicate<String> isValid) {
     int nameLength = at < length ? data[at] : 0;
     if (nameLength <= 0 || at + 1 + nameLength > length) {
       return null;
     }
     String name = new String(data, at + 1, nameLength, StandardCharsets.ISO_8859_1);
-    return ClientTraits.isZone(name) ? name : null;
+    return isValid.test(name) ? name : null;
   }
 
   private static @Nullable Challenge challenge(long nonce, byte[] data, int length) {

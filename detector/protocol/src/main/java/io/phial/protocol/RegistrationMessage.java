@@ -18,7 +18,11 @@ public sealed interface RegistrationMessage {
 
   /** Longest hello: {@value}. */
   int HELLO_BYTES_MAX =
-      47 + ClientIds.LENGTH_MAX + ClientTraits.PROFILE_CHARS_MAX + 2 * ClientTraits.ZONE_CHARS_MAX;
+      48
+          + ClientIds.LENGTH_MAX
+          + ClientTraits.PROFILE_CHARS_MAX
+          + 2 * ClientTraits.ZONE_CHARS_MAX
+          + ClientTraits.ADDRESS_CHARS_MAX;
 
   /** A random value that the client chooses for each registration. */
   long nonce();

@@ -34,6 +34,7 @@ public final class SessionRequest {
         + (traits.mode() == ClientTraits.Mode.UNSAID ? "" : "&mode=" + mode)
         + (traits.zone().isEmpty() ? "" : "&zone=" + traits.zone())
         + (traits.machine().isEmpty() ? "" : "&machine=" + traits.machine())
+        + (traits.address().isEmpty() ? "" : "&address=" + percentEncode(traits.address()))
         + (nat == ClientTraits.UNSAID ? "" : "&nat=" + nat + "s")
         + (traits.graceMillis() == 0 ? "" : "&grace=" + traits.graceMillis() + "ms");
   }

@@ -23,7 +23,14 @@ class ClientTraitsTest {
       @ForAll @IntRange(min = 1, max = 128) int idLength,
       @ForAll @IntRange(max = 7) int can) {
     ClientTraits usage =
-        new ClientTraits(profile, mode, natLimitSeconds, zone, machine, isJob ? 2_678_400_000L : 0);
+        new ClientTraits(
+            profile,
+            mode,
+            natLimitSeconds,
+            zone,
+            machine,
+            machine.length() % 2 == 0 ? "" : "[fd00::1]:80",
+            isJob ? 2_678_400_000L : 0);
     var hello = new RegistrationMessage.Hello(1, 2, 3, 1_000, "i".repeat(idLength), usage);
     byte[] data = hello.encode();
     assertThat(data).hasSizeBetween(64, RegistrationMessage.HELLO_BYTES_MAX);

@@ -286,7 +286,7 @@ class LineParserTest {
     }
 
     assertThat(recorder.calls).containsExactly("oversized", "oversized", "oversized");
-    assertThat(chunks).isEqualTo(16);
+    assertThat(chunks).isEqualTo(20);
     assertThat(parser.accept(noise, 0, noise.length, recorder)).isFalse();
   }
 
@@ -305,8 +305,8 @@ class LineParserTest {
 
   @Test
   void shouldRecoverAfterAnOversizedLine() {
-    assertThat(answers("x".repeat(600) + "\nHEARTBEAT\n"))
-        .isEqualTo("ERR a line must be at most 512 bytes\nACK\n");
+    assertThat(answers("x".repeat(700) + "\nHEARTBEAT\n"))
+        .isEqualTo("ERR a line must be at most 640 bytes\nACK\n");
   }
 
   @Test

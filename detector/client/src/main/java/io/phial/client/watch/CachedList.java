@@ -65,7 +65,14 @@ final class CachedList {
 
   private static WatchedClient unknown(WatchedClient client) {
     return new WatchedClient(
-        client.id(), Verdict.UNKNOWN, 0, "no reachable node lists it", -1, client.payload());
+        client.id(),
+        Verdict.UNKNOWN,
+        0,
+        "no reachable node lists it",
+        -1,
+        client.payload(),
+        "",
+        client.address());
   }
 
   /** Call after each event for the group. */
@@ -96,7 +103,14 @@ final class CachedList {
     return listed.verdict() == newer.verdict()
         ? listed
         : new WatchedClient(
-            newer.id(), newer.verdict(), newer.phi(), newer.reason(), -1, listed.payload());
+            newer.id(),
+            newer.verdict(),
+            newer.phi(),
+            newer.reason(),
+            -1,
+            listed.payload(),
+            "",
+            listed.address());
   }
 
   GroupState state(List<WatchedClient> clients, Duration ageMax) {

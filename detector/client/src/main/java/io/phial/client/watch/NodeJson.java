@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.phial.Endpoint;
 import io.phial.Verdict;
 import java.io.IOException;
 import java.io.InputStream;
@@ -115,7 +116,14 @@ final class NodeJson {
         fields.getOrDefault("reason", ""),
         number(fields, "silenceMs", Long::valueOf, -1L),
         fields.get("payload"),
-        fields.getOrDefault("health", ""));
+        fields.getOrDefault("health", ""),
+        address(fields));
+  }
+
+  private static @Nullable Endpoint address(Map<String, String> fields) throws IOException {
+    String host = fields.getOrDefault("address", "");
+    int port = number(fields, "port", Integer::valueOf, 0);
+    return (host.isEmpty() || port < 1 || port > 65_535) ? null : new Endpoint(host, port);
   }
 
   private static Verdict verdict(@Nullable String name) {

@@ -135,7 +135,10 @@ final class NodeRequests {
   }
 
   private static IOException failure(NodeApi node, IOException cause) {
-    return new IOException(node.address() + ": " + AccessProblems.describe(cause), cause);
+    String text = node.address() + ": " + AccessProblems.describe(cause);
+    return cause instanceof ForbiddenException
+        ? new ForbiddenException(text)
+        : new IOException(text, cause);
   }
 
   private List<NodeApi> addressesExcept(@Nullable NodeApi failed) {
@@ -154,6 +157,9 @@ final class NodeRequests {
       int status = connection.getResponseCode();
       if (status == 404) {
         throw new FileNotFoundException("answered 404; check that this is a node's http.port");
+      }
+      if (status == 403) {
+        throw new ForbiddenException(AccessProblems.describe(connection));
       }
       if (status >= 300) {
         throw new IOException(AccessProblems.describe(connection));

@@ -122,8 +122,9 @@ public final class PhialWatcher implements AutoCloseable {
   /**
    * Returns the present state of a group. A recent list is reused. Otherwise the nodes have 250 ms
    * to answer before you get the last list, marked stale. If there is none, they have 5 s, and then
-   * the future fails with an {@link java.io.IOException}. Do not block in a stage that you attach
-   * to the future: all watchers share two threads for them.
+   * the future fails with an {@link java.io.IOException}. Without the right to read any of the
+   * group, it fails with a {@link ForbiddenException}. Do not block in a stage that you attach to
+   * the future: all watchers share two threads for them.
    */
   public CompletableFuture<GroupState> group(String prefix) {
     return groups.state(query(prefix, false));

@@ -1,5 +1,6 @@
 package io.phial.client.watch;
 
+import io.phial.Endpoint;
 import io.phial.Verdict;
 import java.util.Comparator;
 import java.util.List;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param payload its latest payload, or null
  * @param health how it is doing, such as WELL, UNSTEADY or KEEPS_FAILING; empty if the verdict is
  *     newer than the last list
+ * @param address the host and port at which it can be called; null if it has declared none, or if
+ *     it is newer than the last list
  */
 public record WatchedClient(
     String id,
@@ -24,7 +27,8 @@ public record WatchedClient(
     String reason,
     long silenceMillis,
     @Nullable String payload,
-    String health) {
+    String health,
+    @Nullable Endpoint address) {
   private static final List<Verdict> ORDER =
       List.of(Verdict.ALIVE, Verdict.SUSPECT, Verdict.UNKNOWN, Verdict.DEAD, Verdict.LEFT);
 
@@ -33,7 +37,7 @@ public record WatchedClient(
           .thenComparingInt(WatchedClient::healthRank)
           .thenComparingDouble(WatchedClient::phi);
 
-  /** Creates a client whose health is unknown. */
+  /** Creates a client whose health and address are unknown. */
   public WatchedClient(
       String id,
       Verdict verdict,
@@ -41,7 +45,7 @@ public record WatchedClient(
       String reason,
       long silenceMillis,
       @Nullable String payload) {
-    this(id, verdict, phi, reason, silenceMillis, payload, "");
+    this(id, verdict, phi, reason, silenceMillis, payload, "", null);
   }
 
   private int healthRank() {

@@ -77,7 +77,9 @@ final class WatchedGroups implements EventStream.Receiver {
   }
 
   private synchronized CompletableFuture<GroupState> cached(Query query, CachedList list) {
-    if (list.isEmpty()) {
+    if (list.failure instanceof ForbiddenException forbidden) {
+      return CompletableFuture.failedFuture(forbidden);
+    } else if (list.isEmpty()) {
       String cause = list.failure == null ? "" : ": " + list.failure.getMessage();
       return CompletableFuture.failedFuture(
           new IOException("no node has answered yet" + cause, list.failure));
@@ -253,9 +255,19 @@ final class WatchedGroups implements EventStream.Receiver {
   }
 
   synchronized WatcherStatus status() {
-    return stream == null
-        ? new WatcherStatus(false, "", "there are no listeners")
-        : stream.status();
+    if (stream == null) {
+      return new WatcherStatus(false, "", "there are no listeners");
+    }
+    WatcherStatus status = stream.status();
+    // The stream goes on for the prefixes that may be read.
+    for (Map.Entry<Query, CachedList> one : lists.entrySet()) {
+      if (followed.containsKey(one.getKey())
+          && one.getValue().failure instanceof ForbiddenException forbidden) {
+        return new WatcherStatus(
+            status.connected(), status.node(), String.valueOf(forbidden.getMessage()));
+      }
+    }
+    return status;
   }
 
   private void checkOpen() {

@@ -31,7 +31,7 @@ import java.util.Arrays;
  */
 public final class ClientSpecCodec {
   private static final int OPTIONAL_BYTES_MAX =
-      20 + 2 * Cron.CHARS_MAX + ClientTraits.ZONE_CHARS_MAX;
+      22 + 2 * Cron.CHARS_MAX + ClientTraits.ZONE_CHARS_MAX + ClientTraits.ADDRESS_CHARS_MAX;
 
   /** Maximum size of an encoded spec. */
   public static final int BYTES_MAX =
@@ -45,6 +45,7 @@ public final class ClientSpecCodec {
   private static final int TIME_ZONE = 2;
   private static final int RUN_MAX = 3;
   private static final int MACHINE = 4;
+  private static final int ADDRESS = 5;
 
   private static final int ANONYMOUS = 1;
   private static final int CONNECTED = 2;
@@ -63,7 +64,10 @@ public final class ClientSpecCodec {
     writeString(spec.id(), out);
     writeString(spec.zone(), out);
     boolean hasOptional =
-        spec.cron() != null || spec.runNanosMax() > 0 || !spec.machine().isEmpty();
+        spec.cron() != null
+            || spec.runNanosMax() > 0
+            || !spec.machine().isEmpty()
+            || !spec.address().isEmpty();
     int flags = (spec.transport() == Transport.TCP ? CONNECTED : 0) | (hasOptional ? OPTIONAL : 0);
     out.put((byte) (flags | (spec.anonymous() ? ANONYMOUS : 0) | (spec.isJob() ? JOB : 0)));
     writeString(spec.profile(), out);
@@ -131,13 +135,14 @@ public final class ClientSpecCodec {
     }
     OptionalFields.write(RUN_MAX, spec.runNanosMax(), out);
     OptionalFields.write(MACHINE, spec.machine().getBytes(StandardCharsets.UTF_8), out);
+    OptionalFields.write(ADDRESS, spec.address().getBytes(StandardCharsets.UTF_8), out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
   private static ClientSpec withOptional(ClientSpec spec, OptionalFields fields)
       throws MalformedFrameException {
     String cron = text(fields, CRON);
-    ClientSpec placed = spec.withMachine(text(fields, MACHINE));
+    ClientSpec placed = spec.withMachine(text(fields, MACHINE)).withAddress(text(fields, ADDRESS));
     if (!spec.isJob()) {
       return placed;
     }

@@ -44,6 +44,8 @@ final class ClientTable {
   private final RowValues<String> machines = new RowValues<>();
   private final RowValues<String> zones = new RowValues<>();
 
+  private final RowValues<String> addresses = new RowValues<>();
+
   /** What clients have declared who are judged by a longer interval. */
   private final RowValues<Long> overruledNanos = new RowValues<>();
 
@@ -52,7 +54,15 @@ final class ClientTable {
 
   private final RowValues<Probe> probes = new RowValues<>();
   private final List<RowValues<?>> optionalValues =
-      List.of(attachments, absences, machines, zones, overruledNanos, timeoutGraceNanos, probes);
+      List.of(
+          attachments,
+          absences,
+          machines,
+          zones,
+          addresses,
+          overruledNanos,
+          timeoutGraceNanos,
+          probes);
 
   // Never read. Stops the JIT from eliminating the prefetching reads.
   @SuppressWarnings("UnusedVariable")
@@ -271,6 +281,7 @@ final class ClientTable {
     timeoutGraceNanos.set(row, spec.hasTimeout() ? spec.graceNanos() : null);
     machines.set(row, spec.machine().isEmpty() ? null : spec.machine().intern());
     zones.set(row, spec.zone().isEmpty() ? null : spec.zone().intern());
+    addresses.set(row, spec.address().isEmpty() ? null : spec.address());
     records.flags(row, flags);
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
@@ -441,6 +452,7 @@ final class ClientTable {
         profiles.name(RowFlags.profile(records.flags(row))),
         Objects.requireNonNullElse(zones.get(row), ""),
         machine(row),
+        Objects.requireNonNullElse(addresses.get(row), ""),
         terms(row),
         watch(row));
   }

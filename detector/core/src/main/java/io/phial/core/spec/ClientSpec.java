@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without
  *     spaces; empty for none
  * @param machine the host that it runs on, a name that {@code ClientTraits} allows; empty for none
+ * @param address where its peers can call it, as {@code ClientTraits} allows; empty for none
  * @param terms the preferences used to choose its interval
  * @param watch whether it is a service or a job
  */
@@ -30,6 +31,7 @@ public record ClientSpec(
     String profile,
     String zone,
     String machine,
+    String address,
     IntervalPreferences terms,
     Watch watch) {
   /** The highest profile number. */
@@ -79,6 +81,7 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
+        "",
         "",
         IntervalPreferences.NONE,
         Watch.PHI);
@@ -134,6 +137,15 @@ public record ClientSpec(
 
   /** Returns a copy with the given machine. */
   public ClientSpec withMachine(String value) {
+    return at(value, address);
+  }
+
+  /** Returns a copy with the given address. */
+  public ClientSpec withAddress(String value) {
+    return at(machine, value);
+  }
+
+  private ClientSpec at(String newMachine, String newAddress) {
     return new ClientSpec(
         id,
         session,
@@ -143,7 +155,8 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
-        value,
+        newMachine,
+        newAddress,
         terms,
         watch);
   }
@@ -162,7 +175,8 @@ public record ClientSpec(
       IntervalPreferences terms,
       Watch watch) {
     return new ClientSpec(
-        id, session, life, transport, interval, anonymous, profile, zone, machine, terms, watch);
+        id, session, life, transport, interval, anonymous, profile, zone, machine, address, terms,
+        watch);
   }
 
   /** Returns whether the client is a job. Otherwise it is a service. */

@@ -18,6 +18,9 @@ public final class SpecBounds {
     if (!spec.machine().isEmpty() && !ClientTraits.isZone(spec.machine())) {
       throw new IllegalArgumentException(ClientTraitsText.bound("machine"));
     }
+    if (!spec.address().isEmpty() && !ClientTraits.isAddress(spec.address())) {
+      throw new IllegalArgumentException(ClientTraitsText.bound("address"));
+    }
     if (!spec.profile().isEmpty() && !Profile.isName(spec.profile())) {
       throw new IllegalArgumentException(
           "profile must be at most 16 characters from a-z, 0-9 and -");

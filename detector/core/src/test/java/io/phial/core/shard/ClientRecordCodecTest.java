@@ -102,6 +102,7 @@ class ClientRecordCodecTest {
             "p".repeat(16),
             "z".repeat(64),
             "m".repeat(64),
+            "a".repeat(61) + ":80",
             new IntervalPreferences(true, true, 86_400_000, true, 65_535),
             new Watch.Job(nanos, null, 0));
     ByteBuffer bytes = ByteBuffer.allocate(ClientSpecCodec.BYTES_MAX);

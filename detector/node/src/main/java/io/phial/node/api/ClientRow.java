@@ -1,6 +1,7 @@
 package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.phial.Endpoint;
 import io.phial.Transport;
 import io.phial.Verdict;
 import io.phial.core.blind.BlindCause;
@@ -11,6 +12,7 @@ import io.phial.core.spec.ClientSpec;
 import io.phial.core.spec.Cron;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param home the node that monitors the client
  * @param slot the client's slot, 0 to 4095
  * @param machine the host that it runs on; null if it has named none
+ * @param address the host at which its peers can call it; null if it has named none
+ * @param port of that address, or null
  * @param zone its failure domain; null if it has named none
  * @param reason one sentence that explains the verdict
  * @param suspectInMs time until SUSPECT if the client stays silent; negative if overdue but
@@ -49,6 +53,8 @@ import org.jspecify.annotations.Nullable;
  * @param history its last verdicts, oldest first; null in lists
  * @param duplicateAddresses the addresses of two senders that both use this id, or null
  * @param since the Unix time of its last verdict; null if the node no longer has that
+ * @param evidence what that verdict rests on, the name of an {@code Evidence}; null like {@code
+ *     since}
  * @param nextRunAt the Unix time of a job's next run; null without a schedule
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -68,6 +74,8 @@ public record ClientRow(
     String home,
     int slot,
     @Nullable String machine,
+    @Nullable String address,
+    @Nullable Integer port,
     @Nullable String zone,
     String reason,
     @Nullable Long suspectInMs,
@@ -83,6 +91,7 @@ public record ClientRow(
     @Nullable List<HistoryRow> history,
     @Nullable List<String> duplicateAddresses,
     @Nullable Long since,
+    @Nullable String evidence,
     @Nullable Long nextRunAt) {
   /** A full page of longer logs would not fit into a message between nodes. */
   private static final int LISTED_LOG_CHARS_MAX = 256;
@@ -114,6 +123,10 @@ public record ClientRow(
       Health health,
       String reason) {
     boolean isDue = !client.verdict().isOver() && client.deadInNanos() != Long.MAX_VALUE;
+    Optional<PastVerdict> last =
+        history.stream().filter(one -> one.verdict() == client.verdict()).findAny();
+    String address = client.spec().address();
+    Endpoint endpoint = address.isEmpty() ? null : Endpoint.parse(address);
     return new ClientRow(
         client.spec().id(),
         client.spec().isJob() ? "job" : "service",
@@ -132,6 +145,8 @@ public record ClientRow(
         home,
         slot,
         client.spec().machine().isEmpty() ? null : client.spec().machine(),
+        endpoint == null ? null : endpoint.host(),
+        endpoint == null ? null : (Integer) endpoint.port(),
         client.spec().zone().isEmpty() ? null : client.spec().zone(),
         reason,
         isDue ? (Long) NumberRounding.millis(client.suspectInNanos()) : null,
@@ -146,11 +161,8 @@ public record ClientRow(
         null,
         history.stream().map(HistoryRow::of).toList(),
         null,
-        history.stream()
-            .filter(last -> last.verdict() == client.verdict())
-            .map(PastVerdict::atEpochMillis)
-            .findAny()
-            .orElse(null),
+        last.map(PastVerdict::atEpochMillis).orElse(null),
+        last.map(verdict -> verdict.evidence().name()).orElse(null),
         nextRunMillis(client, System.currentTimeMillis()));
   }
 
@@ -194,6 +206,8 @@ public record ClientRow(
         home,
         slot,
         machine,
+        address,
+        port,
         zone,
         reason,
         suspectInMs,
@@ -209,6 +223,7 @@ public record ClientRow(
         verdicts,
         newDuplicateAddresses,
         since,
+        evidence,
         nextRunAt);
   }
 
@@ -235,6 +250,8 @@ public record ClientRow(
         home,
         slot,
         machine,
+        address,
+        port,
         zone,
         reason,
         null,
@@ -252,6 +269,7 @@ public record ClientRow(
         null,
         duplicateAddresses,
         since,
+        evidence,
         nextRunAt);
   }
 }

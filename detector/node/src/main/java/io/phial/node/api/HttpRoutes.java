@@ -37,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -334,11 +335,18 @@ final class HttpRoutes {
       Action action)
       throws Unreadable {
     String id = parameters.get("id");
+    String prefixes = parameters.get("prefix");
     if (id != null && required == RequiredRight.BEAT && !rights.mayBeat(id)) {
       guard.refuse(
           request, rights, 403, "this request needs the beat right for " + id + rights.beatHint());
     } else if (id != null && required == RequiredRight.READ && !rights.mayRead(id)) {
       answers.error(request, 404, "no client " + id);
+    } else if (required == RequiredRight.READ
+        && prefixes != null
+        && Stream.of(prefixes.split("\n", -1)).noneMatch(rights::mayReadSome)) {
+      // An empty answer would look like a group without members.
+      answers.error(
+          request, 403, "this request needs the read right for " + prefixes.replace("\n", " or "));
     } else {
       if (required == RequiredRight.EXPECT || required == RequiredRight.EXPECT_OR_ADMIN) {
         request.response().headersEndHandler(head -> logIfForbidden(request, rights, id));

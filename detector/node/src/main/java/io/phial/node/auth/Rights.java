@@ -179,6 +179,16 @@ public record Rights(
     return matches(read, id);
   }
 
+  /** True if the caller may see any client that could have this prefix. */
+  public boolean mayReadSome(String prefix) {
+    String stem = prefix.replaceFirst("\\*$", "");
+    return read.stream()
+        .anyMatch(
+            own ->
+                ClientIds.hasPrefix(stem, own)
+                    || ClientIds.hasPrefix(own.replaceFirst("\\*$", ""), prefix));
+  }
+
   /** True if the caller may see this event. Any read right shows the events of nodes. */
   public boolean maySee(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.NODE ? !read.isEmpty() : mayRead(event.id());

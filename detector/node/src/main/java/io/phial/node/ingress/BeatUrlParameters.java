@@ -187,7 +187,7 @@ public final class BeatUrlParameters {
         spec, caller, start != null ? Step.START : end, exitCode, new byte[0], reason);
   }
 
-  /** Parses the parameters profile, mode, nat, grace, zone and machine. */
+  /** Parses the parameters profile, mode, nat, grace, zone, machine and address. */
   public static ClientTraits usage(Map<String, String> parameters) throws Unreadable {
     ClientTraits usage = ClientTraits.NONE;
     for (Map.Entry<String, String> entry : parameters.entrySet()) {

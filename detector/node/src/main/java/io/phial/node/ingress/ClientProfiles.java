@@ -48,8 +48,9 @@ public final class ClientProfiles {
   }
 
   /**
-   * Applies the client's zone, machine, grace and profile. The profile is the one whose prefix
-   * matches its id, or else the one it names. A name that does not apply is counted and ignored.
+   * Applies the client's zone, machine, address, grace and profile. The profile is the one whose
+   * prefix matches its id, or else the one it names. A name that does not apply is counted and
+   * ignored.
    *
    * @param mayChoose true if the node may override the declared interval
    * @return the client with its profile name and effective interval
@@ -57,6 +58,7 @@ public final class ClientProfiles {
   public ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
     ClientSpec spec = usage.zone().isEmpty() ? declared : declared.withZone(usage.zone());
     spec = usage.machine().isEmpty() ? spec : spec.withMachine(usage.machine());
+    spec = usage.address().isEmpty() ? spec : spec.withAddress(usage.address());
     if (usage.graceMillis() > 0) {
       spec = spec.withGrace(usage.graceMillis() * MILLI);
     }

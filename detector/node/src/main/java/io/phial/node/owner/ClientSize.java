@@ -19,7 +19,11 @@ final class ClientSize {
   private ClientSize() {}
 
   static int of(ClientSpec spec) {
-    int bytes = ByteBufUtil.utf8Bytes(spec.id()) + spec.zone().length() + spec.machine().length();
+    int bytes =
+        ByteBufUtil.utf8Bytes(spec.id())
+            + spec.zone().length()
+            + spec.machine().length()
+            + spec.address().length();
     return ORDINARY + Math.max(0, bytes - INCLUDED_BYTES) / UNIT_BYTES;
   }
 }

@@ -119,9 +119,12 @@ Client:
       items: {type: string}
       description: Present while two senders use this id.
     since: {$ref: '#/Time', description: 'When it got its verdict. A large cluster may not keep that for a healthy client.'}
+    evidence: {type: string, description: 'What that verdict rests on, such as SILENCE or REPORTED. Absent if `since` is.'}
     nextRunAt: {$ref: '#/Time', description: 'When a job with a schedule runs next. At an interval, that may be overdue.'}
     payloadAgeMs: {type: integer, format: int64, description: The payload's age. Not in lists.}
     machine: {type: string, description: 'The host that it runs on, if it has named one.'}
+    address: {type: string, description: 'The host at which its peers can call it, if it has named one.'}
+    port: {type: integer, description: The port of that address.}
     zone: {type: string, description: 'Its failure domain, if it has named one.'}
     profile: {type: string, description: The name of its profile. Not in lists.}
     intervalReason: {type: string, description: Explains the interval. Not in lists.}
@@ -332,6 +335,14 @@ Session:
     firstBeatMs: {type: integer, description: 'The delay of the first beat, if the node chose one.'}
     quietMaxMs: {type: integer, description: 'The longest silence to announce, if below 24 h.'}
 
+Ejection:
+  description: Answers a sick pod that asks to leave its Service.
+  type: object
+  required: [grantMs, reason]
+  properties:
+    grantMs: {type: integer, format: int64, description: 'How long it may stay out, counted from its request. 0 if it must serve.'}
+    reason: {type: string, description: Why it must serve. Otherwise empty.}
+
 GoodbyeReply:
   description: Answers a goodbye, a failure or the results of checks.
   type: object
@@ -407,7 +418,7 @@ Alert:
     count: {type: integer, description: 'The failed clients, the members that a group lacks, the problems, or the postponed verdicts.'}
     examples: {type: array, items: {type: string}, description: A few of the many failed clients.}
     members: {type: array, items: {$ref: '#/FailingMember'}, description: 'The three members of a group that failed last, or up to 20 clients that blind time has left overdue.'}
-    warning: {type: boolean, description: 'Its clients fail their checks, but belong to a group with a minimum. Also true for a certificate.'}
+    warning: {type: boolean, description: 'It can wait, because the groups concerned have their minimum. Also true for a certificate. It can change while the alert is open.'}
     reason: {type: string, description: What is wrong.}
     details: {type: string, description: "The client's last payload, such as the end of a job's log."}
     zone: {type: string, description: The client's zone.}
@@ -464,7 +475,7 @@ Expectation:
     certificateExpiresAt: {$ref: '#/Time', description: The end of the certificate that a probe saw last.}
     management:
       type: object
-      description: Only if a controller manages it. The parameters `managed-by`, `live`, `fault`, `failing`, `replace-within` and `cursor` that apply.
+      description: Only if a controller manages it. The parameters `managed-by`, `live`, `fault`, `failing`, `critical`, `machine`, `ready`, `replace-within` and `cursor` that apply.
       additionalProperties: {type: string}
     probe: &probe
       type: object

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param terms the parameters of this connection
  * @param zone the client's failure domain; may be empty
  * @param machine the host that it runs on; may be empty
+ * @param address where its peers can call it; may be empty
  * @param graceNanos above 0 for a fixed timeout
  */
 record ConnectOutcome(
@@ -42,6 +43,7 @@ record ConnectOutcome(
     SessionParameters terms,
     String zone,
     String machine,
+    String address,
     long graceNanos) {
 
   private static final int VERSION_5 = 5;
@@ -144,6 +146,7 @@ record ConnectOutcome(
             new SessionParameters(v5, keepAlive, wanted, profiled.profile()),
             profiled.zone(),
             profiled.machine(),
+            profiled.address(),
             profiled.graceNanos());
     return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, granted, negotiation);
   }
@@ -248,6 +251,7 @@ record ConnectOutcome(
         .withProfile(terms.profile(), intervalMillis * 1_000_000L)
         .withZone(zone)
         .withMachine(machine)
+        .withAddress(address)
         .withGrace(graceNanos);
   }
 }

@@ -61,7 +61,8 @@ final class DeclaredParameters {
   }
 
   /**
-   * Drops what would affect other clients or hide a death: zone, machine, profile, grace and quiet.
+   * Drops what would affect other clients or hide a death: zone, machine, address, profile, grace
+   * and quiet.
    */
   static BeatLine restricted(BeatLine line) {
     return new BeatLine(

@@ -55,7 +55,8 @@ public final class WebSocketIngress
               "mode",
               "nat",
               "zone",
-              "machine"));
+              "machine",
+              "address"));
   static final int MESSAGE_BYTES_MAX = 65_536;
   private static final long STOP_MILLIS = 500;
   private static final int STRANGERS_SPARE = 100;

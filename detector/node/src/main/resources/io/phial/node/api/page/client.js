@@ -193,6 +193,7 @@ function intervalCard(client) {
     Protocol: client.protocol ?? (client.beats > 0 && client.transport.toLowerCase()),
     Profile: client.profile,
     Machine: client.machine,
+    Address: client.address && `${client.address.includes(":") ? `[${client.address}]` : client.address}:${client.port}`,
     Zone: client.zone,
     "Watched by": nodeLink(client.home),
   };

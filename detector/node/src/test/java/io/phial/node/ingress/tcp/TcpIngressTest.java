@@ -308,8 +308,8 @@ class TcpIngressTest {
   @Test
   void shouldCountOversizedLines() throws Exception {
     Client client = client();
-    client.send("x".repeat(600));
-    assertThat(client.line()).isEqualTo("ERR a line must be at most 512 bytes");
+    client.send("x".repeat(700));
+    assertThat(client.line()).isEqualTo("ERR a line must be at most 640 bytes");
     client.send("\nHEARTBEAT\n");
     assertThat(client.line()).isEqualTo("ACK");
     assertThat(count("oversized")).isEqualTo(1);
