@@ -40,13 +40,18 @@
     <dependency>
       <groupId>io.phial</groupId>
       <artifactId>phial-core</artifactId>
-      <!-- Only for schedules. -->
+      <!-- Only for schedules and constants. -->
       <exclusions>
         <exclusion>
           <groupId>io.phial</groupId>
           <artifactId>phial-membership</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
+      <artifactId>phial-membership</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>

@@ -26,6 +26,7 @@ public final class Receivers {
       Map.of(
           "PhialClientDead", Kind.CLIENT,
           "PhialGroupBelowMinimum", Kind.GROUP,
+          "PhialGroupDegraded", Kind.GROUP,
           "PhialManyClientsDead", Kind.MANY,
           "PhialMachineDark", Kind.MACHINE,
           "PhialProblem", Kind.PHIAL,
@@ -97,7 +98,7 @@ public final class Receivers {
     }
     News news =
         switch (parts.group(1)) {
-          case "ALERT", "WARNING", "STILL" -> News.OPEN;
+          case "ALERT", "WARNING", "STILL", "NO" -> News.OPEN;
           case "OPENED" -> News.MISSED;
           default -> News.CLOSED;
         };

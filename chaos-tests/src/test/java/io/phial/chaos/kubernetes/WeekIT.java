@@ -1,12 +1,23 @@
 package io.phial.chaos.kubernetes;
 
+import static io.phial.chaos.kubernetes.Manifests.EAT;
+import static io.phial.chaos.kubernetes.Manifests.SERVE;
+import static io.phial.chaos.kubernetes.Manifests.WAIT;
+import static io.phial.chaos.kubernetes.Manifests.cronJob;
+import static io.phial.chaos.kubernetes.Manifests.job;
+import static io.phial.chaos.kubernetes.Manifests.on;
+import static io.phial.chaos.kubernetes.Manifests.pod;
+import static io.phial.chaos.kubernetes.Manifests.preferably;
+import static io.phial.chaos.kubernetes.Manifests.workload;
 import static io.phial.chaos.kubernetes.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -34,11 +45,6 @@ class WeekIT {
       """;
 
   private static final String SIDECAR = "phial.io/http: 8080/healthz, phial.io/start-limit: 70s";
-  private static final String EAT = "exec tail /dev/zero";
-  private static final String SERVE =
-      "cd /tmp; touch healthz ready; httpd -p 8080; trap exit TERM; trap '" + EAT + "' USR1; ";
-  private static final String WAIT = "sleep 9999 & wait";
-
   private TestCluster cluster;
   private int heardBefore;
 
@@ -87,7 +93,7 @@ class WeekIT {
       deploy(name, 1, "", "", "");
     }
     cluster.apply(
-        service(
+        workload(
             "StatefulSet",
             "set",
             "replicas: 2,",
@@ -110,10 +116,7 @@ class WeekIT {
     script("oom-loop", SERVE + "sleep 8; " + EAT);
     cluster.kubectl("-n shop set image deployment/pull app=local/missing:1");
     cluster.kubectl("-n shop set resources deployment/pending -c app --requests=cpu=999");
-    cluster.apply(
-        "---\n{apiVersion: batch/v1, kind: Job, metadata: {namespace: shop, name: job, annotations: {phial.io/watch: 'true'}}, "
-            + job("exit 7")
-            + "}");
+    cluster.apply(job("job", "exit 7"));
     exec("unready", "rm /tmp/ready");
     exec("unwell", "rm /tmp/healthz");
     exec("hangs", "killall -STOP httpd");
@@ -132,7 +135,11 @@ class WeekIT {
             "unready", "not ready",
             "unwell", "404",
             "hangs", "port 8080");
-    await("ten alerts", () -> alerts().size() >= causes.size());
+    // These keep their minimum. A single pod that crashes once may be back before that is critical.
+    Set<String> warnings = Set.of("oom-spare", "pull", "pending", "hangs");
+    Set<String> critical = Set.of("oom-loop", "job", "backup", "unready", "unwell");
+    await("ten alerts", () -> subjects().size() >= causes.size());
+    await("the critical ones", () -> critical.stream().allMatch(this::isCritical));
     await("the new values", () -> expected("office/").size() == 1);
     script("oom-loop", SERVE + WAIT);
     cluster.kubectl("-n shop rollout undo deployment/pull deployment/pending");
@@ -144,14 +151,20 @@ class WeekIT {
     exec("hangs", "killall -CONT httpd");
     awaitCalm();
 
-    assertThat(alerts()).hasSameSizeAs(causes.keySet());
+    assertThat(subjects()).hasSameSizeAs(causes.keySet());
+    // An alert speaks again only when it becomes critical.
+    assertThat(alerts().stream().map(line -> line.replaceFirst("(: \\S+):.*", "$1")))
+        .doesNotHaveDuplicates();
+    assertThat(warnings).noneMatch(this::isCritical);
     String[] entries = heard().split("\\n(?! )", -1);
     causes.forEach(
         (name, cause) ->
             assertThat(entries)
                 .as(name)
                 .anyMatch(
-                    text -> text.matches("(?s)ALERT: shop/" + name + "/?: .*" + cause + ".*")));
+                    text ->
+                        text.matches(
+                            "(?s)(ALERT|WARNING): shop/" + name + "/?: .*" + cause + ".*")));
     assertThat(expected("shop/"))
         .doesNotContain("shop/zero", "shop/deleted", "shop/paused", "shop/job");
     assertThat(cluster.kubectl(nodes)).as("the nodes' pods").isEqualTo(before);
@@ -181,17 +194,69 @@ class WeekIT {
   }
 
   @Test
+  @Order(3)
+  void shouldSendOneAlertForAMachineThatIsDarkUntilItsPodsHaveMoved() throws Exception {
+    String machine = spare();
+    String spread =
+        "topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: NAME}}}],";
+    deploy("spread", 4, "", spread.replace("NAME", "spread"), "");
+    deploy("single", 1, "", preferably(machine), "");
+    String watch = "phial.io/watch: 'true'";
+    for (String kind : List.of("Deployment", "StatefulSet", "DaemonSet")) {
+      String name = kind.toLowerCase(Locale.ROOT);
+      String replicas = kind.equals("DaemonSet") ? "" : "replicas: 4,";
+      String pod = pod(name, "", spread.replace("NAME", name), SERVE + WAIT, "");
+      cluster.apply(workload(kind, name, replicas, watch, pod));
+    }
+    List<String> fours = List.of("spread", "deployment", "statefulset", "daemonset");
+    for (String name : fours) {
+      await("all pods of " + name, () -> live(name) == 4 && live("single") == 1);
+    }
+    String there = "-n shop pods --field-selector spec.nodeName=" + machine;
+    assertThat(cluster.get(there).findValuesAsText("app")).contains("single").containsAll(fours);
+    cluster.on(machine, cut());
+    // No command may take longer than a few minutes.
+    for (int minute = 0; minute < 10; minute++) {
+      cluster.on(machine, "sleep 60");
+    }
+    assertThat(List.of(live("single"), live("spread"), live("deployment")))
+        .containsExactly(1, 4, 4);
+    cluster.on(machine, "iptables -w -t mangle -F");
+    await("the others", () -> live("statefulset") == 4 && live("daemonset") == 4);
+    awaitCalm();
+    assertThat(alerts()).singleElement().asString().startsWith("ALERT: _machines/" + machine);
+    assertThat(heard()).contains("below the minimum: shop/single\n");
+  }
+
+  @Test
+  @Order(3)
+  void shouldWatchAWholeNamespaceAndTellNamesakesApart() throws Exception {
+    for (String kind : List.of("Deployment", "StatefulSet")) {
+      String app = kind.toLowerCase(Locale.ROOT);
+      String pod =
+          pod(app, "", "", SERVE + WAIT, "readinessProbe: {httpGet: {path: /ready, port: 8080}},");
+      cluster.apply(workload(kind, app, "", "", pod).replace("name: " + app, "name: twin"));
+    }
+    cluster.kubectl("annotate namespace shop phial.io/watch=true");
+    try {
+      await("both", () -> live("twin") == 1 && live("twin_statefulset") == 1);
+      exec("statefulset", "rm /tmp/ready");
+      await("the message", () -> !alerts().isEmpty());
+    } finally {
+      cluster.kubectl("annotate namespace shop phial.io/watch-");
+    }
+    awaitCalm();
+    assertThat(alerts()).singleElement().asString().startsWith("ALERT: shop/twin_statefulset/");
+  }
+
+  @Test
   @Order(4)
   void shouldSayNothingOfADrainAndARemoval() throws Exception {
     String machine = spare();
     String withNode = cluster.get("-n phial pod/phial-1").at("/spec/nodeName").asText();
-    String prefers =
-        "affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: "
-            + "{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}}]}},"
-                .formatted(machine);
-    deploy("moved", 1, "", prefers, "");
+    deploy("moved", 1, "", preferably(machine), "");
     cluster.apply(
-        service(
+        workload(
             "DaemonSet",
             "daemon",
             "",
@@ -261,7 +326,7 @@ class WeekIT {
                     i ->
                         i % 4 == 0
                             ? cronJob("w" + i, "true").replace("* * * * *", "0 3 1 7 *")
-                            : service(
+                            : workload(
                                 "Deployment",
                                 "w" + i,
                                 "paused: true,",
@@ -286,6 +351,18 @@ class WeekIT {
 
   private List<String> alerts() throws Exception {
     return heard().lines().filter(line -> line.matches("(ALERT|WARNING|OPENED AND).*")).toList();
+  }
+
+  private Set<String> subjects() throws Exception {
+    return alerts().stream().map(line -> line.split(": ", -1)[1]).collect(Collectors.toSet());
+  }
+
+  private boolean isCritical(String name) {
+    try {
+      return alerts().stream().anyMatch(line -> line.matches("ALERT: shop/" + name + "/?: .*"));
+    } catch (Exception e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private void awaitCalm() throws Exception {
@@ -355,10 +432,6 @@ class WeekIT {
             + "\"]}]}}}");
   }
 
-  private static String on(String machine) {
-    return "nodeSelector: {kubernetes.io/hostname: " + machine + "},";
-  }
-
   private void deploy(String name, int replicas, String annotations, String spec, String readyPath)
       throws Exception {
     String probe =
@@ -367,37 +440,11 @@ class WeekIT {
             : "readinessProbe: {httpGet: {path: %s, port: 8080}, periodSeconds: 3, timeoutSeconds: 3},"
                 .formatted(readyPath);
     cluster.apply(
-        service(
+        workload(
             "Deployment",
             name,
             "replicas: " + replicas + ",",
             annotations,
             pod(name, SIDECAR, spec, SERVE + WAIT, probe)));
-  }
-
-  private static String service(
-      String kind, String name, String spec, String annotations, String pod) {
-    return "---\n{apiVersion: apps/v1, kind: %s, metadata: {namespace: shop, name: %s, annotations: {%s}}, spec: {%s selector: {matchLabels: {app: %s}}, %s}}"
-        .formatted(kind, name, annotations, spec, name, pod);
-  }
-
-  private static String cronJob(String name, String script) {
-    return "---\n{apiVersion: batch/v1, kind: CronJob, metadata: {namespace: shop, name: %s, annotations: {phial.io/watch: 'true'}}, spec: {schedule: '* * * * *', timeZone: Europe/Berlin, jobTemplate: {%s}}}"
-        .formatted(name, job(script));
-  }
-
-  private static String job(String script) {
-    String log = "terminationMessagePolicy: FallbackToLogsOnError,";
-    return "spec: {backoffLimit: 0, " + pod("job", "", "restartPolicy: Never,", script, log) + "}";
-  }
-
-  private static String pod(
-      String app, String annotations, String spec, String script, String container) {
-    return """
-        template: {metadata: {labels: {app: %s}, annotations: {%s}}, spec: {%s
-          securityContext: {runAsNonRoot: true, runAsUser: 2000, seccompProfile: {type: RuntimeDefault}},
-          containers: [{name: app, image: "%s", command: [sh, -c, "%s"], %s resources: {limits: {memory: 32Mi}},
-            securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]}}"""
-        .formatted(app, annotations, spec, TestCluster.BUSYBOX, script, container);
   }
 }

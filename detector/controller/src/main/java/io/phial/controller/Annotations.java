@@ -8,13 +8,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /**
  * What a workload asks of Phial. The controller's annotations may be on the workload or on its pod
  * template. A wrong one is left out, and becomes a problem.
  *
  * @param isAsked whether it has any annotation of Phial, or a sidecar
- * @param probeMillis how long the startup probes of its pods wait together
+ * @param probeMillis how long the probes of its pods wait for their start
  * @param values the valid ones, by their names without {@code phial.io/}
  * @param problems only the first, because a workload can have thousands
  */
@@ -35,7 +36,7 @@ record Annotations(
           "max-run", Annotations::isTime);
 
   /** These say nothing about whether somebody wants a workload watched. */
-  private static final Set<String> SILENT = Set.of("ca", "config", "inject");
+  private static final Set<String> SILENT = Set.of("ca", "config");
 
   static Annotations of(Json workload, Json template) {
     Map<String, String> onWorkload = read(workload.at("/spec/jobTemplate"));
@@ -67,13 +68,19 @@ record Annotations(
         problems.stream().limit(1).toList());
   }
 
-  /** The defaults are those of Kubernetes. */
+  /** The defaults are those of Kubernetes. The chart's admission policy has the same rule. */
   private static long probeMillis(Json container) {
     Json probe = container.at("/startupProbe");
-    long seconds =
+    long startupSeconds =
         probe.number("/initialDelaySeconds", 0)
             + (long) probe.number("/periodSeconds", 10) * probe.number("/failureThreshold", 3);
-    return container.has("/startupProbe") ? 1_000 * Math.min(seconds, PROBE_SECONDS_MAX) : 0;
+    long seconds =
+        LongStream.of(
+                container.has("/startupProbe") ? startupSeconds : 0,
+                container.number("/livenessProbe/initialDelaySeconds", 0),
+                container.number("/readinessProbe/initialDelaySeconds", 0))
+            .reduce(0, Math::max);
+    return 1_000 * Math.min(seconds, PROBE_SECONDS_MAX);
   }
 
   boolean isWatched(boolean byDefault) {
@@ -95,6 +102,8 @@ record Annotations(
               }
             });
     own.keySet().removeAll(SILENT);
+    own.remove("inject", "false");
+    own.remove("eject", "false");
     return own;
   }
 

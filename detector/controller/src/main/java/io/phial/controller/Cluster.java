@@ -45,7 +45,7 @@ record Cluster(
       String watch = object.text("/metadata/annotations/phial.io~1watch").strip();
       return new Namespace(
           object.text("/metadata/name"),
-          watch.isEmpty() ? watchesAll : !watch.equals("false"),
+          watch.isEmpty() ? watchesAll : !watch.equalsIgnoreCase("false"),
           object.text("/status/phase").equals("Terminating"));
     }
   }

@@ -3,6 +3,8 @@ package io.phial.controller;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.client.access.TlsContexts;
+import io.phial.protocol.ClientIds;
+import io.phial.protocol.PodIds;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -27,7 +29,7 @@ final class HttpNodes implements Nodes {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
   private static final int PAGE = 1_000;
 
-  /** DEAD pods beyond this are not retired, so their groups' alerts stay open. */
+  /** A namespace that fills a whole page gets no second one, so it hides no other. */
   private static final int PAGES_MAX = 50;
 
   private final String url;
@@ -78,21 +80,31 @@ final class HttpNodes implements Nodes {
   }
 
   @Override
-  public List<String> deadPods() throws IOException {
-    List<String> ids = new ArrayList<>();
+  public List<DeadPod> deadPods() throws IOException {
+    List<DeadPod> pods = new ArrayList<>();
     Map<String, String> query =
         new TreeMap<>(Map.of("verdict", "DEAD", "limit", Integer.toString(PAGE)));
     for (int page = 0; page < PAGES_MAX; page++) {
       List<Json> rows = Json.parse(send("GET", "clients", query, "")).list("/clients");
       rows.stream()
           .filter(row -> !row.text("/machine").isEmpty())
-          .forEach(row -> ids.add(row.text("/id")));
+          .forEach(
+              row ->
+                  pods.add(
+                      new DeadPod(
+                          row.text("/id"),
+                          !row.text("/evidence").equals("REPORTED"),
+                          row.text("/reason").contains(PodIds.NOT_WATCHED))));
       if (rows.size() < PAGE) {
         break;
       }
-      query.put("after", rows.get(PAGE - 1).text("/id"));
+      String last = rows.get(PAGE - 1).text("/id");
+      String namespace = ClientIds.tenant(last);
+      boolean isFlood = rows.get(0).text("/id").startsWith(namespace + "/");
+      // That digit follows the slash.
+      query.put("after", isFlood ? namespace + "0" : last);
     }
-    return ids;
+    return pods;
   }
 
   @Override

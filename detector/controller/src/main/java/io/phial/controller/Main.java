@@ -102,6 +102,8 @@ public final class Main {
         beatAtNanos = nowNanos;
       }
     } catch (IOException e) {
+      // It may be the one that is cut off, and have a successor by the time that it is back.
+      workedAtNanos = e instanceof Nodes.UnreachableException ? System.nanoTime() : workedAtNanos;
       state = String.valueOf(e.getMessage());
     }
     if (!state.equals(logged)) {

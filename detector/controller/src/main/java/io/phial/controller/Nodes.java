@@ -30,8 +30,15 @@ interface Nodes {
 
   Listing expectations() throws IOException;
 
-  /** Returns the ids of the DEAD clients that name a machine, as sidecars do. */
-  List<String> deadPods() throws IOException;
+  /**
+   * A DEAD client that names a machine, as sidecars do.
+   *
+   * @param isSilent false if its sidecar has reported the failure
+   * @param isUnwatched whether that failure is only about the sidecar's own settings
+   */
+  record DeadPod(String id, boolean isSilent, boolean isUnwatched) {}
+
+  List<DeadPod> deadPods() throws IOException;
 
   void expect(String id, Map<String, String> options) throws IOException;
 

@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * What the controller keeps of a pod.
  *
  * @param owner as in {@link Workload#key}
+ * @param mayBeEjected whether its sidecar decides on its readiness
  * @param isOver whether it is being deleted or has run to its end
  * @param isPending whether none of its own containers has begun to work
+ * @param wasReady whether its readiness has changed since its start
  * @param isDark whether the nodes have marked it as not ready, because its machine is silent
  * @param placedMillis when it got its machine, or else when it was created
  * @param goneByMillis when its grace period ends, if it is being deleted; otherwise 0
@@ -25,9 +27,11 @@ record Pod(
     String owner,
     String machine,
     boolean hasSidecar,
+    boolean mayBeEjected,
     boolean isOver,
     boolean isPending,
     boolean isReady,
+    boolean wasReady,
     boolean isDark,
     long placedMillis,
     long goneByMillis,
@@ -37,6 +41,9 @@ record Pod(
   private static final String AGENT = "phial-agent";
   private static final String EVICTED = "Evicted: ";
   private static final int MESSAGE_CHARS_MAX = 1_000;
+
+  /** The kubelet first calls a pod unready when it starts it, or a moment later. */
+  private static final long FIRST_STATUS_MILLIS = 5_000;
 
   /** The kubelet no longer counts a container as looping once it has run for this long. */
   private static final long STEADY_MILLIS = 600_000;
@@ -83,10 +90,14 @@ record Pod(
         ownerOf(pod),
         pod.text("/spec/nodeName").intern(),
         agentOf(pod).has("/name"),
+        agentOf(pod).has("/readinessProbe"),
         pod.has("/metadata/deletionTimestamp")
             || pod.text("/status/phase").matches("Succeeded|Failed"),
         pod.text("/status/phase").matches("Pending|") && !isInitialising(pod),
         ready.is("/status"),
+        pod.has("/status/startTime")
+            && ready.millis("/lastTransitionTime")
+                > pod.millis("/status/startTime") + FIRST_STATUS_MILLIS,
         ready.text("/reason").equals(PodIds.DARK_REASON),
         scheduled.is("/status")
             ? Math.max(createdMillis, scheduled.millis("/lastTransitionTime"))
@@ -190,7 +201,11 @@ record Pod(
     }
     return containers.stream()
         .filter(one -> one.has("/state/running") && !one.is("/ready"))
-        .map(one -> "not ready: " + named(one, name))
+        .map(
+            one ->
+                one.text("/name").equals(AGENT)
+                    ? "not ready: pod " + name + " does not pass the check of its sidecar"
+                    : "not ready: " + named(one, name))
         .findFirst()
         .orElse("not ready: pod " + name + " is " + pod.text("/status/phase"));
   }

@@ -1,5 +1,7 @@
 package io.phial.controller;
 
+import io.phial.common.FairShares;
+import io.phial.common.Quota;
 import io.phial.controller.JobRules.Event;
 import io.phial.controller.JobRules.Step;
 import io.phial.controller.Workload.CronJob;
@@ -15,33 +17,47 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Compares what Kubernetes wants with what the nodes expect, and sends the difference. All that
- * must outlive the controller is in the expectations themselves. Not thread-safe.
+ * must outlive the controller is in the expectations themselves. Namespaces take turns, and one
+ * whose requests fail waits by itself. Not thread-safe.
  */
 final class Reconciler {
   /** The controller's id as a client. No namespace can have this name. */
   static final String ID = "_kubernetes/controller";
 
-  /** The group in each namespace that fails while a workload there is not watched as it asks. */
+  /** The group in each namespace that warns while a workload there is not watched as it asks. */
   static final String UNWATCHED = "_annotations";
+
+  /** The group that warns while the nodes take nothing about a namespace, not even its warning. */
+  static final String UNREPORTED = "_kubernetes/namespaces";
+
+  /** A namespace gets this many requests in a pass, so that its flood delays no other for long. */
+  static final int REQUESTS_PER_NAMESPACE_MAX = 200;
 
   /** A tenth of what the nodes store, as for any other tenant. */
   static final int PER_NAMESPACE_MAX = 2_500;
 
   private static final String MANAGED_BY = "managed-by";
   private static final String CURSOR = "cursor";
+  private static final Pattern SPACES = Pattern.compile("\\s+");
+  private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
   private static final int LINE_CHARS_MAX = 240;
   private static final int FORGOTTEN_PER_PASS_MAX = 100;
   private static final long LIST_MILLIS = 60_000;
   private static final long SWEEP_MILLIS = 5_000;
+  private static final long PAUSE_MILLIS_MAX = 30_000;
 
   /**
    * An unwanted expectation stays this long. A sidecar that is killed without a goodbye is DEAD and
@@ -54,6 +70,9 @@ final class Reconciler {
 
   private record Refusal(String reason, long atMillis) {}
 
+  /** The requests about a namespace have failed since then, and the next waits until a time. */
+  private record Setback(String reason, long sinceMillis, long untilMillis) {}
+
   private interface Call {
     void run() throws IOException;
   }
@@ -65,7 +84,15 @@ final class Reconciler {
   private final Map<String, Refusal> refusals = new HashMap<>();
   private final Map<String, Long> unwantedSinceMillis = new HashMap<>();
   private Set<String> expectedByOthers = Set.of();
-  private Set<String> complaints = Set.of();
+  private final Map<String, Setback> setbacks = new HashMap<>();
+
+  /** The groups that warn of unwatched workloads. */
+  private final Set<String> complaints = new HashSet<>();
+
+  // These are about the current pass.
+  private Quota requests = new Quota();
+  private boolean hasLostNodes;
+
   private long listedAtMillis;
   private long sweptAtMillis;
 
@@ -88,52 +115,96 @@ final class Reconciler {
             .collect(
                 Collectors.groupingBy(job -> job.isOfCronJob() ? job.owner() : job.name().key()));
     Map<String, List<Workload>> wanted = wanted(cluster, runs);
+    Set<String> namespaces =
+        wanted.keySet().stream().map(ClientIds::tenant).collect(Collectors.toSet());
     told.keySet().retainAll(wanted.keySet());
     services.retain(
         cluster.workloads().stream().map(one -> one.name().key()).collect(Collectors.toSet()));
     refusals.values().removeIf(refusal -> nowMillis - refusal.atMillis > 2 * LIST_MILLIS);
-    if (Math.abs(nowMillis - sweptAtMillis) >= SWEEP_MILLIS) {
-      retireDeletedPods(cluster, hasTime);
+    setbacks.values().removeIf(setback -> nowMillis - setback.untilMillis > PAUSE_MILLIS_MAX);
+    complaints.removeIf(id -> !id.equals(UNREPORTED) && !namespaces.contains(ClientIds.tenant(id)));
+    requests = new Quota();
+    hasLostNodes = false;
+    // The daemons of a drained machine must be retired before their silence opens an alert.
+    boolean isDraining = cluster.machines().values().stream().anyMatch(Cluster.Machine::isCordoned);
+    if (isDraining || Math.abs(nowMillis - sweptAtMillis) >= SWEEP_MILLIS) {
+      retireDeletedPods(cluster, nowMillis);
       sweptAtMillis = nowMillis;
     }
     // This comes first, because a group that is forgotten too late raises an alert.
     forgetOthers(id -> wanted.containsKey(id) || complaints.contains(id), nowMillis);
-    Map<String, List<String>> problems = new TreeMap<>();
-    Map<String, Integer> turns = new HashMap<>();
-    Map<String, Integer> counts = new HashMap<>();
-    wanted
-        .keySet()
-        .forEach(id -> turns.put(id, counts.merge(ClientIds.tenant(id), 1, Integer::sum)));
-    // Namespaces take turns, so that a large one delays no other.
+    services.onJobs(cluster);
+    Map<String, List<Service>> byName =
+        only(Service.class, cluster.workloads()).stream()
+            .collect(Collectors.groupingBy(one -> one.name().id()));
+    Quota counts = new Quota();
+    Map<String, Long> turns = new HashMap<>();
+    for (String id : wanted.keySet()) {
+      counts.add(ClientIds.tenant(id), 1);
+      turns.put(id, counts.of(ClientIds.tenant(id)));
+    }
+    Map<String, List<String>> problems = new HashMap<>();
     for (String id : wanted.keySet().stream().sorted(Comparator.comparing(turns::get)).toList()) {
       List<Workload> own = Objects.requireNonNull(wanted.get(id));
+      String namespace = ClientIds.tenant(id);
+      long turn = turns.getOrDefault(id, 0L);
       List<String> wrong = new ArrayList<>(own.get(0).name().annotations().problems());
-      if (turns.getOrDefault(id, 0) > PER_NAMESPACE_MAX && !stored.containsKey(id)) {
+      if (turn > PER_NAMESPACE_MAX && !stored.containsKey(id)) {
         wrong.add("a namespace may have at most " + PER_NAMESPACE_MAX + " watched workloads");
       } else if (!hasTime.getAsBoolean()) {
-        return;
+        break;
       } else {
-        attempt(id, nowMillis, () -> watch(id, own, runs, cluster, nowMillis));
+        List<Service> named = byName.getOrDefault(own.get(0).name().id(), List.of());
+        attempt(id, nowMillis, () -> watch(id, own, named, runs, cluster, nowMillis));
       }
       Refusal refusal = refusals.get(id);
       wrong.addAll(refusal == null ? List.of() : List.of(refusal.reason));
-      if (!wrong.isEmpty()) {
-        String group = id.substring(0, id.indexOf('/') + 1) + UNWATCHED;
-        problems
-            .computeIfAbsent(group, first -> new ArrayList<>())
-            .add(own.get(0).name().key() + ": " + wrong.get(0));
+      List<String> all = problems.computeIfAbsent(namespace, first -> new ArrayList<>());
+      wrong.stream().limit(1).forEach(text -> all.add(own.get(0).name().key() + ": " + text));
+      if (turn == counts.of(namespace)) {
+        String group = namespace + "/" + UNWATCHED;
+        complaints.remove(group);
+        if (!all.isEmpty()) {
+          complaints.add(group);
+          attempt(group, nowMillis, () -> complain(group, all));
+        }
       }
     }
-    for (var one : problems.entrySet()) {
-      List<String> all = one.getValue();
-      String fault =
-          line(all.get(0) + (all.size() > 1 ? "; and " + (all.size() - 1) + " more" : ""));
-      attempt(
-          one.getKey(),
-          nowMillis,
-          () -> expect(one.getKey(), Map.of("min", "1", "live", "0", "fault", fault)));
+    complainOfNamespaces(nowMillis);
+  }
+
+  /** If the nodes refuse this too, the controller itself is failing. */
+  private void complainOfNamespaces(long nowMillis) throws IOException {
+    Map<String, String> reasons = new TreeMap<>();
+    refusals.forEach(
+        (id, refusal) -> {
+          if (id.endsWith("/" + UNWATCHED)) {
+            reasons.put(ClientIds.tenant(id), refusal.reason);
+          }
+        });
+    setbacks.forEach(
+        (namespace, setback) -> {
+          // A failure that was not repeated just now may be over.
+          boolean isCurrent = requests.of(namespace) > 0 || stored.containsKey(UNREPORTED);
+          if (isCurrent && nowMillis - setback.sinceMillis > PAUSE_MILLIS_MAX) {
+            reasons.put(namespace, setback.reason);
+          }
+        });
+    complaints.remove(UNREPORTED);
+    List<String> all =
+        reasons.entrySet().stream()
+            .map(one -> "cannot report on namespace " + one.getKey() + ": " + one.getValue())
+            .toList();
+    if (!all.isEmpty()) {
+      complaints.add(UNREPORTED);
+      complain(UNREPORTED, all);
     }
-    complaints = Set.copyOf(problems.keySet());
+  }
+
+  private void complain(String group, List<String> problems) throws IOException {
+    String more = problems.size() > 1 ? "; and " + (problems.size() - 1) + " more" : "";
+    // A fault of a group that has its minimum is a warning.
+    expect(group, Map.of("min", "1", "live", "1", "fault", line(problems.get(0) + more)));
   }
 
   private void list() throws IOException {
@@ -156,24 +227,32 @@ final class Reconciler {
   }
 
   /** Returns the workloads that should be expected now, by their ids. */
-  private static Map<String, List<Workload>> wanted(Cluster cluster, Map<String, List<Job>> runs) {
+  private Map<String, List<Workload>> wanted(Cluster cluster, Map<String, List<Job>> runs) {
     Map<String, List<Workload>> wanted = new TreeMap<>();
     // An id does not depend on whether its namesake is paused, or a job would lose its history.
-    Set<String> taken = new HashSet<>();
-    for (Class<? extends Workload> kind : List.of(Service.class, CronJob.class, Job.class)) {
-      List<? extends Workload> watched =
-          only(kind, cluster.workloads()).stream()
-              .filter(
-                  one -> cluster.isWatched(one) && !(one instanceof Job job && job.isOfCronJob()))
-              .sorted(Comparator.comparing(one -> one.name().key()))
-              .toList();
-      for (Workload one : watched) {
-        if (!isPaused(one, runs.getOrDefault(one.name().key(), List.of()))) {
-          String id = taken.contains(one.name().id()) ? one.name().idWithKind() : one.name().id();
-          wanted.computeIfAbsent(id, first -> new ArrayList<>()).add(one);
-        }
+    Map<String, Workload.Kind> holders = new HashMap<>();
+    List<Workload> watched =
+        cluster.workloads().stream()
+            .filter(one -> cluster.isWatched(one) && !(one instanceof Job job && job.isOfCronJob()))
+            .sorted(Comparator.comparing(Workload::kind).thenComparing(one -> one.name().key()))
+            .toList();
+    Set<String> aliases = new HashSet<>();
+    for (Workload one : watched) {
+      Workload.Name name = one.name();
+      // A workload keeps its id when its namesake goes, or its alert would open again.
+      boolean isTaken =
+          (!(one instanceof Service) && aliases.contains(name.id()))
+              || (!name.isAlias() && stored.containsKey(name.idWithKind()));
+      if (name.isAlias()) {
+        aliases.add(name.id());
+      } else {
+        isTaken |= holders.computeIfAbsent(name.id(), first -> one.kind()) != one.kind();
       }
-      watched.forEach(one -> taken.add(one.name().id()));
+      if (!isPaused(one, runs.getOrDefault(name.key(), List.of()))) {
+        wanted
+            .computeIfAbsent(isTaken ? name.idWithKind() : name.id(), first -> new ArrayList<>())
+            .add(one);
+      }
     }
     return wanted;
   }
@@ -189,21 +268,52 @@ final class Reconciler {
     return workloads.stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  /** One workload that the nodes refuse must not hold up the others. */
+  /** Neither a workload that the nodes refuse nor a namespace that fails may hold up others. */
   private void attempt(String id, long nowMillis, Call call) throws IOException {
-    Refusal before = refusals.get(id);
+    String namespace = ClientIds.tenant(id);
+    Refusal refusal = refusals.get(id);
+    Setback setback = setbacks.get(namespace);
+    long before = requests.of(namespace);
+    if ((refusal != null && nowMillis - refusal.atMillis <= LIST_MILLIS)
+        || (setback != null && nowMillis <= setback.untilMillis)
+        || before >= REQUESTS_PER_NAMESPACE_MAX) {
+      return;
+    }
     try {
-      if (before == null || nowMillis - before.atMillis > LIST_MILLIS) {
-        call.run();
-        refusals.remove(id);
-      }
-    } catch (Nodes.RefusedException | IllegalArgumentException e) {
+      call.run();
+      refusals.remove(id);
+    } catch (Nodes.RefusedException | RuntimeException e) {
       refusals.put(id, new Refusal(String.valueOf(e.getMessage()), nowMillis));
+    } catch (IOException e) {
+      long sinceMillis = setback == null ? nowMillis : setback.sinceMillis;
+      long untilMillis = nowMillis + Math.min(PAUSE_MILLIS_MAX, nowMillis - sinceMillis);
+      setbacks.put(
+          namespace, new Setback(String.valueOf(e.getMessage()), sinceMillis, untilMillis));
+      boolean isSecond = hasLostNodes && e instanceof Nodes.UnreachableException;
+      hasLostNodes |= e instanceof Nodes.UnreachableException;
+      if (isSecond) {
+        throw e;
+      }
+      return;
+    }
+    if (requests.of(namespace) > before) {
+      setbacks.remove(namespace);
     }
   }
 
+  /** Returns the nodes for one request, which counts against the namespace of an id. */
+  private Nodes nodesFor(String id) {
+    requests.add(ClientIds.tenant(id), 1);
+    return nodes;
+  }
+
   private void watch(
-      String id, List<Workload> own, Map<String, List<Job>> runs, Cluster cluster, long nowMillis)
+      String id,
+      List<Workload> own,
+      List<Service> named,
+      Map<String, List<Job>> runs,
+      Cluster cluster,
+      long nowMillis)
       throws IOException {
     List<Service> group = only(Service.class, own);
     Workload first = own.get(0);
@@ -216,7 +326,13 @@ final class Reconciler {
       watchJob(
           id, first, runs.getOrDefault(first.name().key(), List.of()), cluster, before, nowMillis);
     } else {
-      expect(id, services.options(group, cluster, before, nowMillis));
+      List<Service> namesakes =
+          named.stream()
+              .filter(
+                  one ->
+                      !one.name().isAlias() && one.kind() != first.kind() && !group.contains(one))
+              .toList();
+      expect(id, services.options(id, group, namesakes, cluster, before, nowMillis));
     }
   }
 
@@ -250,7 +366,10 @@ final class Reconciler {
     long reached = cursor;
     for (Event event : events) {
       if (event.position() > own.floor && !own.events.contains(event.key())) {
-        nodes.report(id, event);
+        if (requests.of(ClientIds.tenant(id)) >= REQUESTS_PER_NAMESPACE_MAX) {
+          return;
+        }
+        nodesFor(id).report(id, event);
         own.events.add(event.key());
       }
       reached = event.step() == Step.START ? reached : Math.max(reached, event.position());
@@ -271,7 +390,7 @@ final class Reconciler {
               .or(() -> JobRules.missed(cron, schedule, afterMillis, nowMillis))
               .orElse(null);
       if (withoutJob != null) {
-        nodes.report(id, withoutJob);
+        nodesFor(id).report(id, withoutJob);
         reached = withoutJob.position();
       }
     }
@@ -283,39 +402,60 @@ final class Reconciler {
     Map<String, String> options = new TreeMap<>(given);
     options.put(MANAGED_BY, ID);
     if (!options.equals(stored.get(id))) {
-      nodes.expect(id, options);
+      nodesFor(id).expect(id, options);
       stored.put(id, options);
     }
   }
 
   private void forget(String id) throws IOException {
-    nodes.forget(id);
+    nodesFor(id).forget(id);
     stored.remove(id);
   }
 
   /**
    * A pod that fails before or while it is deleted stays DEAD, and would keep its group's alert
-   * open.
+   * open. So would a daemon that is switched off with its drained machine.
    */
-  private void retireDeletedPods(Cluster cluster, BooleanSupplier hasTime) throws IOException {
+  private void retireDeletedPods(Cluster cluster, long nowMillis) throws IOException {
     if (stored.isEmpty()) {
       return;
     }
-    Map<String, List<Pod>> byNamespace =
-        cluster.pods().values().stream()
-            .flatMap(List::stream)
-            .filter(pod -> !pod.isOver())
-            .collect(Collectors.groupingBy(Pod::namespace));
-    for (String id : nodes.deadPods()) {
-      if (PodIds.hasWorkload(id)
-          && stored.containsKey(id.substring(0, id.lastIndexOf('/')))
-          && !expectedByOthers.contains(id)
-          && byNamespace.getOrDefault(id.substring(0, id.indexOf('/')), List.of()).stream()
-              .noneMatch(pod -> PodIds.isOf(id, pod.name()))
-          && hasTime.getAsBoolean()) {
-        nodes.forget(id);
+    NavigableMap<String, Pod> pods = new TreeMap<>();
+    cluster.pods().values().stream()
+        .flatMap(List::stream)
+        .filter(pod -> !pod.isOver())
+        .forEach(pod -> pods.put(pod.namespace() + "/" + pod.name(), pod));
+    List<String> deleted = new ArrayList<>();
+    List<Pod> reported = new ArrayList<>();
+    List<Pod> unwatched = new ArrayList<>();
+    for (Nodes.DeadPod dead : nodes.deadPods()) {
+      String id = dead.id();
+      if (!PodIds.hasWorkload(id) || !stored.containsKey(id.substring(0, id.lastIndexOf('/')))) {
+        continue;
+      }
+      Optional<Pod> pod = podsOf(id, pods).findAny();
+      if (pod.isPresent() && (!dead.isSilent() || dead.isUnwatched())) {
+        (dead.isUnwatched() ? unwatched : reported).add(pod.get());
+      } else if (!expectedByOthers.contains(id)
+          && pod.stream()
+              .allMatch(
+                  it ->
+                      it.owner().startsWith("DaemonSet ") && cluster.machineOf(it).isCordoned())) {
+        deleted.add(id);
       }
     }
+    services.onDead(reported, unwatched, nowMillis);
+    forgetSome(deleted, nowMillis);
+  }
+
+  /** An id may have a hash, after an underscore, in place of the end of its pod's name. */
+  private static Stream<Pod> podsOf(String id, NavigableMap<String, Pod> pods) {
+    String name = ClientIds.tenant(id) + id.substring(id.lastIndexOf('/'));
+    int cut = name.lastIndexOf('_');
+    return cut < 0
+        ? Stream.ofNullable(pods.get(name))
+        : pods.subMap(name.substring(0, cut), name.substring(0, cut) + "~").values().stream()
+            .filter(pod -> PodIds.isOf(id, pod.name()));
   }
 
   private void forgetOthers(Predicate<String> isKept, long nowMillis) throws IOException {
@@ -323,21 +463,34 @@ final class Reconciler {
     stored.keySet().stream()
         .filter(isKept.negate())
         .forEach(id -> unwantedSinceMillis.putIfAbsent(id, nowMillis));
+    for (String id : List.copyOf(unwantedSinceMillis.keySet())) {
+      Map<String, String> options = new TreeMap<>(stored.getOrDefault(id, Map.of()));
+      if (options.containsKey("fault") || options.containsKey("machine")) {
+        // Its pods now leave as planned, which must not make a warning critical.
+        options.keySet().removeAll(Set.of("critical", "machine"));
+        options.put("live", options.getOrDefault("min", "1"));
+        attempt(id, nowMillis, () -> expect(id, options));
+      }
+    }
     List<String> due =
         unwantedSinceMillis.entrySet().stream()
             .filter(one -> nowMillis - one.getValue() >= LINGER_MILLIS)
             .sorted(Map.Entry.comparingByValue())
-            .limit(FORGOTTEN_PER_PASS_MAX)
             .map(Map.Entry::getKey)
             .toList();
-    for (String id : due) {
+    forgetSome(due, nowMillis);
+  }
+
+  private void forgetSome(List<String> ids, long nowMillis) throws IOException {
+    for (String id : FairShares.keep(ids, ClientIds::tenant, FORGOTTEN_PER_PASS_MAX)) {
       attempt(id, nowMillis, () -> forget(id));
     }
   }
 
   /** Makes one line that the nodes accept as a fault. */
   static String line(String text) {
-    String plain = text.replaceAll("\\s+", " ").replaceAll("[^ -~]", "?").strip();
+    String plain =
+        UNPRINTABLE.matcher(SPACES.matcher(text).replaceAll(" ")).replaceAll("?").strip();
     return plain.substring(0, Math.min(plain.length(), LINE_CHARS_MAX)).strip();
   }
 }

@@ -3,10 +3,14 @@ package io.phial.controller;
 import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.controller.Workload.Service;
+import io.phial.core.alert.AlertTable;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.PodIds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +19,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Turns Deployments, StatefulSets and DaemonSets into groups. Not thread-safe. */
+/**
+ * Turns Deployments, StatefulSets and DaemonSets into groups. What a group lacks has one of three
+ * causes: a planned change, which is silent; a lost machine, whose alert covers it; or a fault of
+ * its own. Not thread-safe.
+ */
 final class ServiceRules {
   /** A pod that has started may be unready this long. */
   private static final long UNREADY_MILLIS = 30_000;
@@ -23,41 +31,103 @@ final class ServiceRules {
   /** A crash stays a fault this long, so that its alert opens although the container is back. */
   private static final long CRASH_MILLIS = 35_000;
 
+  private static final long EJECTION_MILLIS = 10_000;
+
+  /** A machine that is back needs this long to report what has become of its pods. */
+  private static final long RETURN_MILLIS = 15_000;
+
   private static final long EARLY_MILLIS = 60_000;
+  private static final long REPLACE_MILLIS_MAX = 86_400_000;
 
-  /** This many unplanned outages within this time are a fault, however short each was. */
-  private static final int OUTAGES_MIN = 3;
+  /** Repeated outages are over once they no longer come often enough. */
+  private static final long CALM_MILLIS = AlertTable.OUTAGES_MILLIS / (AlertTable.OUTAGES_MIN - 1);
 
-  private static final long OUTAGES_MILLIS = 600_000;
+  /** Tells whether something happens again and again. */
+  private static final class Repeats {
+    final ArrayDeque<Long> atMillis = new ArrayDeque<>();
+    final Set<String> pods = new HashSet<>();
+    String fault = "";
 
-  /** That fault ends this long after the last of them began. */
-  private static final long CALM_MILLIS = 120_000;
+    void add(Pod pod, boolean isKnown, long nowMillis) {
+      atMillis.add(nowMillis);
+      pods.add(pod.name());
+      if (isKnown || atMillis.size() >= AlertTable.OUTAGES_MIN || !fault.isEmpty()) {
+        fault = AlertTable.AGAIN + pod.trouble();
+      }
+    }
 
-  /** The recent times at which a ready pod became unready and left its group below the minimum. */
-  private static final class Outages {
-    final ArrayDeque<Long> beganMillis = new ArrayDeque<>();
+    /** Ends the fault once it is calm, or its pods are gone. Returns whether nothing is left. */
+    boolean expire(Set<String> present, long nowMillis) {
+      atMillis.removeIf(millis -> nowMillis - millis > AlertTable.OUTAGES_MILLIS);
+      pods.retainAll(present);
+      if (pods.isEmpty() || atMillis.isEmpty() || nowMillis - atMillis.getLast() >= CALM_MILLIS) {
+        fault = "";
+      }
+      return atMillis.isEmpty();
+    }
+  }
+
+  /** The past of one group, above all the times at which its ready pods became unready. */
+  private static final class Past {
+    /** Those that took the group below its minimum. */
+    final Repeats ofGroup = new Repeats();
+
+    final Map<String, Repeats> byPod = new TreeMap<>();
     Set<String> readyPods = Set.of();
-    String cause = "";
+
+    /** The default minimum as far as pods have arrived, with the daemons that are switched off. */
+    int reachedMin;
+
+    boolean isNew;
 
     /** Takes the pods that nobody is deleting, and returns the fault or nothing. */
     String update(List<Pod> pods, int min, long nowMillis) {
       Set<String> before = readyPods;
       readyPods = pods.stream().filter(Pod::isReady).map(Pod::name).collect(Collectors.toSet());
-      Optional<Pod> lost =
-          pods.stream().filter(pod -> !pod.isReady() && before.contains(pod.name())).findFirst();
-      if (lost.isPresent() && readyPods.size() < min && before.size() >= min) {
-        beganMillis.add(nowMillis);
-        cause = lost.get().trouble();
+      List<Pod> lost =
+          pods.stream().filter(pod -> !pod.isReady() && before.contains(pod.name())).toList();
+      Set<String> present = pods.stream().map(Pod::name).collect(Collectors.toSet());
+      ofGroup.expire(present, nowMillis);
+      byPod.values().removeIf(own -> own.expire(present, nowMillis));
+      boolean isRepeated = false;
+      for (Pod pod : lost) {
+        Repeats own = byPod.computeIfAbsent(pod.name(), first -> new Repeats());
+        own.add(pod, false, nowMillis);
+        isRepeated |= !own.fault.isEmpty();
       }
-      beganMillis.removeIf(atMillis -> nowMillis - atMillis > OUTAGES_MILLIS);
-      return beganMillis.size() >= OUTAGES_MIN && nowMillis - beganMillis.getLast() < CALM_MILLIS
-          ? "again and again: " + cause
-          : "";
+      if (!lost.isEmpty() && readyPods.size() < min && (isRepeated || before.size() >= min)) {
+        ofGroup.add(lost.get(0), isRepeated, nowMillis);
+      }
+      return byPod.values().stream()
+          .map(own -> own.fault)
+          .reduce(ofGroup.fault, ServiceRules::first);
     }
   }
 
+  /**
+   * The pods of one workload.
+   *
+   * @param replicas how many it should have
+   * @param pods those that it has and needs
+   * @param own those of them whose state no lost machine explains
+   * @param machine the first machine on which it has lost a pod, or empty
+   * @param crash the latest recent one, or empty
+   * @param late what has taken too long, or empty
+   */
+  private record Census(
+      int replicas, List<Pod> pods, List<Pod> own, String machine, String crash, String late) {}
+
   /** By the key of a group's first workload. */
-  private final Map<String, Outages> outages = new HashMap<>();
+  private final Map<String, Past> pasts = new HashMap<>();
+
+  /** Since when each ready pod has been DEAD. */
+  private Map<List<String>, Long> deadSinceMillis = Map.of();
+
+  /** The pods whose sidecars say nothing about their programs. */
+  private Set<List<String>> unwatched = Set.of();
+
+  /** The groups under which the sidecars of Jobs beat. */
+  private Set<String> groupsOfJobs = Set.of();
 
   /** Since when each workload has lacked pods, with none starting. */
   private final Map<String, Long> shortSinceMillis = new HashMap<>();
@@ -66,91 +136,286 @@ final class ServiceRules {
    * Returns the options of a group.
    *
    * @param services usually one; several if they share an annotation {@code phial.io/workload}
+   * @param namesakes the workloads of other kinds whose sidecars beat under the same name
    * @param stored what the nodes have; empty if nothing
    */
   Map<String, String> options(
-      List<Service> services, Cluster cluster, Map<String, String> stored, long nowMillis) {
+      String id,
+      List<Service> services,
+      List<Service> namesakes,
+      Cluster cluster,
+      Map<String, String> stored,
+      long nowMillis) {
     int min = 0;
-    int ready = 0;
+    int fullMin = 0;
+    int wanted = 0;
     long failing = 0;
+    long coming = 0;
     boolean isGiven = false;
-    boolean hasSidecars = true;
+    boolean isLate = false;
     String fault = "";
+    String machine = "";
+    String machineBefore = stored.getOrDefault("machine", "");
     List<Pod> all = new ArrayList<>();
+    List<Pod> own = new ArrayList<>();
     for (Service service : services) {
-      List<Pod> pods = cluster.podsOf(service).stream().filter(pod -> !pod.isOver()).toList();
-      // Daemons stay on a machine that was drained and switched off, and start again with it.
-      List<Pod> needed =
-          pods.stream()
-              .filter(
-                  pod ->
-                      isWell(pod, cluster, nowMillis)
-                          || !isSwitchedOff(service, pod, cluster.machineOf(pod), nowMillis))
-              .toList();
-      all.addAll(needed);
-      int replicas = service.replicas() - (pods.size() - needed.size());
+      Census census = count(service, cluster, machineBefore, nowMillis);
+      all.addAll(census.pods);
+      own.addAll(census.own);
+      wanted += census.replicas;
       String given = service.name().annotations().values().get("min");
       isGiven |= given != null;
-      min += given != null ? Integer.parseInt(given) : Math.max(1, replicas - service.spare());
-      ready += (int) needed.stream().filter(Pod::isReady).count();
-      hasSidecars &=
-          service.isNamedByAgents()
-              && !needed.isEmpty()
-              && needed.stream().allMatch(Pod::hasSidecar);
+      min +=
+          given != null ? Integer.parseInt(given) : Math.max(1, census.replicas - service.spare());
+      fullMin += Math.max(1, service.replicas() - service.spare());
       failing +=
-          needed.stream()
+          census.own.stream()
               .filter(
                   pod ->
                       isLate(pod, service, nowMillis) || crash(List.of(pod), nowMillis).isPresent())
               .count();
-      String late = lateness(service, needed, replicas, cluster, nowMillis);
-      boolean mayBeLate = cluster.isSettled() || stored.containsKey("fault");
-      List<Pod> watched =
-          Stream.concat(needed.stream(), cluster.podsOf(service).stream().filter(Pod::isEvicted))
-              .toList();
-      fault = !fault.isEmpty() ? fault : crash(watched, nowMillis).orElse(mayBeLate ? late : "");
+      // The nodes give a planned dip more time. A pod that is stopping will have a successor.
+      coming +=
+          census.own.stream()
+                  .filter(pod -> !pod.isReady() && !isLate(pod, service, nowMillis))
+                  .count()
+              + Math.max(
+                  0,
+                  Math.min(
+                      census.replicas - census.pods.size(),
+                      cluster.podsOf(service).stream()
+                          .filter(pod -> pod.goneByMillis() > nowMillis)
+                          .count()));
+      String late = (cluster.isSettled() || stored.containsKey("fault")) ? census.late : "";
+      isLate |= !late.isEmpty();
+      fault = first(fault, first(census.crash, late));
+      if (stored.containsKey("fault")) {
+        // A later crash may be too early to open an alert, but the pod has not recovered either.
+        fault =
+            census.own.stream()
+                .filter(pod -> !pod.isReady())
+                .flatMap(pod -> Stream.ofNullable(pod.crash()))
+                .filter(crash -> nowMillis - crash.atMillis() < CRASH_MILLIS)
+                .map(Pod.Crash::text)
+                .reduce(fault, ServiceRules::first);
+      }
+      machine = first(machine, census.machine);
     }
+    int ready = ready(all);
+    Past past = pasts.computeIfAbsent(services.get(0).name().key(), key -> new Past());
     if (!isGiven) {
       // The minimum follows a scale-up only as pods arrive. One that never does is a fault.
-      int before = Integer.parseInt(stored.getOrDefault("min", "1"));
-      min = Math.min(min, Math.max(Math.max(1, before), ready));
+      int before = Math.max(past.reachedMin, Integer.parseInt(stored.getOrDefault("min", "1")));
+      // A workload that has never had its pods gets no such allowance, once they are late.
+      past.isNew = (past.isNew || stored.isEmpty()) && ready < fullMin;
+      past.reachedMin =
+          (past.isNew && isLate) ? fullMin : Math.min(fullMin, Math.max(before, ready));
+      min = Math.min(min, past.reachedMin);
     }
-    String repeated =
-        outages
-            .computeIfAbsent(services.get(0).name().key(), first -> new Outages())
-            .update(all, min, nowMillis);
-    fault = fault.isEmpty() ? repeated : fault;
+    fault = first(notEjected(own, nowMillis), first(fault, past.update(own, min, nowMillis)));
+    // The machine stays the cause while other pods take the places of those that it ran.
+    machine = first(machine, (ready < wanted && fault.isEmpty()) ? machineBefore : "");
+    // A sidecar's check may pass in a pod that gets no traffic.
+    boolean isDown = isLate && ready + coming < min;
+    long working =
+        all.stream()
+            .filter(pod -> pod.isReady() && !deadSinceMillis.containsKey(keyOf(pod)))
+            .count();
+    boolean hasSidecars =
+        hasSidecars(services, namesakes, id.equals(services.get(0).name().id()), cluster);
     Annotations annotations = services.get(0).name().annotations();
     Map<String, String> options = new TreeMap<>(annotations.notes());
     options.put("min", Integer.toString(min));
-    options.put("live", hasSidecars ? "" : Integer.toString(ready));
+    options.put("live", (hasSidecars && !isDown) ? "" : Long.toString(working));
     options.put("fault", Reconciler.line(fault));
-    options.put("failing", fault.isEmpty() || failing == 0 ? "" : Long.toString(failing));
-    // The controller names a cause sooner. This is for sidecars that never report.
+    options.put("failing", (fault.isEmpty() || failing == 0) ? "" : Long.toString(failing));
+    options.put("critical", (isDown || !past.ofGroup.fault.isEmpty()) ? "true" : "");
+    options.put("machine", machine);
+    options.put("ready", readyForEjection(all, namesakes, cluster));
+    // The controller names a cause sooner. This is for sidecars that never report, and for pods
+    // that are replaced for ever. A rollout may replace one pod after the other.
+    long eachMillis = annotations.scheduleMillis() + annotations.startMillis() + UNREADY_MILLIS;
+    boolean isSerial = min >= wanted && services.get(0).kind() != Workload.Kind.DEPLOYMENT;
     long waitMillis =
-        (hasSidecars ? 0 : annotations.scheduleMillis())
-            + annotations.startMillis()
-            + UNREADY_MILLIS;
+        ready >= wanted
+            ? annotations.startMillis() + UNREADY_MILLIS
+            : Math.min(
+                REPLACE_MILLIS_MAX, isSerial ? Math.max(1, wanted) * eachMillis : eachMillis);
     options.put("replace-within", DurationText.exact((waitMillis / 1_000) * Nanos.SECOND));
     options.values().removeIf(String::isEmpty);
     return options;
   }
 
+  private static String first(String one, String other) {
+    return one.isEmpty() ? other : one;
+  }
+
+  private static int ready(List<Pod> pods) {
+    return (int) pods.stream().filter(pod -> pod.isReady() && !pod.isOver()).count();
+  }
+
+  /** Returns whether the nodes can count a group by its sidecars. */
+  private boolean hasSidecars(
+      List<Service> services, List<Service> namesakes, boolean isPlain, Cluster cluster) {
+    for (Service service : services) {
+      List<Pod> pods = cluster.podsOf(service).stream().filter(pod -> !pod.isOver()).toList();
+      if (groupsOfJobs.contains(service.name().id())
+          || !service.isNamedByAgents()
+          || pods.isEmpty()
+          || !pods.stream().allMatch(pod -> pod.hasSidecar() && !unwatched.contains(keyOf(pod)))) {
+        return false;
+      }
+    }
+    return isPlain
+        && namesakes.stream()
+            .noneMatch(other -> cluster.podsOf(other).stream().anyMatch(Pod::hasSidecar));
+  }
+
+  /** The nodes cannot tell the sidecars of namesakes apart, so the smallest workload counts. */
+  private static String readyForEjection(List<Pod> pods, List<Service> namesakes, Cluster cluster) {
+    return Stream.concat(Stream.of(pods), namesakes.stream().map(cluster::podsOf))
+        .filter(all -> all.stream().anyMatch(Pod::mayBeEjected))
+        .map(ServiceRules::ready)
+        .min(Comparator.naturalOrder())
+        .map(String::valueOf)
+        .orElse("");
+  }
+
+  private Census count(Service service, Cluster cluster, String machineBefore, long nowMillis) {
+    List<Pod> present = cluster.podsOf(service).stream().filter(pod -> !pod.isOver()).toList();
+    // Daemons stay on a machine that was drained and switched off, and start again with it.
+    List<Pod> pods =
+        present.stream()
+            .filter(
+                pod ->
+                    isWell(pod, cluster, nowMillis)
+                        || !isSwitchedOff(service, pod, cluster.machineOf(pod), nowMillis))
+            .toList();
+    int replicas = service.replicas() - (present.size() - pods.size());
+    Cluster.Machine before = cluster.machines().get(machineBefore);
+    // A successor may fit only on the lost machine.
+    boolean lacksRoom = before != null && (!before.isReady() || isBack(before, service, nowMillis));
+    Map<Boolean, List<Pod>> byLoss =
+        pods.stream()
+            .collect(
+                Collectors.partitioningBy(
+                    pod ->
+                        pod.machine().isEmpty()
+                            ? lacksRoom
+                            : isLost(pod, service, cluster, nowMillis)));
+    List<Pod> own = byLoss.getOrDefault(false, List.of());
+    List<Pod> lost = new ArrayList<>(byLoss.getOrDefault(true, List.of()));
+    int ownReplicas = replicas - lost.size();
+    // A pod may get no successor until its machine confirms that it has ended.
+    for (Pod pod : cluster.podsOf(service)) {
+      Cluster.Machine machine = cluster.machineOf(pod);
+      boolean isStuck =
+          pod.goneByMillis() > 0
+              && !pod.machine().isEmpty()
+              && (!machine.isReady() || pod.isDark());
+      if (isStuck && isSwitchedOff(service, pod, machine, nowMillis)) {
+        replicas--;
+        ownReplicas--;
+      } else if (isStuck && pods.size() < replicas && service.refusal().isEmpty()) {
+        lost.add(pod);
+        ownReplicas = own.size();
+      }
+    }
+    List<Pod> crashed =
+        Stream.concat(own.stream(), cluster.podsOf(service).stream().filter(Pod::isEvicted))
+            .toList();
+    return new Census(
+        replicas,
+        pods,
+        own,
+        lost.stream()
+            .map(pod -> PodIds.shortened(pod.machine(), ClientTraits.ZONE_CHARS_MAX))
+            .map(name -> first(name, machineBefore))
+            .min(Comparator.naturalOrder())
+            .orElse(""),
+        crash(crashed, nowMillis).orElse(""),
+        lateness(service, own, ownReplicas, cluster, nowMillis));
+  }
+
+  /** Returns whether a pod's machine has failed under it, or is only just back. */
+  private static boolean isLost(Pod pod, Service service, Cluster cluster, long nowMillis) {
+    Cluster.Machine machine = cluster.machineOf(pod);
+    boolean wasThere = pod.placedMillis() < machine.changedMillis();
+    if (!machine.isReady()) {
+      // A new machine gets its daemons before it is ready.
+      return wasThere || nowMillis > pod.startDueMillis(service.name().annotations());
+    }
+    Pod.Crash crash = pod.crash();
+    long troubleMillis =
+        (pod.isReady() && crash != null) ? crash.atMillis() : pod.readyChangedMillis();
+    return pod.isDark()
+        || (wasThere
+            && isBack(machine, service, nowMillis)
+            && !isWell(pod, cluster, nowMillis)
+            && troubleMillis < machine.changedMillis() + RETURN_MILLIS);
+  }
+
+  private static boolean isBack(Cluster.Machine machine, Service service, long nowMillis) {
+    return nowMillis - machine.changedMillis() < service.name().annotations().startMillis();
+  }
+
+  /** Takes all pods whose sidecars report that they are DEAD, or that they cannot watch them. */
+  void onDead(List<Pod> pods, List<Pod> unwatchedPods, long nowMillis) {
+    Map<List<String>, Long> before = deadSinceMillis;
+    deadSinceMillis =
+        pods.stream()
+            .filter(Pod::isReady)
+            .map(ServiceRules::keyOf)
+            .distinct()
+            .collect(Collectors.toMap(key -> key, key -> before.getOrDefault(key, nowMillis)));
+    unwatched = unwatchedPods.stream().map(ServiceRules::keyOf).collect(Collectors.toSet());
+  }
+
+  /** Notes the Jobs that have sidecars. Those of a CronJob beat under its name. */
+  void onJobs(Cluster cluster) {
+    groupsOfJobs =
+        cluster.pods().entrySet().stream()
+            .filter(
+                one ->
+                    one.getKey().startsWith("Job ")
+                        && one.getValue().stream().anyMatch(Pod::hasSidecar))
+            .map(one -> one.getKey().replaceAll("^Job |-\\d{8}$", ""))
+            .collect(Collectors.toSet());
+  }
+
+  private static List<String> keyOf(Pod pod) {
+    return List.of(pod.namespace(), pod.name());
+  }
+
+  /** Says that a pod gets traffic although its team has asked for its ejection, or nothing. */
+  private String notEjected(List<Pod> pods, long nowMillis) {
+    return pods.stream()
+        .filter(
+            pod ->
+                pod.mayBeEjected()
+                    && nowMillis - deadSinceMillis.getOrDefault(keyOf(pod), nowMillis)
+                        > EJECTION_MILLIS)
+        .map(
+            pod ->
+                "not ejected: pod "
+                    + pod.name()
+                    + " is DEAD, but stays in its Service; its sidecar's log says why")
+        .min(Comparator.naturalOrder())
+        .orElse("");
+  }
+
   /** Forgets the workloads that have none of these keys. */
   void retain(Set<String> keys) {
     shortSinceMillis.keySet().retainAll(keys);
-    outages.keySet().retainAll(keys);
+    pasts.keySet().retainAll(keys);
   }
 
   private static boolean isSwitchedOff(
       Service service, Pod pod, Cluster.Machine machine, long nowMillis) {
     // The nodes find a silent machine long before Kubernetes does.
     boolean isOn = machine.isReady() && !pod.isDark();
-    boolean isOff =
-        isOn
-            ? nowMillis - machine.changedMillis() < service.name().annotations().startMillis()
-            : machine.isCordoned();
-    return isOff && service.name().key().startsWith("DaemonSet ");
+    boolean isOff = isOn ? isBack(machine, service, nowMillis) : machine.isCordoned();
+    return isOff && service.kind() == Workload.Kind.DAEMON_SET;
   }
 
   private static boolean isWell(Pod pod, Cluster cluster, long nowMillis) {
@@ -191,12 +456,8 @@ final class ServiceRules {
         nowMillis - shortSinceMillis.getOrDefault(key, nowMillis) > annotations.startMillis();
     String stuck = service.isStuck() ? "; its rollout is stuck" : "";
     if (!late.isEmpty()) {
-      Pod pod = late.get(0);
-      String cause =
-          cluster.machineOf(pod).isReady()
-              ? pod.trouble()
-              : "not ready: machine " + pod.machine() + " of pod " + pod.name();
-      return cause + (late.size() > 1 ? "; " + late.size() + " pods are not ready" : "") + stuck;
+      String others = late.size() > 1 ? "; " + late.size() + " pods are not ready" : "";
+      return late.get(0).trouble() + others + stuck;
     } else if (isShort || service.isStuck()) {
       String cause = service.refusal().isEmpty() ? "" : ": " + service.refusal();
       return "missing pods: it has " + pods.size() + " and wants " + replicas + stuck + cause;
@@ -211,7 +472,9 @@ final class ServiceRules {
     // A pod that keeps crashing needs no more time to start.
     Pod.Crash crash = pod.crash();
     boolean isLooping = crash != null && (crash.isKilled() || crash.isRepeated());
-    return (isLooping || nowMillis > pod.startDueMillis(service.name().annotations()))
+    return (isLooping
+            || pod.wasReady()
+            || nowMillis > pod.startDueMillis(service.name().annotations()))
         && nowMillis - pod.readyChangedMillis() > UNREADY_MILLIS;
   }
 }

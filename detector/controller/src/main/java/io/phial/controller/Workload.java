@@ -7,6 +7,29 @@ import java.util.stream.Stream;
 
 /** What the controller keeps of an object that may be watched. */
 sealed interface Workload {
+  /** The kinds of objects. Of two with one name, the earlier kind gets the plain id. */
+  enum Kind {
+    DEPLOYMENT("Deployment"),
+    STATEFUL_SET("StatefulSet"),
+    DAEMON_SET("DaemonSet"),
+    CRON_JOB("CronJob"),
+    JOB("Job");
+
+    private final String word;
+
+    Kind(String word) {
+      this.word = word;
+    }
+
+    static Kind of(String word) {
+      return Stream.of(values()).filter(kind -> kind.word.equals(word)).findAny().orElseThrow();
+    }
+  }
+
+  default Kind kind() {
+    return name().kind();
+  }
+
   /** Returns what all kinds have. */
   Name name();
 
@@ -20,17 +43,26 @@ sealed interface Workload {
    *
    * @param key see {@link Workload#key}
    * @param id of its expectation. It always begins with its namespace
+   * @param isAlias whether it has asked for the id of another name
    * @param isEnding whether it is being deleted
    */
   record Name(
-      String key, String id, Annotations annotations, boolean isSuspended, boolean isEnding) {
+      Kind kind,
+      String key,
+      String id,
+      boolean isAlias,
+      Annotations annotations,
+      boolean isSuspended,
+      boolean isEnding) {
     static Name of(String kind, Json object, Json template, String alias) {
       String namespace = object.text("/metadata/namespace");
       String name = object.text("/metadata/name");
       Annotations annotations = Annotations.of(object, template);
       return new Name(
+          Kind.of(kind),
           Workload.key(kind, namespace, name),
           PodIds.group(namespace, alias.isEmpty() ? name : alias),
+          !alias.isEmpty() && !alias.equals(name),
           annotations,
           object.is("/spec/suspend"),
           // A time to live may delete a Job as soon as it has failed.
@@ -39,8 +71,7 @@ sealed interface Workload {
 
     /** Returns its id for the case that a workload of another kind has the same name. */
     String idWithKind() {
-      String kind = key.substring(0, key.indexOf(' ')).toLowerCase(Locale.ROOT);
-      return PodIds.shortened(id + "_" + kind, ClientIds.LENGTH_MAX);
+      return PodIds.shortened(id + "_" + kind.word.toLowerCase(Locale.ROOT), ClientIds.LENGTH_MAX);
     }
   }
 

@@ -24,6 +24,7 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
 /** The objects are written as Kubernetes lists them. Time begins at midnight. */
 class ReconcilerTest implements Nodes {
   private static final long MIDNIGHT = Instant.parse("2026-06-01T00:00:00Z").toEpochMilli();
+  private static final YAMLMapper YAML = new YAMLMapper();
   private static final String WATCH = "phial.io/watch: 'true'";
   private static final String READY = "phase: Running, conditions: [{type: Ready, status: 'True'}]";
 
@@ -36,6 +37,9 @@ class ReconcilerTest implements Nodes {
   private boolean isSettled = true;
   private boolean hasTime = true;
   private long nowMillis = MIDNIGHT;
+  private String broken = "";
+  private boolean isSilent = true;
+  private boolean isUnwatched;
   private int writes;
   private long machineMillis;
   private boolean isCordoned;
@@ -307,7 +311,8 @@ class ReconcilerTest implements Nodes {
     pod("a", READY);
     pass(20);
     assertThat(web()).containsEntry("fault", "again and again: not ready: container app of pod a");
-    pass(120);
+    assertThat(web()).containsEntry("critical", "true");
+    pass(300);
     assertThat(web()).doesNotContainKey("fault");
   }
 
@@ -437,6 +442,127 @@ class ReconcilerTest implements Nodes {
     assertThat(expected.containsKey("shop/web")).isEqualTo(isWatched);
   }
 
+  @Test
+  void shouldTellADeploymentFromAStatefulSetOfTheSameName() throws IOException {
+    deployment("phial.io/inject: 'true'", 1);
+    pod("a", READY);
+    workloads.put(
+        "set", Service.of("StatefulSet", object("web", "annotations: {" + WATCH + "}", "")));
+    pass(130);
+    assertThat(web()).containsEntry("live", "1").doesNotContainKey("fault");
+    assertThat(expected.get("shop/web_statefulset")).containsEntry("critical", "true");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"fail", "hang", "refuse"})
+  void shouldServeOthersWhileTheNodesTakeNothingOfOneNamespace(String how) throws IOException {
+    others("bank", 3);
+    broken = how;
+    deployment(WATCH, 1);
+    pass(2);
+    assertThat(expected).containsKey("shop/web");
+    pass(90);
+    assertThat(expected.get(Reconciler.UNREPORTED).get("fault"))
+        .startsWith("cannot report on namespace bank");
+    broken = "";
+    pass(180);
+    assertThat(expected).containsOnlyKeys("shop/web", "bank/w0", "bank/w1", "bank/w2");
+  }
+
+  @Test
+  void shouldGiveEachNamespaceItsShareOfAPass() throws IOException {
+    others("bank", 1_000);
+    cronJob("");
+    pass(2);
+    assertThat(writes).isLessThanOrEqualTo(Reconciler.REQUESTS_PER_NAMESPACE_MAX + 2);
+    assertThat(expected).containsKey("shop/backup");
+    for (int i = 0; i < 1_000; i++) {
+      job("run" + i, "Failed");
+    }
+    pass(2);
+    assertThat(reports).hasSize(Reconciler.REQUESTS_PER_NAMESPACE_MAX);
+    pass(10);
+    assertThat(reports).hasSize(1_000);
+    assertThat(expected).hasSize(1_001);
+  }
+
+  @Test
+  void shouldTellOfADeadPodThatStaysInItsServiceUnlessItIsSilent() throws IOException {
+    deployment(WATCH, 1);
+    String rest =
+        "spec: {nodeName: m, initContainers: [{name: phial-agent, readinessProbe: {}}]}, status: {"
+            + READY
+            + "}";
+    pods.put("a", Pod.of(object("a", owner("ReplicaSet", "web"), rest)));
+    dead.add("shop/web/a");
+    pass(30);
+    assertThat(web()).containsEntry("ready", "1").doesNotContainKey("fault");
+    isSilent = false;
+    pass(30);
+    assertThat(web().get("fault")).startsWith("not ejected: pod a");
+  }
+
+  @Test
+  void shouldCountNoDeadPodAsLiveButOneThatItsSidecarCannotWatch() throws IOException {
+    deployment(WATCH, 2);
+    pod("plain", READY);
+    String rest =
+        "spec: {nodeName: m, initContainers: [{name: phial-agent}]}, status: {" + READY + "}";
+    pods.put("a", Pod.of(object("a", owner("ReplicaSet", "web"), rest)));
+    dead.add("shop/web/a");
+    isSilent = false;
+    pass(10);
+    assertThat(web()).containsEntry("live", "1");
+    pods.remove("plain");
+    isUnwatched = true;
+    pass(10);
+    assertThat(web()).containsEntry("live", "1");
+  }
+
+  @Test
+  void shouldMakeNoWarningCriticalForAPlannedChange() throws IOException {
+    deployment(WATCH, 3);
+    List.of("a", "b", "c").forEach(name -> pod(name, READY));
+    pass(2);
+    pod("a", "phase: Running");
+    pass(130);
+    pod("b", "phase: Running");
+    pass(10);
+    assertThat(web()).containsKey("fault").containsEntry("live", "1").doesNotContainKey("critical");
+    workloads.clear();
+    pass(2);
+    assertThat(web()).containsKey("fault").containsEntry("live", "2");
+  }
+
+  @Test
+  void shouldHoldAWorkloadThatNeverHadItsPodsToItsWholeMinimum() throws IOException {
+    deployment(WATCH, 8);
+    pod("a", READY);
+    pass(130);
+    assertThat(web()).containsEntry("min", "6").containsEntry("critical", "true");
+  }
+
+  @Test
+  void shouldKeepTheIdOfAJobWhoseNamesakeGoes() throws IOException {
+    deployment(WATCH, 1);
+    workloads.put(
+        "job",
+        CronJob.of(object("web", "annotations: {" + WATCH + "}", "spec: {schedule: '@daily'}")));
+    pass(2);
+    workloads.remove("web");
+    pass(60);
+    assertThat(expected).containsOnlyKeys("shop/web_cronjob");
+  }
+
+  private void others(String namespace, int count) {
+    for (int i = 0; i < count; i++) {
+      String text =
+          "{metadata: {namespace: %s, name: w%s, annotations: {%s}}}"
+              .formatted(namespace, i, WATCH);
+      workloads.put(namespace + i, Service.of("Deployment", new Json(YAML.readTree(text))));
+    }
+  }
+
   private void pass(int seconds) throws IOException {
     for (int i = 0; i < seconds; i += 2) {
       nowMillis += 2_000;
@@ -464,10 +590,9 @@ class ReconcilerTest implements Nodes {
 
   private static Json object(String name, String metadata, String rest) {
     return new Json(
-        new YAMLMapper()
-            .readTree(
-                "{metadata: {namespace: shop, name: %s, uid: %s, %s}, %s}"
-                    .formatted(name, name, metadata, rest)));
+        YAML.readTree(
+            "{metadata: {namespace: shop, name: %s, uid: %s, %s}, %s}"
+                .formatted(name, name, metadata, rest)));
   }
 
   private static String owner(String kind, String name) {
@@ -508,14 +633,19 @@ class ReconcilerTest implements Nodes {
   }
 
   @Override
-  public List<String> deadPods() {
-    return List.copyOf(dead);
+  public List<DeadPod> deadPods() {
+    return dead.stream().map(id -> new DeadPod(id, isSilent, isUnwatched)).toList();
   }
 
   @Override
   public void expect(String id, Map<String, String> options) throws IOException {
-    if (options.containsValue("refuse")) {
+    String how = id.startsWith("bank/") ? broken : "";
+    if (options.containsValue("refuse") || how.equals("refuse")) {
       throw new RefusedException("the nodes say no");
+    } else if (!how.isEmpty()) {
+      throw how.equals("hang")
+          ? new UnreachableException("no answer", null)
+          : new IOException("503");
     }
     writes++;
     expected.put(id, Map.copyOf(options));

@@ -17,6 +17,9 @@ public final class PodIds {
   /** The reason with which the nodes mark the pods of a dark machine as not ready. */
   public static final String DARK_REASON = "PhialDarkMachine";
 
+  /** Begins the failure that a sidecar reports if its own settings are wrong. */
+  public static final String NOT_WATCHED = "not watched: ";
+
   private static final int NAME_CHARS_MIN = 16;
   private static final int HASH_BYTES = 6;
 

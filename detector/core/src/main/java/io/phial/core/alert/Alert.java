@@ -20,8 +20,8 @@ import java.util.function.Predicate;
  * @param closedAtMillis 0 while the alert is open
  * @param members a few failing members, if it is about a group's minimum; the workloads and nodes
  *     on a dark machine; or the latest clients that blind time has left overdue
- * @param isWarning true if its clients are members of a group with a minimum, which has an alert of
- *     its own when it matters
+ * @param isWarning true if it can wait, as while all groups concerned have their minimum. It may
+ *     change while the alert is open
  * @param ending how it has ended, or would end if nothing else went wrong
  */
 public record Alert(
@@ -50,11 +50,11 @@ public record Alert(
   public enum Kind {
     /** One named client is failing. */
     CLIENT,
-    /** A group has fewer live members than its minimum. */
+    /** A group has fewer live members than its minimum, or its controller reports trouble. */
     GROUP,
     /** Many clients are failing. */
     MANY,
-    /** A Kubernetes machine is dark. The reason says what Phial did about its pods. */
+    /** A Kubernetes machine is dark or lost. The reason says what Phial did about its pods. */
     MACHINE,
     /** Phial itself has a problem. */
     PHIAL,

@@ -9,8 +9,11 @@ import io.phial.core.alert.Findings.Explanation;
 import io.phial.core.alert.Survey.Coverage;
 import io.phial.core.health.Health;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.PodIds;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -19,8 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,8 +86,44 @@ public final class AlertTable {
   /** An alert waits no longer for the confirmation of a cluster that does not become whole. */
   static final long CONFIRM_MILLIS_MAX = 30_000;
 
-  /** A dark machine explains what it has hit for this long. Then the rest is news of its own. */
-  static final long EXPLAINED_MILLIS_MAX = 180_000;
+  /** A client on a lost machine has this long to return elsewhere, before that is critical. */
+  static final long MOVE_MILLIS = 180_000;
+
+  /** Begins the key of a machine that is known as lost only from its groups. */
+  private static final String LOST = "lost:";
+
+  /** The usual limit of pods on a machine. */
+  public static final int ON_MACHINE_MAX = 110;
+
+  /** This many outages within {@link #OUTAGES_MILLIS} open an alert, however short each was. */
+  public static final int OUTAGES_MIN = 3;
+
+  /** See {@link #OUTAGES_MIN}. */
+  public static final long OUTAGES_MILLIS = 600_000;
+
+  /** Begins the reason of such an alert. */
+  public static final String AGAIN = "again and again: ";
+
+  /** Members that begin to hang within this time make one outage. */
+  private static final long OUTAGE_GAP_MILLIS = 10_000;
+
+  /** What the alert about a machine says of a group that lacks its minimum at the moment. */
+  public static final String BELOW_MINIMUM = "is below its minimum";
+
+  /**
+   * How grave the condition of a group or a machine is, and where it comes from.
+   *
+   * @param hung how many members of a group hang, unless a lost machine explains that
+   * @param machine the one on which a group has lost all that it lacks, or empty
+   * @param isMachineLost true if that is known, and false if only its members are silent
+   */
+  public record Impact(boolean isWarning, int hung, String machine, boolean isMachineLost) {
+    /** Somebody must act now. */
+    public static final Impact CRITICAL = new Impact(false, 0, "", false);
+
+    /** Nothing that Phial knows of has stopped working. */
+    public static final Impact WARNING = new Impact(true, 0, "", false);
+  }
 
   /**
    * A group below its minimum, a dark machine, a problem of Phial, or blind time. Their sources
@@ -103,7 +144,13 @@ public final class AlertTable {
       List<String> blindNodes,
       long patienceMillis,
       long beganAgoMillis,
-      long endedAgoMillis) {
+      long endedAgoMillis,
+      Impact impact) {
+    /** Takes one without an impact for critical, since it may come from another node. */
+    public Condition {
+      impact = Objects.requireNonNullElse(impact, Impact.CRITICAL);
+    }
+
     /** Creates a condition that lasts for as long as it is found. */
     public Condition(
         String key,
@@ -113,10 +160,30 @@ public final class AlertTable {
         String reason,
         List<Alert.Member> members,
         long patienceMillis) {
-      this(key, kind, subject, count, reason, members, List.of(), patienceMillis, 0, 0);
+      this(
+          key,
+          kind,
+          subject,
+          count,
+          reason,
+          members,
+          List.of(),
+          patienceMillis,
+          0,
+          0,
+          Impact.CRITICAL);
     }
 
     Condition dated(long beganMillis, long endedMillis) {
+      return with(beganMillis, endedMillis, impact);
+    }
+
+    /** Returns a copy with this impact. */
+    public Condition with(Impact other) {
+      return with(beganAgoMillis, endedAgoMillis, other);
+    }
+
+    private Condition with(long beganMillis, long endedMillis, Impact other) {
       return new Condition(
           key,
           kind,
@@ -127,7 +194,8 @@ public final class AlertTable {
           blindNodes,
           patienceMillis,
           beganMillis,
-          endedMillis);
+          endedMillis,
+          other);
     }
 
     /** Creates a condition that names no members. */
@@ -185,7 +253,7 @@ public final class AlertTable {
    *
    * @param alert its {@link Alert#openedAtMillis} is 0 while it is hidden
    * @param clients those that have not been seen well since they failed
-   * @param dueAtMillis when a hidden alert may open
+   * @param dueAtMillis when a hidden alert may open, or an open one changes its severity
    * @param isRetired true if somebody gave up on what is no longer listed
    * @param beganAtMillis when its subject first missed a beat, or else was first found failing
    * @param doubtedAtMillis since when it waits for the cluster to confirm it
@@ -286,6 +354,7 @@ public final class AlertTable {
     boolean hasBeenWell;
     @Nullable Incident incident;
     boolean mayFold;
+    boolean isRepeated;
 
     /**
      * What the history has said while it was hidden, or 0. Its patience counts from its own
@@ -306,7 +375,10 @@ public final class AlertTable {
     boolean isFailing;
     boolean hasNews;
     boolean isExplained;
+    boolean isMilder;
     int unnamed;
+    Impact impact = Impact.WARNING;
+    Impact impactBefore = Impact.WARNING;
 
     Entry(String key, Kind kind, String subject) {
       this.key = key;
@@ -355,7 +427,7 @@ public final class AlertTable {
     }
 
     /** Returns whether this alert about a dark machine already tells of another one. */
-    boolean explains(Entry other, long nowMillis) {
+    boolean explains(Entry other) {
       if (other.kind == Kind.MACHINE || other.isWitnessed) {
         return false;
       } else if (other.subject.equals(subject)) {
@@ -367,11 +439,34 @@ public final class AlertTable {
         return hit.contains(other.subject)
             || (!other.blindNodes.isEmpty() && hit.containsAll(other.blindNodes));
       }
+      if (other.kind == Kind.GROUP) {
+        return other.mayBeCovered() && isNamed(other.impact.machine);
+      }
+      // A tenant can claim that a machine is lost. That must not hide the clients of others.
       return other.isHidden()
-          && (other.kind.isAboutClients()
-              ? Objects.equals(machine, other.machine)
-              : hit.contains(other.subject))
-          && (isHidden() || nowMillis - openedAtMillis < EXPLAINED_MILLIS_MAX);
+          && Objects.equals(machine, other.machine)
+          && (!key.startsWith(LOST) || other.subject.startsWith("_"));
+    }
+
+    /** Returns whether it is about the machine that clients give this name. */
+    boolean isNamed(String name) {
+      return kind == Kind.MACHINE
+          && PodIds.shortened(Objects.requireNonNull(machine), ClientTraits.ZONE_CHARS_MAX)
+              .equals(name);
+    }
+
+    /** Returns whether it is no news yet. A node on a dark machine opens alerts that never are. */
+    boolean mayBeCovered() {
+      return isHidden() || basis == Basis.UNCONFIRMED;
+    }
+
+    /** Returns whether it has been below its minimum for long enough to be critical. */
+    boolean hasWaited(long nowMillis) {
+      return !isWarning && (!isHidden() || dueAtMillis <= nowMillis);
+    }
+
+    boolean isGraded() {
+      return kind == Kind.GROUP || kind == Kind.MACHINE;
     }
 
     /**
@@ -400,6 +495,7 @@ public final class AlertTable {
 
     void open(long nowMillis) {
       openedAtMillis = nowMillis;
+      dueAtMillis = isGraded() ? Long.MAX_VALUE : dueAtMillis;
       if (downSinceMillis != 0) {
         wentDownAt(downSinceMillis);
       }
@@ -471,6 +567,12 @@ public final class AlertTable {
 
   /** When the alerts closed that would count as a relapse if they opened again, by key. */
   private final Map<String, Long> closedAtMillis = new HashMap<>();
+
+  /** When the recent outages of each group began; see {@link #isRepeatedOutage}. */
+  private final Map<String, List<Long>> outagesAtMillis = new HashMap<>();
+
+  /** Whether the last step has seen all members, so that any further one that hangs is new. */
+  private boolean wasWhole;
 
   /** When this table first saw the whole cluster since it was last in a minority, or 0. */
   private long wholeAtMillis;
@@ -598,7 +700,9 @@ public final class AlertTable {
     forEach(entry -> follow(entry, present));
     admit(present.clients.failing(), nowMillis);
     admitConditions(present, nowMillis);
+    admitLostMachines(nowMillis);
     inhibit(nowMillis);
+    forEach(entry -> grade(entry, present, nowMillis));
     forEach(entry -> weigh(entry, present, nowMillis));
     forEach(entry -> describe(entry, present.clients, nowMillis));
     forEach(entry -> noteRelapse(entry, metGroups.containsKey(entry.key)));
@@ -606,6 +710,9 @@ public final class AlertTable {
     forEach(entry -> dropIfPassed(entry, present, metGroups.containsKey(entry.key), nowMillis));
     openTogether(nowMillis);
     trimClosed(present);
+    wasWhole = !present.isPartial();
+    outagesAtMillis.values().forEach(all -> all.removeIf(at -> nowMillis - at > OUTAGES_MILLIS));
+    outagesAtMillis.values().removeIf(List::isEmpty);
     closedAtMillis.values().removeIf(atMillis -> Math.abs(nowMillis - atMillis) >= steadyMillis);
   }
 
@@ -632,28 +739,184 @@ public final class AlertTable {
       entry.isFound = true;
       entry.isFailing = true;
       entry.count = condition.count;
-      entry.members = condition.members;
+      // The alert about a machine adds to its members.
+      boolean isFirst = entry.kind != Kind.MACHINE || entry.members.isEmpty();
+      entry.members = isFirst ? condition.members : entry.members;
+      entry.impact = condition.impact;
       entry.blindNodes = condition.blindNodes;
       entry.why = new Explanation(condition.reason);
       entry.endedAtMillis =
           condition.endedAgoMillis == 0
               ? 0
               : orNow(entry.endedAtMillis, nowMillis - condition.endedAgoMillis);
+      // A group's cause may turn out to be a milder one, such as a pod that was being deleted.
+      entry.isMilder =
+          entry.kind == Kind.GROUP
+              && !present.isPartial()
+              && condition.patienceMillis > entry.patienceMillis;
+      entry.patienceMillis = condition.patienceMillis;
       if (entry.isHidden()) {
+        if (entry.impactBefore.isMachineLost && entry.impact.machine.isEmpty()) {
+          // What its machine no longer explains is a new cause.
+          entry.beganAtMillis = nowMillis;
+          entry.dueAtMillis = Long.MAX_VALUE;
+        }
         entry.beganAtMillis =
             orNow(entry.beganAtMillis, Math.max(1, nowMillis - condition.beganAgoMillis));
-        // A group's cause may turn out to be a milder one, such as a pod that was being deleted.
-        boolean isMilder =
-            entry.kind == Kind.GROUP
-                && !present.isPartial()
-                && condition.patienceMillis > entry.patienceMillis;
         entry.dueAtMillis =
-            isMilder
+            entry.isMilder
                 ? entry.beganAtMillis + condition.patienceMillis
                 : Math.min(entry.dueAtMillis, nowMillis + condition.patienceMillis);
-        entry.patienceMillis = condition.patienceMillis;
       }
     }
+  }
+
+  /**
+   * Keeps one alert for each machine on which groups have lost members, for as long as they lack
+   * them. Silence on one machine is evidence enough if it hits several groups together.
+   */
+  private void admitLostMachines(long nowMillis) {
+    Map<String, List<Entry>> byMachine =
+        entries.values().stream()
+            .filter(entry -> entry.mayBeCovered() && !entry.impact.machine.isEmpty())
+            .collect(
+                Collectors.groupingBy(
+                    entry -> entry.impact.machine, TreeMap::new, Collectors.toList()));
+    byMachine.forEach(
+        (name, groups) -> {
+          boolean isKnown = groups.stream().anyMatch(group -> group.impact.isMachineLost);
+          if (!isKnown && groups.size() < 2) {
+            return;
+          }
+          // The nodes may have found it dark by themselves.
+          Entry machine =
+              entries.values().stream()
+                  .filter(entry -> entry.isNamed(name))
+                  .max(
+                      Comparator.comparing((Entry it) -> it.isFound)
+                          .thenComparing(it -> !it.isHidden()))
+                  .orElseGet(() -> entry(LOST + name, Kind.MACHINE, ClientIds.MACHINES + name));
+          if (machine.key.startsWith(LOST)) {
+            machine.count = 1;
+            machine.why =
+                new Explanation(
+                    isKnown
+                        ? "is lost: workloads lack the pods that it ran"
+                        : "seems lost: the pods of several workloads on it have fallen silent");
+          }
+          machine.isFound = true;
+          machine.isFailing = true;
+          if (machine.isHidden()) {
+            machine.dueAtMillis = Math.min(machine.dueAtMillis, nowMillis + Survey.CAUSE_MILLIS);
+          }
+        });
+  }
+
+  /** Decides whether the alert of a group or a machine is a warning. It stays the same alert. */
+  private void grade(Entry entry, Present present, long nowMillis) {
+    if (!entry.isGraded()) {
+      return;
+    }
+    boolean isCritical = !entry.impact.isWarning;
+    long waitMillis = entry.patienceMillis;
+    if (entry.kind == Kind.MACHINE) {
+      isCritical |= coversCritical(entry, nowMillis);
+      waitMillis = 0;
+    }
+    boolean isOftenDown = isRepeatedOutage(entry, false, nowMillis);
+    if (isRepeatedOutage(entry, true, nowMillis) || isOftenDown) {
+      waitMillis = isOftenDown ? 0 : waitMillis;
+      entry.hasRelapsed = true;
+      entry.isRepeated = true;
+      entry.why = new Explanation(AGAIN + entry.why.reason().replace(AGAIN, ""));
+    }
+    // An outage that may yet become critical is told when that is clear.
+    if (entry.isRepeated
+        && entry.isHidden()
+        && !entry.isExplained
+        && (isOftenDown || !isCritical)) {
+      entry.isWarning = true;
+      entry.open(nowMillis);
+    }
+    if (!entry.isHidden()) {
+      regrade(entry, isCritical, waitMillis, present, nowMillis);
+    } else if (entry.isFound) {
+      if (isCritical && entry.isWarning && !entry.key.startsWith(LOST)) {
+        // The time that it has waited as a warning does not count.
+        entry.dueAtMillis = nowMillis + waitMillis;
+      }
+      entry.isWarning = !isCritical;
+    }
+  }
+
+  /** A warning becomes critical after its patience, and the reverse takes as long as a relapse. */
+  private void regrade(
+      Entry entry, boolean isCritical, long waitMillis, Present present, long nowMillis) {
+    if (isCritical != entry.isWarning) {
+      entry.dueAtMillis = Long.MAX_VALUE;
+    } else if (isCritical) {
+      entry.dueAtMillis =
+          Math.min(entry.isMilder ? Long.MAX_VALUE : entry.dueAtMillis, nowMillis + waitMillis);
+    } else if (entry.isFound && !present.isPartial()) {
+      long easeMillis = entry.basis == Basis.CONFIRMED ? steadyMillis : 0;
+      entry.dueAtMillis = Math.min(entry.dueAtMillis, nowMillis + easeMillis);
+    }
+    if (entry.dueAtMillis <= nowMillis && entry.isFound) {
+      entry.isWarning = !isCritical;
+      entry.dueAtMillis = Long.MAX_VALUE;
+      entry.basis = present.coverage == Coverage.MINORITY ? Basis.CUT_OFF : entry.basis;
+    }
+  }
+
+  /** Counts the outages of a group: all of them, or those that take it below its minimum. */
+  private boolean isRepeatedOutage(Entry group, boolean countsAll, long nowMillis) {
+    ToIntFunction<Impact> hung = impact -> (countsAll || !impact.isWarning) ? impact.hung : 0;
+    if (hung.applyAsInt(group.impact) == 0) {
+      return false;
+    }
+    List<Long> began =
+        outagesAtMillis.computeIfAbsent(countsAll + group.key, first -> new ArrayList<>());
+    if (wasWhole
+        && hung.applyAsInt(group.impact) > hung.applyAsInt(group.impactBefore)
+        && began.stream().allMatch(atMillis -> nowMillis - atMillis >= OUTAGE_GAP_MILLIS)) {
+      began.add(nowMillis);
+    }
+    return began.size() >= OUTAGES_MIN;
+  }
+
+  /**
+   * Names the groups that a machine's alert covers, and returns whether any of that is critical.
+   */
+  private boolean coversCritical(Entry machine, long nowMillis) {
+    Map<String, String> named = new LinkedHashMap<>();
+    for (Alert.Member member : machine.members) {
+      boolean wasBelow = member.reason().equals(BELOW_MINIMUM);
+      named.put(member.id(), wasBelow ? "was below its minimum" : member.reason());
+    }
+    boolean isCritical = false;
+    for (Entry other : entries.values()) {
+      if (other.kind.isAboutPhial() || !other.isFailing || !machine.explains(other)) {
+        continue;
+      }
+      if (other.kind != Kind.GROUP) {
+        isCritical |=
+            !other.subject.equals(machine.subject)
+                && other.beganAtMillis != 0
+                && nowMillis - other.beganAtMillis >= MOVE_MILLIS;
+      } else if (other.impact.isWarning
+          || (machine.isWarning && !machine.isHidden() && !other.hasWaited(nowMillis))) {
+        named.putIfAbsent(other.subject, "has lost a member");
+      } else {
+        named.put(other.subject, BELOW_MINIMUM);
+        isCritical = true;
+      }
+    }
+    machine.members =
+        named.entrySet().stream()
+            .limit(2L * ON_MACHINE_MAX)
+            .map(one -> new Alert.Member(one.getKey(), one.getValue()))
+            .toList();
+    return isCritical;
   }
 
   /** Holds back the alerts that the one about a machine or a group already tells. */
@@ -668,8 +931,7 @@ public final class AlertTable {
     for (Entry entry : entries.values()) {
       entry.namedAtMillis = named.contains(entry.subject) ? nowMillis : entry.namedAtMillis;
       entry.isExplained =
-          machines.stream().anyMatch(one -> one.explains(entry, nowMillis))
-              || entry.isToldByGroup(nowMillis);
+          machines.stream().anyMatch(one -> one.explains(entry)) || entry.isToldByGroup(nowMillis);
     }
   }
 
@@ -726,6 +988,8 @@ public final class AlertTable {
     entry.isFound = false;
     entry.isFailing = false;
     entry.unnamed = 0;
+    entry.impactBefore = entry.impact;
+    entry.impact = Impact.WARNING;
     boolean areAllMembers = true;
     for (var ids = entry.clients.iterator(); ids.hasNext(); ) {
       String id = ids.next();

@@ -8,6 +8,7 @@ import io.phial.core.alert.Findings.Failure;
 import io.phial.core.alert.Findings.Members;
 import io.phial.core.health.ClientHealth;
 import io.phial.core.health.Health;
+import io.phial.core.saved.Evidence;
 import io.phial.core.saved.PastVerdict;
 import io.phial.core.shard.CheckWindow;
 import io.phial.core.shard.ClientSnapshot;
@@ -151,11 +152,20 @@ public final class FailureScan {
     boolean isManaged = groups.stream().anyMatch(health.expected().managed()::contains);
     if (!groups.isEmpty()) {
       PastVerdict last = health.lastVerdict(id);
-      long atMillis = last == null ? 0 : last.atEpochMillis();
+      var failure = new Failure(id, "", last == null ? 0 : last.atEpochMillis());
+      CheckWindow window = shard.checks().of(row);
+      boolean isSilent =
+          state == Health.DEAD && last != null && last.evidence() == Evidence.SILENCE;
       for (String group : groups) {
-        boolean isInPlace = state != Health.DEAD && health.expected().managed().contains(group);
-        var one = new Members(1, isInPlace ? 1 : 0, List.of(new Failure(id, "", atMillis)));
-        pass.members.merge(group, one, Members::plus);
+        pass.members.merge(
+            group,
+            Members.of(
+                failure,
+                state,
+                health.expected().managed().contains(group),
+                window != null && window.isFailing(),
+                isSilent ? shard.machine(row) : null),
+            Members::plus);
       }
     }
     boolean isApart = state == Health.RUN_FAILED || health.expected().clients().contains(id);
@@ -254,8 +264,8 @@ public final class FailureScan {
     Map<String, Members> members = new HashMap<>();
     scannedMembers.forEach(
         (group, found) -> {
-          if (found.inPlace() > 0 && !interest.groups().contains(group)) {
-            members.put(group, new Members(found.count(), found.inPlace(), List.of()));
+          if (found.isNews() && !interest.groups().contains(group)) {
+            members.put(group, found.with(found.count(), List.of()));
           }
         });
     for (String group : interest.groups()) {
@@ -271,7 +281,7 @@ public final class FailureScan {
       }
       int count = found.count() - found.latest().size() + explained.size();
       if (count > 0) {
-        members.put(group, new Members(count, Math.min(count, found.inPlace()), explained));
+        members.put(group, found.with(count, explained));
       }
     }
     return members;

@@ -11,7 +11,9 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one shard, one node or all nodes find among their clients. A client is <i>watched</i> if an
@@ -62,12 +64,46 @@ public record Findings(
    * How many members of a group are failing, and the few that failed last.
    *
    * @param inPlace how many of a managed group fail while they are still there
+   * @param hung how many of a managed group do not respond, although nothing says that they have
+   *     ended
+   * @param silent how many of those are not heard at all
+   * @param live how many count as live all the same, because they work between their failures
+   * @param machine the one on which all of them have fallen silent, or empty
    */
-  public record Members(int count, int inPlace, List<Failure> latest) {
-    static final Members NONE = new Members(0, 0, List.of());
+  public record Members(
+      int count,
+      int inPlace,
+      int hung,
+      int silent,
+      int live,
+      String machine,
+      List<Failure> latest) {
+    static final Members NONE = new Members(0, 0, 0, 0, 0, "", List.of());
+
+    /**
+     * Returns one member.
+     *
+     * @param machine where it runs, if its silence is the failure; otherwise null
+     */
+    public static Members of(
+        Failure failure,
+        Health health,
+        boolean isManaged,
+        boolean failsChecks,
+        @Nullable String machine) {
+      return new Members(
+          1,
+          (isManaged && health != Health.DEAD) ? 1 : 0,
+          (isManaged && !health.isLive() && (failsChecks || machine != null)) ? 1 : 0,
+          machine == null ? 0 : 1,
+          health.isLive() ? 1 : 0,
+          Objects.requireNonNullElse(machine, ""),
+          List.of(failure));
+    }
 
     /** Keeps only the latest few. Pods that were replaced long ago explain nothing. */
     public Members {
+      machine = Objects.requireNonNullElse(machine, "");
       latest =
           latest.stream()
               .sorted(
@@ -78,11 +114,33 @@ public record Findings(
               .toList();
     }
 
-    Members plus(Members other) {
+    /** Returns whether they can open an alert although their group has its minimum. */
+    public boolean isNews() {
+      return inPlace > 0 || hung > 0;
+    }
+
+    /** Adds others, of which there is at least one. */
+    public Members plus(Members other) {
       return new Members(
           count + other.count,
           inPlace + other.inPlace,
+          hung + other.hung,
+          silent + other.silent,
+          live + other.live,
+          machine.equals(other.machine) ? machine : "",
           Stream.concat(latest.stream(), other.latest.stream()).toList());
+    }
+
+    /** Returns a copy for a moment later, when fewer may be left. */
+    Members with(int left, List<Failure> named) {
+      return new Members(
+          left,
+          Math.min(left, inPlace),
+          Math.min(left, hung),
+          Math.min(left, silent),
+          Math.min(left, live),
+          machine,
+          named);
     }
 
     List<Alert.Member> named() {

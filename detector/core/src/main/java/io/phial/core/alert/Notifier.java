@@ -61,7 +61,7 @@ public final class Notifier {
 
   /** What a message says about an alert. The most urgent comes first. */
   public enum News {
-    /** It is open, and the receiver does not know, or knows of fewer clients. */
+    /** It is open, and the receiver does not know, knows of fewer clients, or knows a warning. */
     OPENED,
     /** It opened and closed before the receiver heard of it. */
     MISSED,
@@ -72,18 +72,29 @@ public final class Notifier {
      * means that the receiver must hear of the alert again.
      */
     MUTED,
+    /** The receiver knows it as critical, and it is only a warning now. */
+    EASED,
     /** It is still open. */
     REPEATED
   }
 
-  /** One item of a message. */
-  public record Notice(News news, Alert alert) {}
+  /**
+   * One item of a message.
+   *
+   * @param isRegraded whether the receiver takes the alert for open with the other severity
+   */
+  public record Notice(News news, Alert alert, boolean isRegraded) {
+    /** Creates a notice about an alert whose severity has not changed. */
+    public Notice(News news, Alert alert) {
+      this(news, alert, false);
+    }
+  }
 
   /**
-   * The last news that the receiver accepted about an alert, and the alert's count then. {@link
-   * News#MISSED} means that it has accepted none yet.
+   * The last news that the receiver accepted about an alert, and its count and severity then.
+   * {@link News#MISSED} means that it has accepted none yet.
    */
-  public record Told(News news, int count, long atMillis) {
+  public record Told(News news, int count, long atMillis, boolean isWarning) {
     /** Returns whether the receiver takes the alert for open. */
     public boolean isOpen() {
       return news == News.OPENED || news == News.REPEATED;
@@ -327,7 +338,9 @@ public final class Notifier {
     for (Alert alert : latest.values()) {
       News news = news(alert, isMuted.test(alert), nowMillis);
       if (news != null) {
-        pending.add(new Notice(news, alert));
+        Told before = Objects.requireNonNull(told.get(episode(alert)));
+        pending.add(
+            new Notice(news, alert, before.awaitsEnd() && before.isWarning != alert.isWarning()));
       }
     }
     return pending;
@@ -348,7 +361,7 @@ public final class Notifier {
         told.computeIfAbsent(episode(later), none -> before);
       } else if (before != null && before.awaitsEnd()) {
         // Even if the later episode is never told, the receiver must hear of the end.
-        told.putIfAbsent(episode(later), new Told(News.MUTED, 0, 0));
+        told.putIfAbsent(episode(later), new Told(News.MUTED, 0, 0, before.isWarning));
       }
       remember(News.CLOSED, earlier, nowMillis);
     }
@@ -356,7 +369,7 @@ public final class Notifier {
   }
 
   private @Nullable News news(Alert alert, boolean isMuted, long nowMillis) {
-    Told before = told.computeIfAbsent(episode(alert), none -> new Told(News.MISSED, 0, 0));
+    Told before = told.computeIfAbsent(episode(alert), none -> new Told(News.MISSED, 0, 0, false));
     if (isSettled(alert)) {
       return null;
     } else if (before.news() == News.MISSED && (isMuted || alert.basis() == Basis.UNCONFIRMED)) {
@@ -380,6 +393,9 @@ public final class Notifier {
       }
       remember(News.MUTED, alert, nowMillis);
       return null;
+    } else if (before.isWarning != alert.isWarning()) {
+      News news = alert.isWarning() ? News.EASED : News.OPENED;
+      return alert.basis() == Basis.UNCONFIRMED ? null : news;
     } else if (hasShrunk(alert, before, nowMillis)) {
       // Otherwise a few clients that stay dead would hide the next failure of all others.
       remember(before.news(), alert, before.atMillis());
@@ -489,14 +505,15 @@ public final class Notifier {
     Map<Long, Told> heard = new HashMap<>(told);
     for (Notice notice : sending == null || hasFailed ? List.<Notice>of() : sending) {
       if (notice.news == News.OPENED && notice.alert.basis() != Basis.CONFIRMED) {
-        heard.put(episode(notice.alert), new Told(News.MUTED, 0, 0));
+        heard.put(episode(notice.alert), new Told(News.MUTED, 0, 0, notice.alert.isWarning()));
       }
     }
     return new State(Map.copyOf(heard), notBeforeMillis, acceptedAtMillis);
   }
 
   private void remember(News news, Alert alert, long atMillis) {
-    told.put(episode(alert), new Told(news, alert.count(), atMillis));
+    News state = news == News.EASED ? News.OPENED : news;
+    told.put(episode(alert), new Told(state, alert.count(), atMillis, alert.isWarning()));
   }
 
   /** Returns the key of an alert in {@link State#told}. */

@@ -4,6 +4,7 @@ import io.phial.common.DurationText;
 import io.phial.common.Nanos;
 import io.phial.core.alert.Alert.Kind;
 import io.phial.core.alert.AlertTable.Condition;
+import io.phial.core.alert.AlertTable.Impact;
 import io.phial.core.blind.BlindCause;
 import io.phial.core.blind.Blindness;
 import io.phial.core.health.Expected;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +60,10 @@ public record Survey(
   private static final long ROLLOUT_MILLIS = 300_000;
 
   /** Kubernetes needs a moment to name a cause, and so does the search for a dark machine. */
-  private static final long CAUSE_MILLIS = 20_000;
+  static final long CAUSE_MILLIS = 20_000;
+
+  /** Members that hang get no better cause. With this wait, a pager hears within 20 s of a hang. */
+  private static final long HUNG_MILLIS = 5_000;
 
   /** Longer than anybody would leave the alert about a controller open. */
   private static final long NEVER_MILLIS = 365 * 86_400_000L;
@@ -129,9 +134,17 @@ public record Survey(
    * @param controller its id as a client
    * @param fault what is wrong, whatever the count; empty if nothing is
    * @param failing how many members the fault is about
+   * @param isCritical whether the fault keeps it below its minimum, for long or again and again
+   * @param machine the lost machine because of which it lacks members, or empty
    * @param replaceMillis how long it may take to replace members that have left in order
    */
-  public record Managed(String controller, String fault, int failing, long replaceMillis) {}
+  public record Managed(
+      String controller,
+      String fault,
+      int failing,
+      boolean isCritical,
+      String machine,
+      long replaceMillis) {}
 
   /** Returns the state of the cluster, with the failed runs that no alert has yet. */
   public AlertTable.Present present(List<ClientRecord> failedRuns) {
@@ -144,15 +157,22 @@ public record Survey(
     List<Condition> conditions = new ArrayList<>();
     List<Condition> metGroups = new ArrayList<>();
     for (Group group : groups) {
-      Condition failure = group.managed == null ? null : failure(group, group.managed, clients);
-      if (failure != null) {
-        conditions.add(failure);
-      }
+      Findings.Members failing = clients.members().getOrDefault(group.id, Findings.Members.NONE);
       if (group.live >= group.min) {
-        metGroups.add(condition(group, "has its minimum again", clients, 0));
-      } else if (failure == null && (silent.isEmpty() || coverage == Coverage.WHOLE)) {
-        // A live node that does not answer still has its members.
-        conditions.add(shortage(group, clients));
+        metGroups.add(condition(group, "has its minimum again", failing, 0));
+      }
+      // A live node that does not answer still has its members.
+      boolean isShort = group.live < group.min && (silent.isEmpty() || coverage == Coverage.WHOLE);
+      Managed managed = group.managed;
+      if (managed != null && (!managed.fault.isEmpty() || failing.inPlace() > 0)) {
+        conditions.add(trouble(group, managed, failing, isShort));
+      } else if (isShort) {
+        conditions.add(shortage(group, failing, clients));
+      } else if (managed != null && (!managed.machine.isEmpty() || failing.hung() > 0)) {
+        // Kubernetes needs almost a minute to say that a machine is lost.
+        conditions.add(
+            condition(group, "lacks a member", failing, UNCERTAIN_MILLIS)
+                .with(impact(true, group, failing)));
       }
     }
     answers.forEach(answer -> conditions.addAll(answer.machines));
@@ -204,29 +224,57 @@ public record Survey(
             .noneMatch(problem -> problem.cause() == Problem.Cause.STORE_AWAY);
   }
 
-  /** Returns what is wrong with a managed group whatever its count, or null. */
-  private static @Nullable Condition failure(Group group, Managed managed, Findings clients) {
-    int inPlace = failingOf(group, clients).inPlace();
-    if (!managed.fault.isEmpty()) {
-      return condition(group, managed.fault, clients, LOST_MILLIS);
+  /** Something is wrong with a managed group. That is a warning while it has its minimum. */
+  private static Condition trouble(
+      Group group, Managed managed, Findings.Members failing, boolean isShort) {
+    int inPlace = failing.inPlace();
+    String members = inPlace == 1 ? "a member is failing" : inPlace + " members are failing";
+    // Members that keep failing or restarting are live, but cannot make up a minimum.
+    boolean isUnreliable = failing.live() > 0 && group.live - failing.live() < group.min;
+    long patienceMillis = managed.fault.isEmpty() ? CAUSE_MILLIS : LOST_MILLIS;
+    if (!managed.isCritical && (isShort || isUnreliable)) {
+      patienceMillis = patienceMillis(group, outageMillis(failing));
     }
-    String state = inPlace == 1 ? "a member is failing" : inPlace + " members are failing";
-    return inPlace == 0 ? null : condition(group, state, clients, CAUSE_MILLIS);
+    boolean isWarning = !managed.isCritical && !isShort && !isUnreliable;
+    return condition(
+            group, managed.fault.isEmpty() ? members : managed.fault, failing, patienceMillis)
+        .with(new Impact(isWarning, hung(group, failing), "", false));
   }
 
-  private Condition shortage(Group group, Findings clients) {
+  private Condition shortage(Group group, Findings.Members failing, Findings clients) {
+    Managed managed = group.managed;
     // Members that are still starting get as long as an expected client.
     long waitMillis = group.wasMet ? LOST_MILLIS : expected.withinNanos() / Nanos.MILLI;
-    if (group.managed != null && failingOf(group, clients).count() > 0) {
-      waitMillis = CAUSE_MILLIS;
-    } else if (group.managed != null) {
+    if (managed != null && (failing.count() > 0 || !managed.machine.isEmpty())) {
+      waitMillis = outageMillis(failing);
+    } else if (managed != null) {
       // Its members have left in order, and only the controller knows whether that was wanted.
-      Health controller = clients.watched().get(group.managed.controller);
+      Health controller = clients.watched().get(managed.controller);
       waitMillis =
-          controller != null && controller.isFailing() ? NEVER_MILLIS : group.managed.replaceMillis;
+          controller != null && controller.isFailing() ? NEVER_MILLIS : managed.replaceMillis;
     }
-    long patienceMillis = Math.max(waitMillis, group.isPartial ? UNCERTAIN_MILLIS : LOST_MILLIS);
-    return condition(group, "is below its minimum", clients, patienceMillis);
+    return condition(group, "is below its minimum", failing, patienceMillis(group, waitMillis))
+        .with(impact(false, group, failing));
+  }
+
+  /** Blames a machine for what a group lacks, unless a member hangs elsewhere. */
+  private static Impact impact(boolean isWarning, Group group, Findings.Members failing) {
+    String lost = group.managed == null ? "" : group.managed.machine;
+    boolean isLost = !lost.isEmpty() && failing.hung() <= failing.silent();
+    return new Impact(
+        isWarning, isLost ? 0 : hung(group, failing), isLost ? lost : failing.machine(), isLost);
+  }
+
+  private static int hung(Group group, Findings.Members failing) {
+    return group.isPartial ? 0 : failing.hung();
+  }
+
+  private static long outageMillis(Findings.Members failing) {
+    return (failing.hung() > 0 && failing.machine().isEmpty()) ? HUNG_MILLIS : CAUSE_MILLIS;
+  }
+
+  private static long patienceMillis(Group group, long waitMillis) {
+    return Math.max(waitMillis, group.isPartial ? UNCERTAIN_MILLIS : LOST_MILLIS);
   }
 
   /** A chat hears again when this grows, so one pod must count once, whoever reports it. */
@@ -234,22 +282,22 @@ public record Survey(
     int missing = (int) Math.max(0, group.min - group.live);
     return group.managed == null
         ? missing
-        : Math.max(Math.max(1, missing), Math.max(failing.inPlace(), group.managed.failing));
-  }
-
-  private static Findings.Members failingOf(Group group, Findings clients) {
-    return clients.members().getOrDefault(group.id, Findings.Members.NONE);
+        : IntStream.of(missing, failing.inPlace(), failing.hung(), group.managed.failing)
+            .reduce(1, Math::max);
   }
 
   private static Condition condition(
-      Group group, String state, Findings clients, long patienceMillis) {
-    Findings.Members failing = failingOf(group, clients);
-    String count =
-        group.live >= group.min && group.managed != null
-            ? group.live + (group.live == 1 ? " member is live" : " members are live")
-            : group.live + " of " + group.min + " members are live";
+      Group group, String state, Findings.Members failing, long patienceMillis) {
+    Managed managed = group.managed;
+    String count = group.live + " of " + group.min + " members are live";
+    if (managed != null && group.live >= group.min) {
+      count = group.live + (group.live == 1 ? " member is live" : " members are live");
+    }
+    boolean isAboutNoMember =
+        managed != null && state.equals(managed.fault) && managed.failing == 0;
+    String counted = state + (state.contains(": ") ? "; " : ": ") + count;
     String reason =
-        (state + (state.contains(": ") ? "; " : ": ") + count)
+        ((isAboutNoMember && group.live >= group.min) ? state : counted)
             + (failing.count() > failing.latest().size()
                 ? "; " + failing.count() + " failing"
                 : "");
@@ -366,6 +414,7 @@ public record Survey(
         affected,
         cause == BlindCause.CLOCK_JUMP ? PROBLEM_MILLIS : 0,
         blind.beganAgoMillis(),
-        blind.endedAgoMillis());
+        blind.endedAgoMillis(),
+        Impact.CRITICAL);
   }
 }

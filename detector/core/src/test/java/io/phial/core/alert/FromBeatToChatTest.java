@@ -76,7 +76,8 @@ class FromBeatToChatTest {
   }
 
   private static ClientSpec spec(String id) {
-    return new ClientSpec(id, 0, 1, Transport.TCP, SECOND, false);
+    return new ClientSpec(id, 0, 1, Transport.TCP, SECOND, false)
+        .withMachine(id.endsWith("@m") ? "m" : "");
   }
 
   private void start(String... ids) {
@@ -192,7 +193,7 @@ class FromBeatToChatTest {
   private void manage(String fault, String... members) {
     start(members);
     minimums.put("shop/web", 1);
-    managed.put("shop/web", new Survey.Managed("controller", fault, 1, 120_000));
+    managed.put("shop/web", new Survey.Managed("controller", fault, 1, false, "", 120_000));
   }
 
   @Test
@@ -244,20 +245,60 @@ class FromBeatToChatTest {
   }
 
   @Test
-  void shouldLetADarkMachineSpeakForWhatItHasHitButNotForLong() {
-    manage("", "shop/web/a", "_machines/m");
+  void shouldLetADarkMachineSpeakForWhatItHasHitAndAgainWhenThatIsCritical() {
+    manage("", "shop/web/a@m", "shop/web/b", "_machines/m");
     pass(30);
-    beating.clear();
+    beating.retainAll(Set.of("shop/web/b"));
     pass(5);
     var hit = List.of(new Alert.Member("shop/web/", "1 pod"));
-    machines =
-        List.of(
-            new AlertTable.Condition(
-                "dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", hit, 0));
-    pass(170);
-    assertThat(news()).containsExactly("OPENED dark");
+    var dark =
+        new AlertTable.Condition("dark", Alert.Kind.MACHINE, "_machines/m", 1, "is dark", hit, 0);
+    machines = List.of(dark.with(AlertTable.Impact.WARNING));
+    pass(60);
+    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", 120_000));
     pass(600);
-    assertThat(news()).containsExactly("OPENED dark", "OPENED group:shop/web");
+    assertThat(news()).containsExactly("OPENED dark");
+    assertThat(last().isWarning()).isTrue();
+    minimums.put("shop/web", 2);
+    pass(600);
+    assertThat(news()).containsExactly("OPENED dark", "OPENED dark");
+    assertThat(last().members())
+        .containsExactly(new Alert.Member("shop/web/", AlertTable.BELOW_MINIMUM));
+    minimums.put("shop/web", 1);
+    pass(600);
+    assertThat(news()).endsWith("EASED dark");
+    manage("not ready: pod b");
+    pass(60);
+    assertThat(news()).hasSize(4).endsWith("OPENED group:shop/web");
+  }
+
+  @Test
+  void shouldLetNoGroupHideTheClientsOfOthersBehindAMachine() {
+    manage("", "shop/web/a", "bank/db@m");
+    managed.put("shop/web", new Survey.Managed("controller", "", 0, false, "m", 120_000));
+    pass(60);
+    fail("bank/db@m", "crashed");
+    pass(40);
+    assertThat(news()).containsExactly("OPENED lost:m", "OPENED client:bank/db@m");
+  }
+
+  @Test
+  void shouldTakeBackACriticalSeverityThatOnlyAMinorityHasSeen() {
+    manage("not ready: pod a", "shop/web/a");
+    pass(60);
+    isChatAway = true;
+    cutOff(true);
+    minimums.put("shop/web", 2);
+    pass(90);
+    assertThat(table.alerts()).noneMatch(Alert::isWarning);
+    minimums.put("shop/web", 1);
+    cutOff(false);
+    isChatAway = false;
+    pass(120);
+    assertThat(heard)
+        .filteredOn(it -> it.alert().kind() == Alert.Kind.GROUP)
+        .singleElement()
+        .matches(it -> it.alert().isWarning());
   }
 
   @ParameterizedTest

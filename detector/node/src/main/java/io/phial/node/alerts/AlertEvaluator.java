@@ -57,7 +57,7 @@ public final class AlertEvaluator {
     /** Returns the other nodes that are likely to answer. */
     List<String> peers();
 
-    /** Returns a number that changes with every verdict in the cluster. */
+    /** Returns a number that changes with every verdict and every expectation. */
     long eventCount();
 
     /** Returns whether this node has blind time to report. */

@@ -248,7 +248,12 @@ public final class ClusterSurvey {
     return own == null
         ? null
         : new Survey.Managed(
-            own.controller(), own.fault(), own.failing(), own.replaceWithin().toMillis());
+            own.controller(),
+            own.fault(),
+            own.failing(),
+            own.isCritical(),
+            own.machine(),
+            own.replaceWithin().toMillis());
   }
 
   // During a mass death, these messages are too large for an event loop.

@@ -28,7 +28,9 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Writes the request bodies of all formats. Clients choose their ids, reasons and payloads, so a
@@ -107,7 +109,8 @@ record Messages(
   String of(Format format, List<Notice> notices, long nowMillis) {
     return switch (format) {
       case ALERTMANAGER ->
-          new JsonArray(notices.stream().map(one -> mirrored(one, nowMillis)).toList()).encode();
+          new JsonArray(notices.stream().flatMap(one -> mirrored(one, nowMillis)).toList())
+              .encode();
       case TEXT -> chat(notices, "", links(notices, (url, label) -> url, "\n"));
       case SLACK ->
           new JsonObject()
@@ -162,12 +165,20 @@ record Messages(
     return of(format, List.of(new Notice(news, test)), nowMillis);
   }
 
-  private JsonObject mirrored(Notice notice, long nowMillis) {
+  /** Alertmanager knows an alert by its labels, so one with the earlier severity must end. */
+  private Stream<JsonObject> mirrored(Notice notice, long nowMillis) {
     Alert alert = notice.alert();
+    JsonObject present = mirrored(notice.news(), alert, alert.isWarning(), nowMillis);
+    return notice.isRegraded()
+        ? Stream.of(mirrored(News.MUTED, alert, !alert.isWarning(), nowMillis), present)
+        : Stream.of(present);
+  }
+
+  private JsonObject mirrored(News news, Alert alert, boolean isWarning, long nowMillis) {
     String name =
         switch (alert.kind()) {
           case CLIENT -> "PhialClientDead";
-          case GROUP -> "PhialGroupBelowMinimum";
+          case GROUP -> isWarning ? "PhialGroupDegraded" : "PhialGroupBelowMinimum";
           case MANY -> "PhialManyClientsDead";
           case MACHINE -> "PhialMachineDark";
           case PHIAL -> "PhialProblem";
@@ -175,8 +186,8 @@ record Messages(
           case CERTIFICATE -> "PhialCertificateExpires";
         };
     long endMillis =
-        switch (notice.news()) {
-          case OPENED, REPEATED -> nowMillis + OPEN_MILLIS;
+        switch (news) {
+          case OPENED, EASED, REPEATED -> nowMillis + OPEN_MILLIS;
           case MISSED -> nowMillis + MISSED_MILLIS;
           case CLOSED -> Math.min(alert.closedAtMillis(), nowMillis - SKEW_MILLIS);
           case MUTED -> nowMillis - SKEW_MILLIS;
@@ -184,9 +195,7 @@ record Messages(
     String link = link(alert);
     JsonObject labels =
         JsonObject.of("alertname", name, "phial_cluster", cluster, "key", alert.key())
-            .put(
-                "severity",
-                alert.kind() == Alert.Kind.PHIAL || alert.isWarning() ? "warning" : "critical")
+            .put("severity", alert.kind() == Alert.Kind.PHIAL || isWarning ? "warning" : "critical")
             .put("id", alert.subject())
             .put("group", alert.group())
             .put("namespace", namespace(alert))
@@ -313,6 +322,7 @@ record Messages(
     String words =
         switch (notice.news()) {
           case MISSED -> "OPENED AND " + closed(alert) + " within " + age;
+          case EASED -> "NO LONGER CRITICAL after " + age;
           case REPEATED -> "STILL OPEN after " + age;
           case CLOSED -> closed(alert) + " after " + age;
           default -> alert.isWarning() ? "WARNING" : "ALERT";
@@ -348,17 +358,22 @@ record Messages(
     if (alert.kind() == Alert.Kind.BLIND && !alert.members().isEmpty()) {
       return overdue(alert, quote);
     } else if (alert.kind() == Alert.Kind.MACHINE && !alert.members().isEmpty()) {
-      String all =
-          alert.members().stream()
-              .map(one -> one.id().replaceFirst("/$", ""))
-              .collect(Collectors.joining(", "));
-      return "\n    it ran " + quoted(all, quote, 1_500);
+      String below = workloads(alert, one -> one.reason().equals(AlertTable.BELOW_MINIMUM));
+      return (below.isEmpty() ? "" : "\n    below the minimum: " + quoted(below, quote, 1_000))
+          + ("\n    it ran " + quoted(workloads(alert, one -> true), quote, 1_500));
     }
     return alert.members().stream()
         .map(
             one ->
                 "\n    " + quoted(one.id(), quote, 140) + ": " + quoted(one.reason(), quote, 120))
         .collect(Collectors.joining());
+  }
+
+  private static String workloads(Alert machine, Predicate<Alert.Member> isWanted) {
+    return machine.members().stream()
+        .filter(isWanted)
+        .map(one -> one.id().replaceFirst("/$", ""))
+        .collect(Collectors.joining(", "));
   }
 
   /** Long ids get half of a message at most. */

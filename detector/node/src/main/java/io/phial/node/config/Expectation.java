@@ -206,7 +206,19 @@ public record Expectation(
   /** Returns whether both are the same but for what a controller has seen of the workload. */
   public boolean differsOnlyInObservations(Expectation other) {
     List<Map<String, String>> both = List.of(options(), other.options());
-    both.forEach(it -> it.keySet().removeAll(Set.of("live", "fault", "failing", "cursor")));
+    both.forEach(
+        it ->
+            it.keySet()
+                .removeAll(
+                    Set.of(
+                        "live",
+                        "fault",
+                        "failing",
+                        "critical",
+                        "machine",
+                        "ready",
+                        "replace-within",
+                        "cursor")));
     return management != null && both.get(0).equals(both.get(1));
   }
 

@@ -2,10 +2,12 @@ package io.phial.node.config;
 
 import io.phial.common.DurationText;
 import io.phial.protocol.ClientIds;
+import io.phial.protocol.ClientTraits;
+import io.phial.protocol.ClientTraitsText;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,14 +17,27 @@ import org.jspecify.annotations.Nullable;
  * @param live a group's live members, if they send no beats themselves; otherwise -1
  * @param fault what is wrong with a group, whatever its count; empty if nothing is
  * @param failing how many members the fault is about
+ * @param isCritical whether the fault keeps a group below its minimum, for long or again and again
+ * @param machine the lost machine because of which a group lacks members, or empty
+ * @param ready how many members get traffic, if they may be ejected; otherwise -1
  * @param replaceWithin how long it may take to replace members that have left in order
  * @param cursor the controller's own note of how far it has reported a job's runs; may be empty
  */
 public record Management(
-    String controller, int live, String fault, int failing, Duration replaceWithin, String cursor) {
+    String controller,
+    int live,
+    String fault,
+    int failing,
+    boolean isCritical,
+    String machine,
+    int ready,
+    Duration replaceWithin,
+    String cursor) {
   /** The option that makes an expectation a managed one. */
   public static final String OPTION = "managed-by";
 
+  private static final List<String> OF_GROUP =
+      List.of("live", "fault", "failing", "critical", "machine", "ready", "replace-within");
   private static final Duration USUAL_REPLACE = Duration.ofMinutes(2);
 
   /** Throws {@link IllegalArgumentException} with a message for the user if a value is invalid. */
@@ -31,6 +46,8 @@ public record Management(
       throw new IllegalArgumentException(OPTION + " " + ClientIds.problem(controller));
     } else if (!fault.matches("\\P{Cntrl}{0,240}")) {
       throw new IllegalArgumentException("fault must be one line of at most 240 characters");
+    } else if (!machine.isEmpty() && !ClientTraits.isZone(machine)) {
+      throw new IllegalArgumentException(ClientTraitsText.bound("machine"));
     } else if (!cursor.matches("\\w{0,32}")) {
       throw new IllegalArgumentException("cursor must be at most 32 letters and digits");
     }
@@ -39,13 +56,12 @@ public record Management(
   /** Reads the {@link #options}. Returns null if they name no controller. */
   static @Nullable Management of(Map<String, String> options) {
     String controller = options.get(OPTION);
-    boolean isAboutGroup =
-        Stream.of("live", "fault", "failing", "replace-within").anyMatch(options::containsKey);
-    if (controller == null && (isAboutGroup || options.containsKey("cursor"))) {
+    String ofGroup = OF_GROUP.stream().filter(options::containsKey).findFirst().orElse(null);
+    if (controller == null && (ofGroup != null || options.containsKey("cursor"))) {
       throw new IllegalArgumentException(
-          "live, fault, failing, replace-within and cursor need " + OPTION);
-    } else if (isAboutGroup && options.getOrDefault("min", "0").equals("0")) {
-      throw new IllegalArgumentException("live, fault, failing and replace-within need min");
+          (ofGroup == null ? "cursor" : ofGroup) + " needs " + OPTION);
+    } else if (ofGroup != null && options.getOrDefault("min", "0").equals("0")) {
+      throw new IllegalArgumentException(ofGroup + " needs min");
     }
     return controller == null
         ? null
@@ -54,6 +70,9 @@ public record Management(
             Integer.parseInt(options.getOrDefault("live", "-1")),
             options.getOrDefault("fault", ""),
             Integer.parseInt(options.getOrDefault("failing", "0")),
+            Boolean.parseBoolean(options.get("critical")),
+            options.getOrDefault("machine", ""),
+            Integer.parseInt(options.getOrDefault("ready", "-1")),
             Expectation.duration("replace-within", options, USUAL_REPLACE),
             options.getOrDefault("cursor", ""));
   }
@@ -65,6 +84,9 @@ public record Management(
     options.put("live", live < 0 ? "" : Integer.toString(live));
     options.put("fault", fault);
     options.put("failing", failing == 0 ? "" : Integer.toString(failing));
+    options.put("critical", isCritical ? "true" : "");
+    options.put("machine", machine);
+    options.put("ready", ready < 0 ? "" : Integer.toString(ready));
     options.put(
         "replace-within",
         replaceWithin.equals(USUAL_REPLACE) ? "" : DurationText.exact(replaceWithin));

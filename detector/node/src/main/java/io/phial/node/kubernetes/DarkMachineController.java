@@ -5,7 +5,9 @@ import static io.phial.protocol.ClientIds.MACHINES;
 
 import io.phial.Verdict;
 import io.phial.core.alert.Alert;
+import io.phial.core.alert.AlertTable;
 import io.phial.core.alert.AlertTable.Condition;
+import io.phial.core.alert.AlertTable.Impact;
 import io.phial.core.machine.DarkMachineRules;
 import io.phial.core.machine.DarkMachineRules.Lease;
 import io.phial.core.machine.DarkMachineRules.Probe;
@@ -33,8 +35,8 @@ final class DarkMachineController {
   private static final Logger LOG = LoggerFactory.getLogger(DarkMachineController.class);
   private static final int ALERTS_MAX = 25;
 
-  /** The usual limit of pods on a machine. */
-  private static final int NAMED_MAX = 110;
+  /** A warning waits this long for news that would make it critical. */
+  private static final long WARNING_MILLIS = 15_000;
 
   /** The agent of a drained machine is retired by then, before it opens an alert of its own. */
   private static final long RETIRE_MILLIS = 20_000;
@@ -185,7 +187,8 @@ final class DarkMachineController {
     }
     LOG.warn("machine {} {}", machine, text);
     // A chat hears only of new alerts, so each action has a key of its own.
-    decide(machine, alert("action:" + machine + ":" + nowMillis, machine, text, hit(action)));
+    String key = "action:" + machine + ":" + nowMillis;
+    decide(machine, alert(key, machine, text, hit(action), action.isWhole()));
   }
 
   private List<Alert.Member> hit(MachineApi.Action action) {
@@ -197,7 +200,7 @@ final class DarkMachineController {
     Stream<Alert.Member> workloads =
         action.pods().entrySet().stream()
             .map(one -> new Alert.Member(one.getKey(), pods(one.getValue().size())));
-    return Stream.concat(nodes, workloads).limit(NAMED_MAX).toList();
+    return Stream.concat(nodes, workloads).limit(AlertTable.ON_MACHINE_MAX).toList();
   }
 
   private static String pods(int count) {
@@ -224,7 +227,12 @@ final class DarkMachineController {
       return;
     }
     Condition alert =
-        alert("dark:" + machine, machine, "seems dark, but Phial does not act: " + why, List.of());
+        alert(
+            "dark:" + machine,
+            machine,
+            "seems dark, but Phial does not act: " + why,
+            List.of(),
+            false);
     Notice before = holds.put(machine, new Notice(alert, uptimeMillis.getAsLong()));
     if (before == null || !before.alert.equals(alert)) {
       LOG.warn("machine {} {}", machine, alert.reason());
@@ -254,7 +262,10 @@ final class DarkMachineController {
         .toList();
   }
 
-  private static Condition alert(String key, String machine, String text, List<Alert.Member> hit) {
-    return new Condition(key, Alert.Kind.MACHINE, MACHINES + machine, 1, text, hit, 0);
+  private static Condition alert(
+      String key, String machine, String text, List<Alert.Member> hit, boolean isWarning) {
+    long patienceMillis = isWarning ? WARNING_MILLIS : 0;
+    return new Condition(key, Alert.Kind.MACHINE, MACHINES + machine, 1, text, hit, patienceMillis)
+        .with(isWarning ? Impact.WARNING : Impact.CRITICAL);
   }
 }

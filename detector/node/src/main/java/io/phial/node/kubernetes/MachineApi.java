@@ -45,8 +45,9 @@ final class MachineApi {
    * What Phial did about a machine.
    *
    * @param pods the names of its pods, by the prefix of their workload
+   * @param isWhole whether every Service has lost its pods there, and has others
    */
-  record Action(String text, Map<String, List<String>> pods) {}
+  record Action(String text, Map<String, List<String>> pods, boolean isWhole) {}
 
   private final KubernetesApi api;
   private final boolean isDryRun;
@@ -186,7 +187,7 @@ final class MachineApi {
             + (done + " of its " + uids.size() + " ready pods as not ready")
             + (kept == 0 ? "" : "; kept as the last pod of a Service: " + kept)
             + (done == chosen.size() ? "" : "; writes failed: " + failure);
-    return new Action(text, hit);
+    return new Action(text, hit, done == uids.size());
   }
 
   private static boolean isFinal(IOException e) {

@@ -179,6 +179,22 @@ class MessagesTest {
   }
 
   @Test
+  void shouldEndTheWarningAtAlertmanagerWhenItsAlertBecomesCritical() {
+    var notices =
+        List.of(new Notice(News.OPENED, notice(News.OPENED, "db", "silent", "").alert(), true));
+    assertThat(
+            new JsonArray(MESSAGES.of(Format.ALERTMANAGER, notices, NOW_MILLIS))
+                .stream()
+                    .map(JsonObject.class::cast)
+                    .map(
+                        one ->
+                            one.getJsonObject("labels").getString("severity")
+                                + " "
+                                + one.getString("endsAt")))
+        .containsExactly("warning 1970-01-01T00:09:00Z", "critical 1970-01-01T00:25:00Z");
+  }
+
+  @Test
   void shouldGiveAlertmanagerTheTimesOfTheWallClock() {
     var notices = List.of(notice(News.OPENED, "db", "silent", ""));
     assertThat(new Messages("c", "", 3_600_000).of(Format.ALERTMANAGER, notices, NOW_MILLIS))
