@@ -38,6 +38,7 @@ import io.phial.node.ingress.probe.ProbeCalls;
 import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.kubernetes.DarkMachineService;
+import io.phial.node.kubernetes.EjectionService;
 import io.phial.node.logging.Logging;
 import io.phial.node.memory.ContextLoop;
 import io.phial.node.memory.Loop;
@@ -108,6 +109,7 @@ final class ClientMonitor {
   private final AlertService alerts;
   private final UptimeRecorder uptime;
   private final DarkMachineService machines;
+  private final EjectionService ejections;
   private volatile List<String> awaitingRestart = List.of();
   private volatile SavedNodeState saved = SavedNodeState.NONE;
   private volatile Future<?> nodesWritten = Future.succeededFuture();
@@ -236,6 +238,7 @@ final class ClientMonitor {
     expectationCounts =
         new ExpectationCounts(expectations, certificates, shards, queries, bus, meters);
     machines = new DarkMachineService(vertx, config, bus, queries, status(), gossip, routing);
+    ejections = new EjectionService(config.node().id(), bus, queries, gossip, expectations);
     var survey =
         new ClusterSurvey(
             vertx,
@@ -260,7 +263,8 @@ final class ClientMonitor {
             memory,
             delivery,
             availability,
-            events.journal()::end,
+            // What a controller says of a group is no event, but cannot wait either.
+            () -> events.journal().end() + expectations.version(),
             meters);
   }
 
@@ -294,6 +298,10 @@ final class ClientMonitor {
 
   DarkMachineService machines() {
     return machines;
+  }
+
+  EjectionService ejections() {
+    return ejections;
   }
 
   Clearing clearing() {
@@ -402,6 +410,7 @@ final class ClientMonitor {
     routing.start();
     queries.serve();
     machines.start();
+    ejections.serve();
     expectationCounts.start(vertx);
 
     pauseJudging(true);

@@ -149,6 +149,7 @@ public final class PhialNode implements NodeHandle {
     api.backups(new BackupApi(vertx, config.node().id(), memory.memory, memory.disk::keptSince));
     api.alerts(clients.alerts()::list);
     api.mutes(clients.mutes());
+    api.ejections(clients.ejections()::ask);
     api.clearing(clients.clearing());
     if (authenticator instanceof AccessControl access) {
       api.signIn(new SignIn(vertx, config, access, memory.memory));

@@ -107,7 +107,7 @@ class OpenApiPropertyTest {
   @Property(tries = 500)
   void shouldAnswerAnyRequestAsDocumented(@ForAll("calls") Call call) throws Exception {
     // A node answers an unexpected exception with 503, so that counts as a failure too.
-    assertThat(send(call)).isLessThan(500);
+    assertThat(send(call)).as("%s", call).isLessThan(500);
   }
 
   @Example
@@ -148,11 +148,22 @@ class OpenApiPropertyTest {
     if (operation.equals("putChecks")) {
       Map.of("count", "64", "failed", "1", "period", "1s").forEach(all::putIfAbsent);
     }
+    if (operation.equals("askEjection")) {
+      all.putIfAbsent("state", "dead");
+    }
     if (parameters.containsKey("post-only")) {
       all.putAll(Map.of("id", "example/pinged", "interval", "1h"));
     }
     if (operation.equals("expect")
-        && Stream.of("live", "fault", "failing", "replace-within", "cursor")
+        && Stream.of(
+                "live",
+                "fault",
+                "failing",
+                "critical",
+                "machine",
+                "ready",
+                "replace-within",
+                "cursor")
             .anyMatch(parameters::containsKey)) {
       all.putAll(Map.of("id", "example/managed", "min", "1", "managed-by", "example/controller"));
     }

@@ -47,6 +47,23 @@ public record CheckResults(long count, long failed, int periodMillis, String cau
     return Long.numberOfTrailingZeros(~failed);
   }
 
+  /**
+   * Returns whether the program keeps failing. It does once 8 of these checks have failed in at
+   * least 4 separate stretches, and until a single stretch is left. So one outage is never enough,
+   * however long it is.
+   *
+   * @param before the answer for the results before these
+   */
+  public boolean keepsFailing(boolean before) {
+    int stretches = stretches(failed);
+    return before ? stretches > 1 : (stretches >= 4 && Long.bitCount(failed) >= 8);
+  }
+
+  /** Returns in how many separate stretches some checks have failed. */
+  public static int stretches(long failed) {
+    return Long.bitCount(failed & ~(failed << 1));
+  }
+
   /** Says what has happened, while the latest check is a failed one. */
   public String describe() {
     int failures = failuresInARow();

@@ -25,7 +25,7 @@ public enum Health {
   CHECKS_FAIL(Level.FAILING, false),
   /** It is DEAD and has never answered a check. */
   NEVER_STARTED(Level.FAILING, false),
-  /** It passes some checks, but fails many in between. See {@code CheckWindow}. */
+  /** It passes some checks, but fails many in between. See {@code CheckResults}. */
   KEEPS_FAILING(Level.FAILING, true),
   /** It keeps restarting, and runs at the moment. */
   RESTARTING(Level.FAILING, true),

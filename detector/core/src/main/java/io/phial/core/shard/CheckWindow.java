@@ -5,16 +5,8 @@ import static io.phial.common.Nanos.MILLI;
 import io.phial.common.Nanos;
 import io.phial.protocol.CheckResults;
 
-/**
- * The last 64 checks of one service, and what they say. Not thread-safe.
- *
- * <p>A service <i>keeps failing</i> once 8 of them have failed in at least 4 separate stretches,
- * and until a single stretch is left. So one outage is never enough, however long it is.
- */
+/** The last 64 checks of one service, and what they say. Not thread-safe. */
 public final class CheckWindow {
-  private static final int FAILURES_MIN = 8;
-  private static final int STRETCHES_MIN = 4;
-
   /** A service is unsteady while its last 16 checks have failed in two stretches. */
   private static final long RECENT = 0xFFFF;
 
@@ -41,11 +33,7 @@ public final class CheckWindow {
     failingSinceNanos = goesOn ? failingSinceNanos : sinceNanos;
     results = next;
     atNanos = latestNanos;
-    int stretches = stretches(next.failed());
-    keepsFailing =
-        keepsFailing
-            ? stretches > 1
-            : stretches >= STRETCHES_MIN && Long.bitCount(next.failed()) >= FAILURES_MIN;
+    keepsFailing = next.keepsFailing(keepsFailing);
   }
 
   /** Notes that the checks keep their period. Their results can be read late, but never early. */
@@ -68,10 +56,6 @@ public final class CheckWindow {
               results.count() + passed, failed, results.periodMillis(), results.cause()),
           atNanos + passed * periodNanos);
     }
-  }
-
-  private static int stretches(long failed) {
-    return Long.bitCount(failed & ~(failed << 1));
   }
 
   CheckResults results() {
@@ -106,7 +90,7 @@ public final class CheckWindow {
 
   /** Returns whether the service has failed too recently to count as well. */
   public boolean isUnsteady() {
-    return isFailing() || stretches(results.failed() & RECENT) > 1;
+    return isFailing() || CheckResults.stretches(results.failed() & RECENT) > 1;
   }
 
   private int checksSinceFirstFailure() {

@@ -1,6 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.Verdict;
+import io.phial.core.health.Ejections;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -30,9 +31,11 @@ import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -185,6 +188,29 @@ public final class HttpApi {
                   .clear(prefix, AdminApi.author(request, rights))
                   .onSuccess(done -> AdminApi.audit(request, rights, "forgets all of " + prefix))
                   .map(count -> new ExpectationsApi.Outcome(200, Map.of("removed", count))));
+        });
+  }
+
+  /** Lets sick pods ask to leave their Services too. Call before starting. */
+  public void ejections(BiFunction<String, Ejections.State, Future<Ejections.Decision>> decider) {
+    var queue = new FairQueue("requests for ejection", 16, 512);
+    routes.add(
+        "askEjection",
+        (request, parameters, rights) -> {
+          String id = Objects.requireNonNull(parameters.get("id"));
+          if (Ejections.groupOf(id).isEmpty()) {
+            throw new Unreadable("id", "GROUP/NAME", id);
+          }
+          String word = parameters.get("state");
+          if (word == null) {
+            throw new Unreadable("state is required");
+          }
+          var state = Ejections.State.valueOf(word.toUpperCase(Locale.ROOT));
+          json(
+              queue,
+              request,
+              rights,
+              () -> decider.apply(id, state).map(Json::encode).map(Buffer::buffer));
         });
   }
 

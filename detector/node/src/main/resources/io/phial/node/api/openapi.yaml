@@ -61,7 +61,7 @@ paths:
           description: >-
             Whole path segments at the start of the id. `shop/web` selects `shop/web/0`, but not
             `shop/webhooks`. Any text may follow a prefix that ends in one of `/ - _ . :`, and a
-            final `*` stands for any text.
+            final `*` stands for any text. If you may read nothing under it, the status is 403.
           schema: *idText
         - name: search
           in: query
@@ -264,11 +264,23 @@ paths:
           schema: {type: integer, minimum: 0, maximum: 100000000}
         - name: fault
           in: query
-          description: With `managed-by`. What is wrong with a group, in up to 240 characters. It opens the group's alert.
+          description: With `managed-by`. What is wrong with a group, in up to 240 characters. It opens the group's alert, as a warning while the minimum is met.
           schema: {type: string}
         - name: failing
           in: query
           description: With `managed-by`. How many members the fault is about. A chat hears again when that grows.
+          schema: {type: integer, minimum: 0, maximum: 100000000}
+        - name: critical
+          in: query
+          description: With `managed-by`. The fault keeps the group below its minimum, for long or again and again.
+          schema: {type: boolean}
+        - name: machine
+          in: query
+          description: With `managed-by`. The lost machine because of which the group lacks members. That machine's alert then covers the group.
+          schema: {type: string, examples: [host-12]}
+        - name: ready
+          in: query
+          description: With `managed-by`. How many members get traffic. The nodes never eject the last of them.
           schema: {type: integer, minimum: 0, maximum: 100000000}
         - name: replace-within
           in: query
@@ -480,6 +492,16 @@ paths:
           pattern: '^[A-Za-z0-9._-]{1,64}$'
           examples: [host-12]
           x-must-be: 1 to 64 of A-Z a-z 0-9 . _ -
+      - &address
+        name: address
+        in: query
+        description: Where its peers can call it. Phial itself never does.
+        schema:
+          type: string
+          pattern: '^([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\]):[1-9][0-9]{0,4}$'
+          maxLength: 64
+          examples: ['10.0.0.5:8080']
+          x-must-be: HOST:PORT or [IPV6]:PORT in at most 64 characters
       - name: service
         in: query
         description: With `true`, the beat is refused if the id is that of a job. Otherwise it would count as a run.
@@ -612,6 +634,31 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/ejections/{id}:
+    put:
+      operationId: askEjection
+      security: [{token: [beat]}, {certificate: [beat]}]
+      tags: [beats]
+      summary: Ask whether a sick pod may leave its Service
+      description: >-
+        For sidecars, which repeat it every second. One node grants it to at most half of the pod's
+        group, and never to its last ready pod. After a 503, an earlier grant holds until it expires.
+      parameters:
+        - {name: id, in: path, required: true, description: "The pod's id, percent-encoded. Its group ends at the last slash.", schema: *idText}
+        - name: state
+          in: query
+          required: true
+          description: A pod that is `dead` comes before one that is `failing` now and then. `well` returns a grant.
+          schema: {type: string, enum: [dead, failing, well]}
+      responses:
+        '200':
+          description: The decision.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Ejection'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/sessions:
     post:
       operationId: openSession
@@ -623,7 +670,7 @@ paths:
         {name: id, in: query, required: true, description: 'The id, in ASCII without spaces.',
          schema: {type: string, examples: [shop/sensor-1]}},
         {name: interval, in: query, description: At most 24h., schema: *jobTime},
-        *grace, *incarnation, *profile, *mode, *nat, *zone, *machine]
+        *grace, *incarnation, *profile, *mode, *nat, *zone, *machine, *address]
       responses:
         '200':
           description: The client is registered.

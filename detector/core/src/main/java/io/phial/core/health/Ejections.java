@@ -1,0 +1,139 @@
+package io.phial.core.health;
+
+import io.phial.common.Nanos;
+import io.phial.common.Quota;
+import io.phial.protocol.ClientIds;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decides which sick pods may leave their Service. Like Envoy's {@code max_ejection_percent}, it
+ * limits that to half of a group, so a fault that all pods share cannot empty it. Not thread-safe.
+ *
+ * <p>It needs no stored state. A sick pod asks every second, and each answer applies the limit
+ * anew. If the limit shrinks or another node takes over, any excess ends with the next answer, or
+ * else when its grant expires.
+ */
+public final class Ejections {
+  /** The kubelet and the proxies then need up to 2 s, so any excess ends within 10 s. */
+  public static final long GRANT_NANOS = 8 * Nanos.SECOND;
+
+  /** A pod that has not asked for this long may be gone. */
+  private static final long ASKING_NANOS = 3 * Nanos.SECOND;
+
+  /** The controller's count may not show an ejection yet that is younger than this. */
+  private static final long COUNT_LAG_NANOS = 5 * Nanos.SECOND;
+
+  static final int PER_TENANT_MAX = 2_000;
+  private static final int PODS_MAX = 20_000;
+
+  /** What a pod says of itself. Earlier states are ejected first. */
+  public enum State {
+    /** It has failed its checks in a row. */
+    DEAD,
+    /** It keeps failing between good checks. */
+    FAILING,
+    /** It needs no grant. */
+    WELL
+  }
+
+  /**
+   * What is known about a pod's group.
+   *
+   * @param alive the pods that are heard, and have passed a check since they started
+   * @param isPartial whether some of them may be missing
+   * @param ready how many pods Kubernetes calls ready, or -1 if no controller says so
+   */
+  public record Group(Set<String> alive, boolean isPartial, int ready) {}
+
+  /**
+   * The answer to a pod.
+   *
+   * @param grantMs how long it may stay out of its Service; 0 if it must serve
+   * @param reason why it must serve, or empty
+   */
+  public record Decision(long grantMs, String reason) {}
+
+  /** A sick pod, when it asked last, and since when it is ejected if it is. */
+  private record Sick(String id, State state, long askedNanos, boolean isOut, long outNanos) {}
+
+  private final Map<String, Map<String, Sick>> groups = new HashMap<>();
+  private final Quota pods = new Quota();
+
+  /** Creates a table without grants. */
+  public Ejections() {}
+
+  /** Returns the prefix of a pod's group, with its slash. It is empty if the id has none. */
+  public static String groupOf(String id) {
+    return id.substring(0, id.lastIndexOf('/') + 1);
+  }
+
+  /** Answers a pod, or returns nothing if only an incomplete list speaks against it. */
+  public Optional<Decision> ask(String id, State state, Group group, long nowNanos) {
+    String tenant = ClientIds.tenant(id);
+    Map<String, Sick> own = groups.computeIfAbsent(groupOf(id), first -> new HashMap<>());
+    expire(own, nowNanos);
+    Sick before = own.remove(id);
+    pods.add(tenant, before == null ? 0 : -1);
+    if (state == State.WELL) {
+      return Optional.of(new Decision(0, "it is well"));
+    } else if (pods.of(tenant) >= PER_TENANT_MAX || pods.total() >= PODS_MAX) {
+      return Optional.of(new Decision(0, "too many pods are sick to keep track of them"));
+    }
+    pods.add(tenant, 1);
+    boolean wasOut = before != null && before.isOut;
+    Sick asker =
+        new Sick(
+            id, state, nowNanos, wasOut, (before != null && wasOut) ? before.outNanos : nowNanos);
+    own.put(id, asker);
+    String objection = objection(asker, List.copyOf(own.values()), group, nowNanos);
+    if (!objection.isEmpty() && group.isPartial) {
+      own.put(id, (before != null && wasOut) ? before : asker);
+      return Optional.empty();
+    }
+    own.put(id, new Sick(id, state, nowNanos, objection.isEmpty(), asker.outNanos));
+    return Optional.of(
+        new Decision(objection.isEmpty() ? GRANT_NANOS / Nanos.MILLI : 0, objection));
+  }
+
+  private static String objection(Sick asker, List<Sick> sick, Group group, long nowNanos) {
+    // A DEAD pod belongs to its Service for as long as its sidecar asks.
+    long size =
+        group.alive.size()
+            + sick.stream()
+                .filter(
+                    it -> nowNanos - it.askedNanos < ASKING_NANOS && !group.alive.contains(it.id))
+                .count();
+    List<Sick> othersOut = sick.stream().filter(it -> it.isOut && !it.equals(asker)).toList();
+    long unseen = othersOut.stream().filter(it -> nowNanos - it.outNanos < COUNT_LAG_NANOS).count();
+    boolean isLast =
+        asker.isOut ? group.ready == 0 : (group.ready >= 0 && group.ready - unseen < 2);
+    Comparator<Sick> order =
+        Comparator.comparing(Sick::state).thenComparing(it -> !it.isOut).thenComparing(Sick::id);
+    long ahead = sick.stream().filter(it -> order.compare(it, asker) < 0).count();
+    if (size < 2 || isLast) {
+      return "it is the last ready pod";
+    }
+    boolean hasRoom = ahead < size / 2 && (asker.isOut || othersOut.size() < size / 2);
+    return hasRoom ? "" : "at most half of a group may be ejected";
+  }
+
+  /** Forgets the pods that no longer ask. Call it every few seconds. */
+  public void sweep(long nowNanos) {
+    groups.values().forEach(own -> expire(own, nowNanos));
+    groups.values().removeIf(Map::isEmpty);
+  }
+
+  private void expire(Map<String, Sick> own, long nowNanos) {
+    for (Sick pod : List.copyOf(own.values())) {
+      if (nowNanos - pod.askedNanos >= (pod.isOut ? GRANT_NANOS : ASKING_NANOS)) {
+        own.remove(pod.id);
+        pods.add(ClientIds.tenant(pod.id), -1);
+      }
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package io.phial.node.kubernetes;
+
+import io.phial.Verdict;
+import io.phial.common.Nanos;
+import io.phial.core.health.Ejections;
+import io.phial.core.health.Ejections.Decision;
+import io.phial.core.health.Ejections.State;
+import io.phial.core.health.Health;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.Json;
+import io.phial.node.config.Expectation;
+import io.phial.node.config.Management;
+import io.phial.node.expect.Expectations;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.query.ClusterQueries;
+import io.phial.node.store.NodeBus;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Takes the requests of sick pods to the one node that decides on {@link Ejections}: that with the
+ * lowest id on the side of the majority. Thread-safe.
+ */
+public final class EjectionService {
+  private static final String OPERATION = "ejection";
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** Listing a group scans all clients, so its pods share a list for this long. */
+  private static final long SHARED_NANOS = Nanos.SECOND;
+
+  /** A larger group counts as this large, which only lowers its limit. */
+  private static final int LISTED_MAX = 1_000;
+
+  record Request(String id, State state) {}
+
+  private final String selfId;
+  private final NodeBus bus;
+  private final ClusterQueries queries;
+  private final MembershipSource members;
+  private final Expectations expectations;
+  private final Ejections ejections = new Ejections();
+  private final Map<String, Future<ClientsAnswer>> lists = new HashMap<>();
+  private long sweptNanos = System.nanoTime();
+
+  /** Creates the service without answering other nodes yet. */
+  public EjectionService(
+      String selfId,
+      NodeBus bus,
+      ClusterQueries queries,
+      MembershipSource members,
+      Expectations expectations) {
+    this.selfId = selfId;
+    this.bus = bus;
+    this.queries = queries;
+    this.members = members;
+    this.expectations = expectations;
+  }
+
+  /** Answers other nodes. Call before the store starts. */
+  public void serve() {
+    bus.serve(
+        OPERATION,
+        body ->
+            decide(Json.decode(body.getBytes(), Request.class))
+                .map(decision -> Buffer.buffer(Json.encode(decision))));
+  }
+
+  /**
+   * Asks the deciding node. Fails if there is none, or if it does not know the group well enough.
+   */
+  public Future<Decision> ask(String id, State state) {
+    String node = decidingNode();
+    Request request = new Request(id, state);
+    return node.equals(selfId)
+        ? decide(request)
+        : bus.request(node, OPERATION, Buffer.buffer(Json.encode(request)), TIMEOUT)
+            .map(body -> Json.decode(body.getBytes(), Decision.class));
+  }
+
+  private String decidingNode() {
+    return queries.peers().stream().reduce(selfId, (a, b) -> a.compareTo(b) < 0 ? a : b);
+  }
+
+  private Future<Decision> decide(Request request) {
+    if (!members.all().majority() || !decidingNode().equals(selfId)) {
+      return Future.failedFuture("node " + selfId + " does not decide on ejections");
+    }
+    return list(Ejections.groupOf(request.id)).compose(list -> decide(request, list));
+  }
+
+  private synchronized Future<ClientsAnswer> list(String group) {
+    long nowNanos = System.nanoTime();
+    if (nowNanos - sweptNanos >= SHARED_NANOS) {
+      sweptNanos = nowNanos;
+      lists.clear();
+      ejections.sweep(nowNanos);
+    }
+    return lists.computeIfAbsent(
+        group,
+        first -> queries.clients(new ClientsQuery(Verdict.ALIVE, LISTED_MAX, "", false, group)));
+  }
+
+  private synchronized Future<Decision> decide(Request request, ClientsAnswer list) {
+    String prefix = Ejections.groupOf(request.id);
+    Set<String> alive =
+        list.clients().stream()
+            .filter(
+                row -> row.kind().equals("service") && Ejections.groupOf(row.id()).equals(prefix))
+            .filter(row -> !row.health().equals(Health.UNCERTAIN.name()))
+            .map(ClientRow::id)
+            .collect(Collectors.toSet());
+    Expectation expected = expectations.groups().get(Expectation.groupOf(prefix));
+    Management management = expected == null ? null : expected.management();
+    var group =
+        new Ejections.Group(alive, list.partial(), management == null ? -1 : management.ready());
+    return ejections
+        .ask(request.id, request.state, group, System.nanoTime())
+        .map(Future::succeededFuture)
+        .orElseGet(() -> Future.failedFuture("some pods of " + prefix + " may be missing"));
+  }
+}
