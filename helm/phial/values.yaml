@@ -118,7 +118,7 @@ secrets:
     key: password        # the entry with the password; empty for none
     caKey: ""            # the entry with the certificates to trust, such as ca.crt
 
-# Adds the agent to pods with an annotation such as phial.io/http, if the cluster has MutatingAdmissionPolicies.
+# Adds the agent to pods with an annotation such as phial.io/inject: "true", if the cluster has MutatingAdmissionPolicies.
 # Give a second release other namespaces. The annotation phial.io/inject: "false" leaves a pod alone.
 inject:
   enabled: true

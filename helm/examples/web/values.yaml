@@ -18,5 +18,7 @@ phial:
   http: 8080/
   # A program that has not answered after this time is DEAD. The default is 2m.
   startLimit: ""
+  # true takes a sick pod out of its Service. The sidecar then has the only readiness probe.
+  eject: false
   # To detect an exit immediately, the agent needs both shareProcessNamespace and the process name.
   process: nginx

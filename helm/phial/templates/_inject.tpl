@@ -42,6 +42,7 @@ matchConditions:
     expression: >-
       has(object.metadata.annotations) &&
       object.metadata.annotations.exists(key, key.startsWith('phial.io/') && key != 'phial.io/start-limit' &&
+        (key != 'phial.io/eject' || object.metadata.annotations[key] != 'false') &&
         !(key in {{ include "phial.notForAgent" . }}))
   - name: not-refused
     expression: object.metadata.?annotations[?'phial.io/inject'].orValue('') != 'false'

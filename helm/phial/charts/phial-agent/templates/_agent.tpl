@@ -10,18 +10,22 @@ The pod also needs phial.agent.volumes and, for TLS, phial.agent.annotations.
 Your program's container needs a preStop hook that delays shutdown briefly. Use phial.agent.lifecycle if it has none.
 All hooks in a pod start together, and the agent's hook must announce the shutdown before your program exits.
 
-The agent has no probes, because a sidecar that is unready or restarting takes the whole pod out of service. The template
-rejects unknown settings. The phial chart builds its admission policy from these templates too.
+The agent has no probes, because a sidecar that is unready or restarting takes the whole pod out of service. Only with
+`eject: true` it has a readiness probe, which replaces that of your container. The template rejects unknown settings. The phial chart builds its admission policy from these templates too.
 */}}
 {{- define "phial.agent" -}}
-{{- $options := include "phial.agent.options" . | splitList " " | concat (list "group" "healthPort") -}}
+{{- $options := include "phial.agent.options" . | splitList " " | concat (list "group") -}}
 {{- $known := concat $options (list "image" "pullPolicy" "nodes" "resources" "securityContext" "ca" "tokenSecret") -}}
 {{- range $key, $ := .agent -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "phial.agent: unknown setting %q; valid settings: %s" $key (join ", " $known)) -}}
 {{- end -}}
 {{- end -}}
-{{- $agent := .agent -}}
+{{- $agent := deepCopy .agent -}}
+{{- $ejects := eq (toString $agent.eject) "true" -}}
+{{- if and $ejects (not $agent.healthPort) -}}
+{{- $_ := set $agent "healthPort" 7172 -}}
+{{- end -}}
 {{- if and $agent.group (not $agent.tokenSecret) (not (regexMatch "^[^/]+/[^/]+$" (toString $agent.group))) -}}
 {{- fail "phial.agent: without tokenSecret, group must be NAMESPACE/WORKLOAD; set workload instead" -}}
 {{- end -}}
@@ -50,6 +54,8 @@ rejects unknown settings. The phial chart builds its admission policy from these
       valueFrom: {fieldRef: {fieldPath: metadata.name}}
     - name: PHIAL_AGENT_HEALTH_BIND
       valueFrom: {fieldRef: {fieldPath: status.podIP}}
+    - name: POD_IP
+      valueFrom: {fieldRef: {fieldPath: status.podIP}}
     - name: PHIAL_AGENT_POD_MACHINE
       valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
     # A label that the pod lacks gives an empty variable.
@@ -65,6 +71,9 @@ rejects unknown settings. The phial chart builds its admission policy from these
       value: {{ . }}
     {{- end }}
     {{- end }}
+  {{- if $ejects }}
+  readinessProbe: {{- include "phial.agent.readinessProbe" (int $agent.healthPort) | nindent 4 }}
+  {{- end }}
   lifecycle:
     preStop:
       # Announces the shutdown, so that your program becomes LEFT instead of DEAD.
@@ -96,7 +105,15 @@ rejects unknown settings. The phial chart builds its admission policy from these
 
 {{/* The settings that an annotation can give too. */}}
 {{- define "phial.agent.options" -}}
-http tcp process workload profile zone interval timeout failures refused startLimit exitWait payload port poll
+http tcp process workload profile zone interval timeout failures refused startLimit exitWait payload port poll eject peerPort healthPort
+{{- end -}}
+
+{{/* Takes the health port. One answer decides, but a sidecar on a busy machine gets time for it. */}}
+{{- define "phial.agent.readinessProbe" -}}
+httpGet: {path: /readyz, port: {{ toJson . }}}
+periodSeconds: 1
+timeoutSeconds: 5
+failureThreshold: 1
 {{- end -}}
 
 {{- define "phial.agent.nodes" -}}

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @OnKubernetes
 class SidecarCostIT {
-  private static final List<String> RELEASES = List.of("http", "process");
+  private static final List<String> RELEASES = List.of("http", "process", "eject");
   private TestCluster cluster;
 
   @BeforeAll
@@ -45,7 +45,13 @@ class SidecarCostIT {
         """);
     for (String release : RELEASES) {
       String process = release.equals("process") ? "httpd" : "";
-      String settings = "image=" + TestCluster.BUSYBOX + ",phial.process=" + process;
+      String settings =
+          "image="
+              + TestCluster.BUSYBOX
+              + ",phial.process="
+              + process
+              + ",phial.eject="
+              + release.equals("eject");
       cluster.helm("upgrade --install -n shop " + release, chart, "-f", values, "--set", settings);
     }
   }
@@ -57,7 +63,7 @@ class SidecarCostIT {
 
   @Test
   void shouldPrintTheCostOfAnIdleSidecar() throws Exception {
-    await("both programs ALIVE", () -> count("ALIVE") == 2);
+    await("all programs ALIVE", () -> count("ALIVE") == RELEASES.size());
     Map<String, JsonNode> last = new HashMap<>();
     for (String release : RELEASES) {
       await("statistics of " + release, () -> statistics(release).path("cpu").has("time"));
@@ -83,7 +89,7 @@ class SidecarCostIT {
     assertThat(cluster.get("-n shop pods").findValuesAsText("restartCount")).containsOnly("0");
     // The preStop hook starts a second JVM, which must fit the same memory limit.
     cluster.helm("uninstall -n shop " + String.join(" ", RELEASES));
-    await("both programs LEFT", () -> count("LEFT") == 2);
+    await("all programs LEFT", () -> count("LEFT") == RELEASES.size());
   }
 
   private int count(String verdict) throws Exception {

@@ -155,7 +155,7 @@ class SidecarIT {
       String pod = template(port, "", "").replace("app,", "app, ports: [{containerPort: 9090}],");
       assertThat(admitted(pod, "{..env}"))
           .contains("POD_WRONG_ANNOTATION")
-          .doesNotContain("8080", "9090");
+          .doesNotContainPattern("PHIAL_AGENT_\\w*PORT\\W+value\\W+(8080|9090)");
     }
     for (String none :
         List.of("other: a", "phial.io/min: '2'", HTTP + ", phial.io/inject: 'false'")) {
@@ -172,6 +172,47 @@ class SidecarIT {
     assertThat(cluster.kubectl("create --dry-run=server -o yaml -f", system))
         .doesNotContain("phial-agent");
     assertThat(cluster.get("-n phial pod/phial-0").toString()).doesNotContain("phial-agent");
+  }
+
+  @Test
+  void shouldTakeTheCheckAndTheStartLimitFromTheProbes() throws Exception {
+    String probes =
+        """
+        name: app, ports: [{name: admin, containerPort: 7172}, {name: http, containerPort: 80}],
+        livenessProbe: {tcpSocket: {port: 81}}, startupProbe: {tcpSocket: {port: 81}, failureThreshold: 30},
+        readinessProbe: {timeoutSeconds: 2, initialDelaySeconds: 7, httpGet: {scheme: HTTPS, path: /ready, port: admin, httpHeaders: [{name: Host, value: a}]}},
+        """;
+    String values = "{range ..env[*]}{.name}={.value};{end}";
+    String injected = template("phial.io/inject: 'true'", "", "").replace("name: app,", probes);
+    assertThat(admitted(injected, values))
+        .contains(
+            "POD_PROBE=HTTPS  7172 2 /ready\nHost: a;", "POD_PORT=80;", "POD_START_SECONDS=300;");
+    String paths = "{..readinessProbe.httpGet['path','port']}";
+    assertThat(admitted(injected, paths)).isEqualTo("/ready admin");
+    String ejected = injected.replace("inject", "eject");
+    assertThat(admitted(ejected, paths)).isEqualTo("/readyz 7173");
+    assertThat(admitted(ejected, values)).contains("POD_READY_SECONDS=7;");
+    // The pod keeps a probe that the sidecar does not repeat, or cannot.
+    assertThat(admitted(ejected.replace("'true'", "'true', phial.io/tcp: '81'"), paths))
+        .contains("/readyz", "admin");
+    assertThat(admitted(ejected.replace("'true'", "'true', phial.io/typo: a"), paths))
+        .isEqualTo("/ready admin");
+    assertThat(admitted(ejected.replace("'true'", "'false'"), "{..initContainers}")).isEmpty();
+
+    cluster.apply(pod("bare", template("phial.io/eject: 'true'", "", SERVE)));
+    String probe = "name: app, readinessProbe: {httpGet: {path: /hosts, port: 8080}},";
+    String wrong = "phial.io/eject: 'true', phial.io/failures: many";
+    cluster.apply(pod("wrong", template(wrong, "", SERVE).replace("name: app,", probe)));
+    // Like the kubelet, the sidecar must call the pod's address.
+    String own = SERVE.replace("-p 8080", "-p $(hostname -i):8080");
+    cluster.apply(
+        pod("own", template("phial.io/eject: 'true'", "", own).replace("name: app,", probe)));
+    assertThat(awaitClients("bare", "DEAD", 1).toString())
+        .contains("no httpGet or tcpSocket probe");
+    assertThat(awaitClients("wrong", "DEAD", 1).toString()).contains("--failures");
+    assertServes("bare");
+    assertServes("wrong");
+    assertThat(awaitClients("own", "ALIVE", 1).get(0).path("port").asInt()).isEqualTo(8080);
   }
 
   @Test
@@ -305,7 +346,7 @@ class SidecarIT {
    */
   private String admitted(String template, String path) throws Exception {
     String file = cluster.file(pod("dry", template).replace("shop", "default"));
-    return cluster.kubectl("create --dry-run=server -o jsonpath=" + path, "-f", file);
+    return cluster.kubectl("create --dry-run=server -o", "jsonpath=" + path, "-f", file);
   }
 
   private void assertServes(String pod) throws Exception {

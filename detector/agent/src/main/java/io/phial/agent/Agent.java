@@ -51,13 +51,16 @@ final class Agent implements AutoCloseable {
   private final RegistrationFailureLog unregistered;
   private final LivenessReporter reporter;
   private final FailedCheckReporter failures;
+  private final @Nullable Ejection ejection;
   private final PhialWatcher peers;
   private final OwnState own;
   private final EmbeddedHttpServer api;
-  private final @Nullable EmbeddedHttpServer health;
+  private final @Nullable StatusPort health;
   private final ScheduledThreadPoolExecutor watcher = loop("phial-agent-watch");
   private final ScheduledThreadPoolExecutor poller = loop("phial-agent-peers");
   private final ScheduledThreadPoolExecutor teller = loop("phial-agent-failures");
+  private final ScheduledThreadPoolExecutor asker = loop("phial-agent-ejection");
+  private final ScheduledThreadPoolExecutor beater = loop("phial-agent-beats");
   private final List<Future<?>> tasks = new ArrayList<>();
   private volatile long turnNanos = System.nanoTime();
   private long nextLookNanos = System.nanoTime();
@@ -74,11 +77,24 @@ final class Agent implements AutoCloseable {
         config.httpPort() == 0 && config.tcpPort() == 0 && config.process().isEmpty()
             ? new PushWatch(System::nanoTime, PUSH_PATIENCE * config.interval().toNanos())
             : null;
+    Ejection ejector =
+        config.ejects()
+            ? new Ejection(
+                config.failures(),
+                config.probe().delay(),
+                new EjectionRequests(config),
+                asker,
+                System::nanoTime,
+                log)
+            : null;
+    this.ejection = ejector;
     this.reporter =
         new LivenessReporter(
             watches(config, proc, push),
             push,
-            life -> new SdkSender(config, incarnation.updateAndGet(Agent::nextIncarnation), log),
+            life ->
+                new SdkSender(
+                    config, incarnation.updateAndGet(Agent::nextIncarnation), ejector, log),
             log,
             config.payload(),
             config.exitWait().toNanos(),
@@ -137,6 +153,10 @@ final class Agent implements AutoCloseable {
     if (!config.machine().isEmpty()) {
       builder.machine(config.machine());
     }
+    if (!config.address().isEmpty()) {
+      Endpoint address = Endpoint.parse(config.address());
+      builder.address(address.host(), address.port());
+    }
     return builder
         .id(config.id())
         .nodes(config.nodes().stream().map(NodeAddress::beats).toArray(String[]::new))
@@ -144,8 +164,8 @@ final class Agent implements AutoCloseable {
         .manual();
   }
 
-  private EmbeddedHttpServer healthPort() throws IOException {
-    return new HealthServer(reporter, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
+  private StatusPort healthPort() throws IOException {
+    return new HealthServer(reporter, ejection, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
         .bind(config.healthBind(), config.healthPort());
   }
 
@@ -157,8 +177,7 @@ final class Agent implements AutoCloseable {
     return executor;
   }
 
-  private static List<ProgramWatch> watches(
-      AgentConfig config, Path proc, @Nullable PushWatch push) {
+  static List<ProgramWatch> watches(AgentConfig config, Path proc, @Nullable PushWatch push) {
     List<ProgramWatch> watches = new ArrayList<>();
     Duration timeout = config.timeout();
     if (!config.process().isEmpty()) {
@@ -166,10 +185,12 @@ final class Agent implements AutoCloseable {
     }
     if (config.httpPort() != 0) {
       boolean gone = config.refusedIsGone();
-      watches.add(new PortWatch(config.httpPort(), config.httpPath(), timeout, gone));
+      watches.add(
+          new PortWatch(config.httpPort(), config.httpPath(), timeout, gone, config.probe()));
     }
     if (config.tcpPort() != 0) {
-      watches.add(new PortWatch(config.tcpPort(), null, timeout, config.refusedIsGone()));
+      watches.add(
+          new PortWatch(config.tcpPort(), null, timeout, config.refusedIsGone(), config.probe()));
     }
     if (push != null) {
       watches.add(push);
@@ -198,6 +219,15 @@ final class Agent implements AutoCloseable {
     tasks.add(
         watcher.scheduleWithFixedDelay(
             this::glance, glanceMillis, glanceMillis, TimeUnit.MILLISECONDS));
+    if (config.timeout().compareTo(config.interval()) > 0) {
+      reporter.beatApart();
+      tasks.add(
+          beater.scheduleWithFixedDelay(
+              () -> guarded(reporter::beat),
+              intervalMillis,
+              intervalMillis,
+              TimeUnit.MILLISECONDS));
+    }
     poller.execute(this::poll);
     // This follows the first check, so a program that is up already is never listed as starting.
     Runnable tell = () -> guarded(() -> failures.tell(reporter.now(), System.nanoTime()));
@@ -280,6 +310,8 @@ final class Agent implements AutoCloseable {
     tasks.forEach(task -> task.cancel(false));
     watcher.shutdownNow();
     poller.shutdownNow();
+    asker.shutdownNow();
+    beater.shutdownNow();
     api.close();
     peers.close();
     if (health != null) {
@@ -291,9 +323,14 @@ final class Agent implements AutoCloseable {
   private static final class SdkSender implements HeartbeatSender, ConnectionStatusListener {
     private final Phial phial;
     private final Consumer<String> results;
+    private final @Nullable Ejection ejection;
+    private final AgentConfig config;
     private final Log log;
+    private long checkedNanos = System.nanoTime();
 
-    SdkSender(AgentConfig config, long incarnation, Log log) {
+    SdkSender(AgentConfig config, long incarnation, @Nullable Ejection ejection, Log log) {
+      this.config = config;
+      this.ejection = ejection;
       this.log = log;
       this.phial = client(config, incarnation).listener(this).connect();
       this.results = FailedChecks.resultsOf(phial, config.interval(), config.failures());
@@ -306,16 +343,35 @@ final class Agent implements AutoCloseable {
 
     @Override
     public void checked(String problem) {
-      results.accept(problem);
+      // A slow check stands for all that were due meanwhile.
+      long intervalNanos = config.interval().toNanos();
+      long nowNanos = System.nanoTime();
+      long tookNanos =
+          Math.min(nowNanos - checkedNanos + intervalNanos / 4, config.timeout().toNanos());
+      checkedNanos = nowNanos;
+      for (long i = Math.max(1, tookNanos / intervalNanos); i > 0; i--) {
+        results.accept(problem);
+        if (ejection != null) {
+          ejection.onCheck(problem);
+        }
+      }
+    }
+
+    private void onEnd() {
+      if (ejection != null) {
+        ejection.onEnd();
+      }
     }
 
     @Override
     public void left(String how) {
+      onEnd();
       phial.left(how);
     }
 
     @Override
     public void gone(String how) {
+      onEnd();
       phial.gone(how);
     }
 

@@ -32,16 +32,19 @@ import org.jspecify.annotations.Nullable;
  * @param profile the profile whose thresholds apply; empty for none
  * @param zone its failure domain; may be empty
  * @param machine the host that it runs on; may be empty
+ * @param address where its peers can call it; may be empty
  * @param interval the promised time between beats
  * @param httpPort the port for HTTP checks; 0 for none
  * @param httpPath begins with a slash
  * @param tcpPort the port for TCP checks; 0 for none
+ * @param probe how these checks call the program
  * @param process the base name of the watched process; empty for none
  * @param timeout the timeout of one check
  * @param failures how many failed checks in a row make the program DEAD
  * @param refusedIsGone whether a refused connection means that the program is gone
  * @param startLimit how long the program may take to pass its first check
  * @param exitWait how long to wait for the pod to end before reporting an exit as a crash
+ * @param ejects whether the agent decides on the readiness of its pod
  * @param payload sent with the first beat; may be empty
  * @param port of the local API
  * @param healthBind numeric address of the health port
@@ -57,16 +60,19 @@ record AgentConfig(
     String profile,
     String zone,
     String machine,
+    String address,
     Duration interval,
     int httpPort,
     String httpPath,
     int tcpPort,
+    PodProbe probe,
     String process,
     Duration timeout,
     int failures,
     boolean refusedIsGone,
     Duration startLimit,
     Duration exitWait,
+    boolean ejects,
     String payload,
     int port,
     String healthBind,
@@ -75,7 +81,7 @@ record AgentConfig(
     String endingFile,
     Credentials credentials) {
   private static final String TOKEN = AgentOption.PREFIX + "TOKEN";
-  private static final Pattern HTTP = Pattern.compile("(\\d{1,5})(/[!-~]{0,200})?");
+  private static final Pattern HTTP = Pattern.compile("(\\d{1,5})(/[!-~]{0,4000})?");
 
   private static final Duration TIMEOUT_MAX_UNSAID = Duration.ofSeconds(1);
 
@@ -110,8 +116,18 @@ record AgentConfig(
   /** Flags win over the environment, which wins over defaults. */
   static AgentConfig load(List<String> flags, Map<String, String> environment) throws Refused {
     List<String> problems = new ArrayList<>();
-    Reader reader = new Reader(texts(flags, environment, problems), problems);
-    AgentConfig config = reader.read(environment);
+    Map<AgentOption, String> texts = texts(flags, environment, problems);
+    PodProbe probe = PodProbe.NONE;
+    if (environment.containsKey(PreStopHook.VARIABLE)
+        || environment.containsKey(PodIdentity.MACHINE)) {
+      probe = PodProbe.complete(texts, environment, problems);
+      PodIdentity.complete(texts, environment, problems);
+    }
+    AgentConfig config = new Reader(texts, problems).read(environment, probe);
+    boolean hasPort = config.httpPort() != 0 || config.tcpPort() != 0;
+    if (config.ejects() && (!hasPort || config.healthPort() == 0)) {
+      problems.add("--eject needs --http or --tcp, and --health-port");
+    }
     if (!problems.isEmpty()) {
       throw new Refused(problems, config);
     }
@@ -149,16 +165,12 @@ record AgentConfig(
         }
       }
     }
-    if (environment.containsKey(PreStopHook.VARIABLE)
-        || environment.containsKey(PodIdentity.MACHINE)) {
-      PodIdentity.complete(texts, environment, problems);
-    }
     return texts;
   }
 
   /** Parses option values and collects errors. */
   private record Reader(Map<AgentOption, String> texts, List<String> problems) {
-    AgentConfig read(Map<String, String> environment) {
+    AgentConfig read(Map<String, String> environment, PodProbe probe) {
       String host = environment.getOrDefault("HOSTNAME", "");
       String name = text(AgentOption.NAME).isEmpty() ? host : text(AgentOption.NAME);
       String group = text(AgentOption.GROUP);
@@ -189,18 +201,22 @@ record AgentConfig(
           optional(AgentOption.PROFILE, "1 to 16 of a-z, 0-9 and -", ClientTraits::isProfile),
           optional(AgentOption.ZONE, "1 to 64 of A-Z, a-z, 0-9 and . _ -", ClientTraits::isZone),
           optional(AgentOption.MACHINE, "1 to 64 of A-Z, a-z, 0-9 and . _ -", ClientTraits::isZone),
+          optional(AgentOption.ADDRESS, ClientTraits.ADDRESS_RULE, ClientTraits::isAddress),
           interval,
           isHttp ? number(AgentOption.HTTP, http.group(1), 1, 65535) : 0,
           isHttp && http.group(2) != null ? http.group(2) : "/",
           text(AgentOption.TCP).isEmpty()
               ? 0
               : number(AgentOption.TCP, text(AgentOption.TCP), 1, 65535),
+          probe,
           text(AgentOption.PROCESS),
-          timeout(interval),
+          probe.host().isEmpty() ? timeout(interval) : duration(AgentOption.TIMEOUT, "10ms", "30s"),
           number(AgentOption.FAILURES, text(AgentOption.FAILURES), 1, CheckResults.FAILURES_MAX),
           of(AgentOption.REFUSED, "gone or silent", Reader::gone, true),
           startLimit(interval),
           exitWait(environment),
+          valid(AgentOption.EJECT, "true or false", List.of("true", "false")::contains)
+              .equals("true"),
           optional(
               AgentOption.PAYLOAD,
               "at most 64 printable characters without spaces",

@@ -28,6 +28,7 @@ enum AgentOption {
           + " matches the id, otherwise the cluster's general thresholds."),
   ZONE("", "Failure domain, such as a rack or site. Alerts carry it as a label. Default: none."),
   MACHINE("", "Host that the program runs on. Alerts carry it as a label. Default: none."),
+  ADDRESS("", "HOST:PORT at which peers can call the program. /v1/pick returns it. Default: none."),
   INTERVAL("1s", "Time between beats and between checks, 100ms to 1h."),
   HTTP(
       "",
@@ -55,12 +56,16 @@ enum AgentOption {
       "How long to wait after an unannounced exit, 0s to 1m. If the agent is stopped"
           + " meanwhile, the program is LEFT instead of DEAD. Default: 10s in a Kubernetes Job,"
           + " 500ms in other pods, otherwise 0s."),
+  EJECT(
+      "false",
+      "Serve /readyz on the health port. It fails until the first good check, and while the nodes"
+          + " eject the program because it is sick."),
   PAYLOAD("", "Payload of the first beat, up to 64 printable characters."),
   PORT(
       "7171",
       "Port of the local API, on 127.0.0.1 only. 0 picks a free port, which lets several agents share a machine."),
   HEALTH_BIND("127.0.0.1", "Address of the health port."),
-  HEALTH_PORT("0", "Port for /livez and /metrics; 0 disables it."),
+  HEALTH_PORT("0", "Port for /livez, /readyz and /metrics; 0 disables it."),
   POLL("30s", "How often to fetch the program's own group in case the nodes fail, 100ms to 1m.");
 
   /** The prefix of the agent's environment variables. */

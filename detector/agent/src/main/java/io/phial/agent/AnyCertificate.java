@@ -8,18 +8,23 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
 
-/**
- * For checks on loopback only, where no certificate could name the address and nothing is secret.
- */
+/** For checks that never leave the machine, where no certificate could name the address. */
 final class AnyCertificate implements X509TrustManager {
+  /** One context lets each check resume the session of the last. */
+  private static @Nullable SSLContext context;
+
   private AnyCertificate() {}
 
   /** Returns a TLS socket that is not connected yet. */
-  static Socket newSocket() throws IOException {
+  static synchronized Socket newSocket() throws IOException {
     try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {new AnyCertificate()}, null);
+      if (context == null) {
+        SSLContext made = SSLContext.getInstance("TLS");
+        made.init(null, new TrustManager[] {new AnyCertificate()}, null);
+        context = made;
+      }
       return context.getSocketFactory().createSocket();
     } catch (GeneralSecurityException e) {
       throw new SSLException(e);

@@ -1,19 +1,21 @@
 package io.phial.agent;
 
-import com.sun.net.httpserver.HttpExchange;
+import io.phial.agent.StatusPort.Answer;
 import io.phial.client.ConnectionStatus;
 import java.io.IOException;
-import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Serves {@code /livez} and {@code /metrics}. There is no readiness endpoint, because the agent
- * must never take the watched program out of service.
+ * Serves {@code /livez} and {@code /metrics}. It serves {@code /readyz} only with {@code --eject},
+ * because otherwise the agent must never take the watched program out of service.
  */
 final class HealthServer {
-  private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
-
   private final LivenessReporter reporter;
+  private final @Nullable Ejection ejection;
   private final LongSupplier sinceTurnNanos;
   private final long stuckNanos;
 
@@ -23,27 +25,40 @@ final class HealthServer {
    * @param sinceTurnNanos the time since the watch loop last ran
    * @param stuckNanos the time after which the loop counts as stuck
    */
-  HealthServer(LivenessReporter reporter, LongSupplier sinceTurnNanos, long stuckNanos) {
+  HealthServer(
+      LivenessReporter reporter,
+      @Nullable Ejection ejection,
+      LongSupplier sinceTurnNanos,
+      long stuckNanos) {
+    this.ejection = ejection;
     this.reporter = reporter;
     this.sinceTurnNanos = sinceTurnNanos;
     this.stuckNanos = stuckNanos;
   }
 
   /** Binds the port. The caller starts and closes the server. */
-  EmbeddedHttpServer bind(String address, int port) throws IOException {
-    var server =
-        new EmbeddedHttpServer("phial-agent-health", InetAddress.getByName(address), port, 16);
-    server.route("/livez", this::live);
-    server.route("/metrics", this::metrics);
-    return server;
+  StatusPort bind(String address, int port) throws IOException {
+    Map<String, Supplier<Answer>> paths =
+        new HashMap<>(Map.of("/livez", this::live, "/metrics", this::metrics));
+    Ejection own = ejection;
+    if (own != null) {
+      paths.put("/readyz", () -> ready(own));
+    }
+    return new StatusPort(address, port, paths);
   }
 
-  private void live(HttpExchange exchange) throws IOException {
+  private Answer ready(Ejection own) {
+    return (reporter.hasStarted() && !own.isDelayed())
+        ? new Answer(own.isEjected() ? 503 : 200, own.note() + "\n")
+        : new Answer(503, "not started\n");
+  }
+
+  private Answer live() {
     boolean turns = sinceTurnNanos.getAsLong() < stuckNanos;
-    send(exchange, turns ? 200 : 503, turns ? "ok\n" : "the check loop is stuck\n");
+    return turns ? new Answer(200, "ok\n") : new Answer(503, "the check loop is stuck\n");
   }
 
-  private void metrics(HttpExchange exchange) throws IOException {
+  private Answer metrics() {
     LivenessReporter.Now now = reporter.now();
     HeartbeatSender sender = now.sender();
     ConnectionStatus status = sender == null ? null : sender.status();
@@ -58,11 +73,8 @@ final class HealthServer {
     text.append("phial_agent_beats ").append(status == null ? 0 : status.beats()).append('\n');
     text.append("phial_agent_acknowledged ");
     text.append(status == null ? 0 : status.acknowledged()).append('\n');
-    send(exchange, 200, text.toString());
-  }
-
-  private static void send(HttpExchange exchange, int status, String text) throws IOException {
-    exchange.getResponseHeaders().set("content-type", TEXT);
-    EmbeddedHttpServer.respond(exchange, status, text);
+    text.append("phial_agent_ejected ");
+    text.append((ejection != null && ejection.isEjected()) ? 1 : 0).append('\n');
+    return new Answer(200, text.toString());
   }
 }

@@ -1,29 +1,37 @@
 package io.phial.agent;
 
+import io.phial.agent.StatusPort.Answer;
 import io.phial.client.FailedChecks;
 import io.phial.client.Phial;
 import io.phial.protocol.FailedCheck;
+import io.phial.protocol.PodIds;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * Keeps a misconfigured agent running in a pod. A crash-looping sidecar makes its pod unready,
  * which would take the program out of service.
  */
 final class IdleFallback {
+  private static final long UNREADY_NANOS = 30_000_000_000L;
+
   private IdleFallback() {}
 
   /**
-   * Logs and reports the problems, and serves {@code /livez} for the given time.
+   * Logs and reports the problems, and serves the health port for the given time.
    *
    * @param config the partly valid settings
    */
   static void stay(List<String> problems, AgentConfig config, PrintStream err, long millis)
       throws InterruptedException {
     problems.forEach(err::println);
-    try (EmbeddedHttpServer server = config.healthPort() == 0 ? null : bind(config)) {
+    try (StatusPort server = config.healthPort() == 0 ? null : bind(config)) {
       if (server != null) {
         server.start();
       }
@@ -51,7 +59,7 @@ final class IdleFallback {
       return;
     }
     // The query of a check may hold a secret.
-    String cause = "not watched: " + problem.replaceFirst("(?s)\\?.*", "");
+    String cause = PodIds.NOT_WATCHED + problem.replaceFirst("(?s)\\?.*", "");
     try {
       Phial phial = Agent.plainClient(config).connect();
       if (!FailedChecks.report(phial, new FailedCheck(FailedCheck.State.FAILED, 0, cause))) {
@@ -62,10 +70,23 @@ final class IdleFallback {
     }
   }
 
-  private static EmbeddedHttpServer bind(AgentConfig config) throws IOException {
-    InetAddress address = InetAddress.getByName(config.healthBind());
-    var server = new EmbeddedHttpServer("phial-agent-standby", address, config.healthPort(), 16);
-    server.route("/livez", exchange -> EmbeddedHttpServer.respond(exchange, 200, "standing by\n"));
-    return server;
+  private static StatusPort bind(AgentConfig config) throws IOException {
+    Map<String, Supplier<Answer>> paths = new HashMap<>();
+    paths.put("/livez", () -> new Answer(200, "standing by\n"));
+    if (config.ejects()) {
+      // The pod's own probe is gone, so this acts as a default one does.
+      List<ProgramWatch> watches = Agent.watches(config, Path.of("/proc"), null);
+      var passedNanos = new AtomicLong(System.nanoTime() - UNREADY_NANOS);
+      paths.put(
+          "/readyz",
+          () -> {
+            if (watches.stream().allMatch(one -> one.look().is(WatchResult.State.ALIVE))) {
+              passedNanos.set(System.nanoTime());
+            }
+            boolean isReady = System.nanoTime() - passedNanos.get() < UNREADY_NANOS;
+            return new Answer(isReady ? 200 : 503, "standing by\n");
+          });
+    }
+    return new StatusPort(config.healthBind(), config.healthPort(), paths);
   }
 }

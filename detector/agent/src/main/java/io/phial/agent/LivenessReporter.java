@@ -48,12 +48,13 @@ final class LivenessReporter {
   private volatile boolean leaving;
   private volatile boolean ending;
   private volatile BooleanSupplier isPodEnding = () -> false;
+  private volatile boolean isBeatingApart;
   private long birth;
   private volatile String detail = "not checked yet";
   private volatile long lives;
   private boolean stopped;
   // An unannounced exit that is not reported yet, because the pod may be ending.
-  private @Nullable WatchResult exit;
+  private volatile @Nullable WatchResult exit;
   private long exitNanos;
 
   /**
@@ -108,9 +109,16 @@ final class LivenessReporter {
     isPodEnding = condition;
   }
 
+  /** Says that another thread calls {@link #beat}, because a check may outlast the interval. */
+  void beatApart() {
+    isBeatingApart = true;
+  }
+
   /** Runs a full check. Call once per interval. */
   void look() {
-    beatBeforeCheck();
+    if (!isBeatingApart) {
+      beat();
+    }
     // Check without the lock, so a hung program does not block API calls.
     WatchResult worst = null;
     long seenBirth = 0;
@@ -127,7 +135,7 @@ final class LivenessReporter {
   }
 
   /** A beat only shows that the agent is there, so it does not wait for a slow check. */
-  private synchronized void beatBeforeCheck() {
+  synchronized void beat() {
     HeartbeatSender open = sender;
     if (open != null && push == null) {
       open.beat("");
@@ -321,8 +329,13 @@ final class LivenessReporter {
   }
 
   /** True while an exit is not reported yet. A {@link #glance} after the wait reports it. */
-  synchronized boolean isExitWaiting() {
+  boolean isExitWaiting() {
     return exit != null;
+  }
+
+  /** True if the program has passed a check since it last started, and has not exited. */
+  boolean hasStarted() {
+    return sender != null && exit == null;
   }
 
   /** True while the agent can observe the program's exit. */

@@ -2,6 +2,7 @@ package io.phial.agent;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.phial.client.ConnectionStatus;
+import io.phial.client.watch.ForbiddenException;
 import io.phial.client.watch.GroupState;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.client.watch.WatchedClient;
@@ -24,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * and {@code /v1/watch}, PUT {@code /v1/beat}, {@code /v1/leave} and {@code /v1/ending}.
  */
 final class LocalApi {
-  /** Each stream occupies a thread of the server. Half of them stay free for other requests. */
   private static final int BODY_BYTES_MAX = 1 << 16;
 
+  /** Each stream occupies a thread of the server. Half of them stay free for other requests. */
   private static final int STREAMS_MAX = 8;
 
   private final AgentConfig config;
@@ -66,7 +67,9 @@ final class LocalApi {
       } catch (IllegalStateException e) {
         answer = error(409, String.valueOf(e.getMessage()));
       } catch (CompletionException e) {
-        answer = error(503, String.valueOf(Objects.requireNonNull(e.getCause()).getMessage()));
+        Throwable cause = Objects.requireNonNull(e.getCause());
+        int status = cause instanceof ForbiddenException ? 403 : 503;
+        answer = error(status, String.valueOf(cause.getMessage()));
       }
       if (answer != null) {
         String type = answer.status < 400 ? "application/json" : "application/problem+json";
@@ -195,6 +198,7 @@ final class LocalApi {
   }
 
   private @Nullable Answer watch(HttpExchange exchange, String group) throws IOException {
+    own.requireRight(group);
     if (!streams.tryAcquire()) {
       return error(503, "too many open streams (limit " + STREAMS_MAX + ")");
     }

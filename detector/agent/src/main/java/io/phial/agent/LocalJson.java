@@ -2,6 +2,7 @@ package io.phial.agent;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.phial.Endpoint;
 import io.phial.client.watch.ClientChange;
 import io.phial.client.watch.GroupState;
 import io.phial.client.watch.WatchedClient;
@@ -46,6 +47,11 @@ final class LocalJson {
       for (WatchedClient peer : peers) {
         json.writeStartObject();
         json.writeStringField("id", peer.id());
+        Endpoint address = peer.address();
+        if (address != null) {
+          json.writeStringField("address", address.host());
+          json.writeNumberField("port", address.port());
+        }
         json.writeStringField("verdict", peer.verdict().name());
         json.writeStringField("health", peer.health());
         json.writeNumberField("phi", peer.phi());

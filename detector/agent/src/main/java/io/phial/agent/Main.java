@@ -62,7 +62,9 @@ public final class Main {
       config = AgentConfig.load(flags, environment);
     } catch (AgentConfig.Refused e) {
       while (inPod) {
-        IdleFallback.stay(e.problems(), e.rest(), err, AGAIN_MILLIS);
+        // It never closes its port, because that may answer a readiness probe.
+        IdleFallback.stay(
+            e.problems(), e.rest(), err, e.rest().ejects() ? Long.MAX_VALUE : AGAIN_MILLIS);
       }
       e.problems().forEach(err::println);
       return MISUSED;

@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.client.watch.ForbiddenException;
 import io.phial.client.watch.GroupState;
 import io.phial.client.watch.PhialWatcher;
 import io.phial.client.watch.WatchedClient;
@@ -74,7 +75,7 @@ final class OwnState {
   /**
    * Returns any group. The program's own is available even if the watcher has evicted it.
    *
-   * @throws CompletionException if no node has answered yet
+   * @throws CompletionException if no node has answered yet, or the group may not be read
    */
   GroupState group(String name) {
     CompletableFuture<GroupState> answer = watcher.group(prefixOf(name));
@@ -82,9 +83,27 @@ final class OwnState {
       return answer.join();
     }
     Kept last = group;
-    GroupState state = (last == null ? answer : answer.exceptionally(e -> last.aged())).join();
-    group = new Kept(state, System.nanoTime());
-    return state;
+    try {
+      GroupState state = answer.join();
+      group = new Kept(state, System.nanoTime());
+      return state;
+    } catch (CompletionException e) {
+      if (last == null || e.getCause() instanceof ForbiddenException) {
+        throw e;
+      }
+      return last.aged();
+    }
+  }
+
+  /** Throws {@link CompletionException} if the nodes say in time that a group may not be read. */
+  void requireRight(String name) {
+    try {
+      watcher.group(prefixOf(name)).orTimeout(2, TimeUnit.SECONDS).join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof ForbiddenException) {
+        throw e;
+      }
+    }
   }
 
   /** Waits briefly for the program's verdict. */

@@ -16,7 +16,7 @@ final class PodIdentity {
 
   private PodIdentity() {}
 
-  /** Fills in the group, name, machine and zone. */
+  /** Fills in the group, name, machine, zone and address. */
   static void complete(
       Map<AgentOption, String> texts, Map<String, String> environment, List<String> problems) {
     String annotation = environment.get("POD_WRONG_ANNOTATION");
@@ -40,6 +40,16 @@ final class PodIdentity {
     fill(texts, AgentOption.GROUP, PodIds.group(namespace, workload));
     fill(texts, AgentOption.MACHINE, PodIds.shortened(machine, ClientTraits.ZONE_CHARS_MAX));
     fill(texts, AgentOption.ZONE, environment.getOrDefault("POD_ZONE", ""));
+    String host = environment.getOrDefault("POD_IP", "");
+    String port = environment.getOrDefault("PHIAL_AGENT_PEER_PORT", "").strip();
+    port = port.isEmpty() ? environment.getOrDefault("POD_PORT", "") : port;
+    if (port.isEmpty()) {
+      String check = texts.get(AgentOption.HTTP) + "/" + texts.get(AgentOption.TCP);
+      port = check.replaceFirst("(?s)^/?(\\d*).*", "$1");
+    }
+    if (!host.isEmpty() && !port.isEmpty()) {
+      fill(texts, AgentOption.ADDRESS, (host.contains(":") ? "[" + host + "]" : host) + ":" + port);
+    }
     texts.put(AgentOption.NAME, PodIds.name(texts.getOrDefault(AgentOption.GROUP, ""), pod));
   }
 

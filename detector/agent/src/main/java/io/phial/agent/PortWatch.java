@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.Endpoint;
 import io.phial.common.DurationText;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -11,13 +12,15 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a loopback port. Within the timeout, the port must accept a connection and, if a path is
+ * Watches a local port. Within the timeout, the port must accept a connection and, if a path is
  * set, answer {@code GET} with a status of 200 to 399. As the kubelet does, it follows redirects on
  * the same machine, and trusts any certificate there.
  *
@@ -40,6 +43,7 @@ final class PortWatch implements ProgramWatch {
   private final @Nullable String path;
   private final Duration timeout;
   private final boolean refusedIsGone;
+  private final PodProbe probe;
   private boolean served;
 
   /**
@@ -50,6 +54,13 @@ final class PortWatch implements ProgramWatch {
    *     gone
    */
   PortWatch(int port, @Nullable String path, Duration timeout, boolean refusedIsGone) {
+    this(port, path, timeout, refusedIsGone, PodProbe.NONE);
+  }
+
+  /** Creates a watch that calls the port as a probe of the pod does. */
+  PortWatch(
+      int port, @Nullable String path, Duration timeout, boolean refusedIsGone, PodProbe probe) {
+    this.probe = probe;
     this.port = port;
     this.path = path;
     this.timeout = timeout;
@@ -88,11 +99,10 @@ final class PortWatch implements ProgramWatch {
   /** Probes the port. Returns ABSENT if the connection is refused. */
   private WatchResult ask() {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(
-          new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) timeout.toMillis());
+    try (Socket socket = newSocket(probe.isTls())) {
+      socket.connect(address(port), (int) timeout.toMillis());
       if (path == null) {
-        return staysOpen(socket)
+        return (!probe.host().isEmpty() || staysOpen(socket))
             ? WatchResult.alive("port " + port + " accepts connections", 0)
             : WatchResult.silent("port " + port + " accepts connections but closes them at once");
       }
@@ -103,6 +113,16 @@ final class PortWatch implements ProgramWatch {
       return WatchResult.silent(
           "no answer on port " + port + " within " + DurationText.exact(timeout));
     }
+  }
+
+  private static Socket newSocket(boolean isTls) throws IOException {
+    return isTls ? AnyCertificate.newSocket() : new Socket(Proxy.NO_PROXY);
+  }
+
+  private InetSocketAddress address(int number) {
+    return probe.host().isEmpty()
+        ? new InetSocketAddress(InetAddress.getLoopbackAddress(), number)
+        : new InetSocketAddress(probe.host(), number);
   }
 
   /** A proxy without a backend accepts a connection, then closes it without sending anything. */
@@ -119,7 +139,12 @@ final class PortWatch implements ProgramWatch {
   private WatchResult follow(String firstHead, String firstPath, long deadlineNanos)
       throws IOException {
     String head = firstHead;
-    String from = "http://localhost:" + port + firstPath.replaceAll("[^\\w/.~-]", "_");
+    String host = probe.host().isEmpty() ? "localhost" : probe.host();
+    String from =
+        (probe.isTls() ? "https://" : "http://")
+            + new Endpoint(host, port)
+            + firstPath.replaceAll("[^\\w/.~-]", "_");
+    String calledHost = URI.create(from).getHost();
     for (int redirects = 1; isRedirect(head); redirects++) {
       Matcher location = LOCATION.matcher(head);
       if (!location.find()) {
@@ -131,7 +156,9 @@ final class PortWatch implements ProgramWatch {
       try {
         URI to = URI.create(from).resolve(location.group(1));
         from = to.toString();
-        if (!LOCAL.matcher(from).matches()) {
+        if (probe.host().isEmpty()
+            ? !LOCAL.matcher(from).matches()
+            : !calledHost.equals(to.getHost())) {
           break;
         }
         head = get(to, deadlineNanos);
@@ -146,24 +173,22 @@ final class PortWatch implements ProgramWatch {
     return STATUS_LINE.matcher(head).lookingAt() && head.charAt(9) == '3';
   }
 
-  private static String get(URI to, long deadlineNanos) throws IOException {
+  private String get(URI to, long deadlineNanos) throws IOException {
     boolean isTls = to.getScheme().equalsIgnoreCase("https");
     int port = to.getPort() >= 0 ? to.getPort() : isTls ? 443 : 80;
     String target =
         (to.getRawPath().isEmpty() ? "/" : to.getRawPath())
             + (to.getRawQuery() == null ? "" : "?" + to.getRawQuery());
-    try (Socket socket = isTls ? AnyCertificate.newSocket() : new Socket(Proxy.NO_PROXY)) {
-      socket.connect(
-          new InetSocketAddress(InetAddress.getLoopbackAddress(), port), leftMillis(deadlineNanos));
+    try (Socket socket = newSocket(isTls)) {
+      socket.connect(address(port), leftMillis(deadlineNanos));
       return get(socket, port, target, deadlineNanos);
     }
   }
 
   /** Returns the start of the answer: its status line, or the whole head of a redirect. */
-  private static String get(Socket socket, int port, String target, long deadlineNanos)
+  private String get(Socket socket, int port, String target, long deadlineNanos)
       throws IOException {
-    String request =
-        "GET " + target + " HTTP/1.1\r\nHost: localhost:" + port + "\r\nConnection: close\r\n\r\n";
+    String request = "GET " + target + " HTTP/1.1\r\n" + headers(port) + "\r\n";
     socket.setSoTimeout(leftMillis(deadlineNanos));
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     byte[] chunk = new byte[256];
@@ -179,6 +204,26 @@ final class PortWatch implements ProgramWatch {
       start += new String(chunk, 0, read, StandardCharsets.ISO_8859_1);
     }
     return start;
+  }
+
+  private String headers(int number) {
+    List<String> lines = new ArrayList<>(probe.headers());
+    boolean isProbe = !probe.host().isEmpty();
+    List<String> usual =
+        isProbe
+            ? List.of(
+                "Host: " + new Endpoint(probe.host(), number),
+                "User-Agent: kube-probe/phial",
+                "Accept: */*")
+            : List.of("Host: localhost:" + number);
+    for (String line : usual) {
+      if (lines.stream()
+          .noneMatch(it -> it.regionMatches(true, 0, line, 0, line.indexOf(':') + 1))) {
+        lines.add(line);
+      }
+    }
+    lines.add("Connection: close");
+    return String.join("\r\n", lines) + "\r\n";
   }
 
   private static int leftMillis(long deadlineNanos) throws IOException {

@@ -1,0 +1,54 @@
+package io.phial.agent;
+
+import io.phial.client.access.AccessProblems;
+import io.phial.client.access.NodeApi;
+import io.phial.client.access.NodeList;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Calls {@code /v1/ejections}, and stays with a node while it answers. Not thread-safe. */
+final class EjectionRequests implements Ejection.Nodes {
+  private static final int READ_MILLIS = 2_000;
+  private static final Pattern GRANT = Pattern.compile("\"grantMs\":(\\d{1,5})\\b");
+
+  private final AgentConfig config;
+  private @Nullable NodeApi preferred;
+
+  EjectionRequests(AgentConfig config) {
+    this.config = config;
+  }
+
+  @Override
+  public long ask(String state) throws IOException {
+    NodeApi node = preferred;
+    preferred = null;
+    if (node == null) {
+      NodeList nodes = NodeList.ofApis(config.nodes().stream().map(NodeAddress::api).toList());
+      node =
+          NodeApi.resolve(nodes, config.credentials()).stream()
+              .findFirst()
+              .orElseThrow(() -> new IOException("cannot resolve any of " + nodes.endpoints()));
+    }
+    String id = URLEncoder.encode(config.id(), StandardCharsets.UTF_8);
+    HttpURLConnection request =
+        node.request("/v1/ejections/" + id + "?state=" + state, READ_MILLIS);
+    request.setRequestMethod("PUT");
+    if (request.getResponseCode() != 200) {
+      throw new IOException(AccessProblems.describe(request));
+    }
+    try (InputStream body = request.getInputStream()) {
+      Matcher grant = GRANT.matcher(new String(body.readNBytes(4_096), StandardCharsets.UTF_8));
+      if (!grant.find()) {
+        throw new IOException("the answer has no grantMs");
+      }
+      preferred = node;
+      return Long.parseLong(grant.group(1));
+    }
+  }
+}
