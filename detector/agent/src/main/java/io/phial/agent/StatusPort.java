@@ -96,7 +96,7 @@ final class StatusPort implements AutoCloseable {
 
   private void read(SocketChannel caller, ByteBuffer request) throws IOException {
     boolean isOver = caller.read(request) < 0 || !request.hasRemaining();
-    String head = new String(request.array(), 0, request.position(), ISO_8859_1);
+    String head = ISO_8859_1.decode(request.duplicate().flip()).toString();
     if (isOver || head.contains("\r\n\r\n")) {
       String[] words = head.split("[ ?]", 3);
       Answer answer =
