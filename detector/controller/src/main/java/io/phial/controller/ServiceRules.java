@@ -168,37 +168,12 @@ final class ServiceRules {
       min +=
           given != null ? Integer.parseInt(given) : Math.max(1, census.replicas - service.spare());
       fullMin += Math.max(1, service.replicas() - service.spare());
-      failing +=
-          census.own.stream()
-              .filter(
-                  pod ->
-                      isLate(pod, service, nowMillis) || crash(List.of(pod), nowMillis).isPresent())
-              .count();
-      // The nodes give a planned dip more time. A pod that is stopping will have a successor.
-      coming +=
-          census.own.stream()
-                  .filter(pod -> !pod.isReady() && !isLate(pod, service, nowMillis))
-                  .count()
-              + Math.max(
-                  0,
-                  Math.min(
-                      census.replicas - census.pods.size(),
-                      cluster.podsOf(service).stream()
-                          .filter(pod -> pod.goneByMillis() > nowMillis)
-                          .count()));
+      failing += failing(service, census, nowMillis);
+      coming += coming(service, census, cluster, nowMillis);
       String late = (cluster.isSettled() || stored.containsKey("fault")) ? census.late : "";
       isLate |= !late.isEmpty();
       fault = first(fault, first(census.crash, late));
-      if (stored.containsKey("fault")) {
-        // A later crash may be too early to open an alert, but the pod has not recovered either.
-        fault =
-            census.own.stream()
-                .filter(pod -> !pod.isReady())
-                .flatMap(pod -> Stream.ofNullable(pod.crash()))
-                .filter(crash -> nowMillis - crash.atMillis() < CRASH_MILLIS)
-                .map(Pod.Crash::text)
-                .reduce(fault, ServiceRules::first);
-      }
+      fault = first(fault, stored.containsKey("fault") ? furtherCrash(census, nowMillis) : "");
       machine = first(machine, census.machine);
     }
     int ready = ready(all);
@@ -232,18 +207,57 @@ final class ServiceRules {
     options.put("critical", (isDown || !past.ofGroup.fault.isEmpty()) ? "true" : "");
     options.put("machine", machine);
     options.put("ready", readyForEjection(all, namesakes, cluster));
-    // The controller names a cause sooner. This is for sidecars that never report, and for pods
-    // that are replaced for ever. A rollout may replace one pod after the other.
-    long eachMillis = annotations.scheduleMillis() + annotations.startMillis() + UNREADY_MILLIS;
-    boolean isSerial = min >= wanted && services.get(0).kind() != Workload.Kind.DEPLOYMENT;
-    long waitMillis =
-        ready >= wanted
-            ? annotations.startMillis() + UNREADY_MILLIS
-            : Math.min(
-                REPLACE_MILLIS_MAX, isSerial ? Math.max(1, wanted) * eachMillis : eachMillis);
+    long waitMillis = replaceMillis(services.get(0), ready, min, wanted);
     options.put("replace-within", DurationText.exact((waitMillis / 1_000) * Nanos.SECOND));
     options.values().removeIf(String::isEmpty);
     return options;
+  }
+
+  private static long failing(Service service, Census census, long nowMillis) {
+    return census.own.stream()
+        .filter(
+            pod -> isLate(pod, service, nowMillis) || crash(List.of(pod), nowMillis).isPresent())
+        .count();
+  }
+
+  /**
+   * Counts the pods that are starting in time, or that will when their predecessors have stopped.
+   */
+  private static long coming(Service service, Census census, Cluster cluster, long nowMillis) {
+    long starting =
+        census.own.stream()
+            .filter(pod -> !pod.isReady() && !isLate(pod, service, nowMillis))
+            .count();
+    long stopping =
+        cluster.podsOf(service).stream().filter(pod -> pod.goneByMillis() > nowMillis).count();
+    return starting + Math.max(0, Math.min(census.replicas - census.pods.size(), stopping));
+  }
+
+  /** A crash may be too early to open an alert, but its pod has not recovered either. */
+  private static String furtherCrash(Census census, long nowMillis) {
+    return census.own.stream()
+        .filter(pod -> !pod.isReady())
+        .flatMap(pod -> Stream.ofNullable(pod.crash()))
+        .filter(crash -> nowMillis - crash.atMillis() < CRASH_MILLIS)
+        .map(Pod.Crash::text)
+        .findFirst()
+        .orElse("");
+  }
+
+  /**
+   * Returns how long the nodes let a group lack members without a fault. The controller names a
+   * cause sooner, unless sidecars never report or pods are replaced for ever.
+   */
+  private static long replaceMillis(Service service, int ready, int min, int wanted) {
+    Annotations annotations = service.name().annotations();
+    long startMillis = annotations.startMillis() + UNREADY_MILLIS;
+    if (ready >= wanted) {
+      return startMillis;
+    }
+    // A rollout may replace one pod after the other, while each of them is needed.
+    boolean isSerial = min >= wanted && service.kind() != Workload.Kind.DEPLOYMENT;
+    long eachMillis = annotations.scheduleMillis() + startMillis;
+    return Math.min(REPLACE_MILLIS_MAX, isSerial ? wanted * eachMillis : eachMillis);
   }
 
   private static String first(String one, String other) {
