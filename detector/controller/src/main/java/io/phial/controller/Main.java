@@ -7,6 +7,7 @@ import io.phial.protocol.PodIds;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,16 +29,20 @@ public final class Main {
   private final KubernetesWatch watch;
   private final Reconciler reconciler;
   private final String machine;
-  private long workedAtNanos = System.nanoTime();
-  private long beatAtNanos = workedAtNanos - BEAT_NANOS;
+  private final LongSupplier clock;
+  private long workedAtNanos;
+  private long beatAtNanos;
   private boolean hasWorked;
   private String logged = "starting";
 
-  private Main(HttpNodes nodes, KubernetesWatch watch, String machine) {
+  Main(HttpNodes nodes, KubernetesWatch watch, String machine, LongSupplier clock) {
     this.nodes = nodes;
     this.watch = watch;
     this.reconciler = new Reconciler(nodes);
     this.machine = PodIds.shortened(machine, ClientTraits.ZONE_CHARS_MAX);
+    this.clock = clock;
+    this.workedAtNanos = clock.getAsLong();
+    this.beatAtNanos = workedAtNanos - BEAT_NANOS;
   }
 
   /** Runs until the process is stopped. Exits with 2 without {@code PHIAL_URL}. */
@@ -61,7 +66,8 @@ public final class Main {
         new KubernetesWatch(
             new KubernetesClientBuilder().withConfig(config).build(),
             Boolean.parseBoolean(environment.get("PHIAL_WATCH_ALL")));
-    Main main = new Main(nodes, watch, environment.getOrDefault("PHIAL_MACHINE", ""));
+    Main main =
+        new Main(nodes, watch, environment.getOrDefault("PHIAL_MACHINE", ""), System::nanoTime);
     while (true) {
       main.beat(main.work());
       Thread.sleep(REST_MILLIS);
@@ -75,15 +81,15 @@ public final class Main {
       if (cluster == null) {
         return "it has not finished loading the workloads from Kubernetes";
       }
-      long startNanos = System.nanoTime();
+      long startNanos = clock.getAsLong();
       reconciler.pass(
-          cluster, System.currentTimeMillis(), () -> System.nanoTime() - startNanos < PASS_NANOS);
-      workedAtNanos = System.nanoTime();
+          cluster, System.currentTimeMillis(), () -> clock.getAsLong() - startNanos < PASS_NANOS);
+      workedAtNanos = clock.getAsLong();
       hasWorked = true;
       return "";
     } catch (Nodes.UnreachableException e) {
       // The nodes notice silence by themselves. A failure would reach them only once it is over.
-      workedAtNanos = System.nanoTime();
+      workedAtNanos = clock.getAsLong();
       hasWorked = false;
       return String.valueOf(e.getMessage());
     } catch (IOException e) {
@@ -91,9 +97,9 @@ public final class Main {
     }
   }
 
-  private void beat(String trouble) {
+  void beat(String trouble) {
     String state = trouble;
-    long nowNanos = System.nanoTime();
+    long nowNanos = clock.getAsLong();
     boolean isFailing = !trouble.isEmpty() && nowNanos - workedAtNanos > PATIENCE_NANOS;
     try {
       // A controller that crashes before its first pass must not look alive.
@@ -103,7 +109,7 @@ public final class Main {
       }
     } catch (IOException e) {
       // It may be the one that is cut off, and have a successor by the time that it is back.
-      workedAtNanos = e instanceof Nodes.UnreachableException ? System.nanoTime() : workedAtNanos;
+      workedAtNanos = e instanceof Nodes.UnreachableException ? clock.getAsLong() : workedAtNanos;
       state = String.valueOf(e.getMessage());
     }
     if (!state.equals(logged)) {
