@@ -55,9 +55,8 @@ class DocumentedCommandsIT {
               guides.map(guide -> ROOT.relativize(guide).toString()).sorted())
           .filter(page -> !page.equals(KUBERNETES) && !page.equals(ACCESS))
           .filter(page -> !page.equals(KeycloakGuideIT.PAGE) && !page.endsWith("spring-boot.md"))
-          .filter(
-              page ->
-                  !page.matches(".*/(dark-machines|membership|workloads).md")) // No shell commands.
+          // These have no shell commands.
+          .filter(page -> !page.matches(".*/(dark-machines|ejection|membership|workloads).md"))
           .filter(page -> page.contains(System.getProperty("phial.docs.page", "")))
           .toList();
     }
